@@ -125,7 +125,7 @@ test('a server behind a router', async t => {
     socket.on('error', () => {}).on('end', () => socket.destroy())
     socket.on('close', () => origin.server.emit('left'))
   })
-  const register = `service register nas --type origin --port ${new URL(origin.url).port} --under home --through-edge`
+  const register = `service register nas --type inxt-origin --port ${new URL(origin.url).port} --under home --through-edge`
   const openTunnel = () =>
     start(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...wordsOf(register)], async output => {
       if (!output.includes('tunnel:nas\n')) return false

@@ -28,7 +28,7 @@ export function addServices(program: Command): void {
     .argument(...nameWords)
     .requiredOption(
       '--type <type>',
-      'type of the service, such as _http._tcp; origin for a site’s tunnel:NAME',
+      'type of the service, such as _http._tcp; inxt-origin for a site’s tunnel:NAME',
     )
     .requiredOption('--port <port>', 'port of the service', wholeNumber)
     .requiredOption(...underOption)

@@ -103,7 +103,7 @@ test('a service that fails or may not be contacted admits nobody, and a publishe
   const broken = await start(t, {}, (service, origin) => ({
     files: {
       '_proxy.json': JSON.stringify({ origins: { [service]: { fallbacks: origin } } }),
-      '502.html': 'own',
+      '_502.html': 'own',
     },
   }))
   const refused = await start(t, {}, service => ({

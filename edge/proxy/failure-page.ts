@@ -1,4 +1,4 @@
-// Shows a site's own 502.html when its origin cannot be reached, is too slow or is overloaded.
+// Shows a site's own _502.html when its origin cannot be reached, is too slow or is overloaded.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'

@@ -30,8 +30,8 @@ export interface SiteRules {
 
 export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders, proxy: undefined }
 
-/** Page at the root of a site that is shown while its origin fails. */
-export const failurePageName = '502.html'
+/** Page at the root of a site that is shown while its origin fails. A plain `502.html` may be a protected page. */
+export const failurePageName = '_502.html'
 
 /** They are at the root of a site and are not served. */
 export const ruleFiles = ['_redirects', '_headers', proxyFileName] as const

@@ -103,7 +103,7 @@ export const discoveryApi = defineRoutes({
 export const tcpTunnelName = (host: string, port: number): string => `_${port}.${host}`
 
 /** Type of the services that only their site reaches, as its origin `tunnel:NAME`. */
-export const originType = '_origin._tcp'
+export const originType = '_inxt-origin._tcp'
 /** No valid host begins with a hyphen, so not even an edge of 0.4.0 lets visitors into this tunnel. */
 export const originTunnelName = (host: string): string => `-origin.${host}`
 

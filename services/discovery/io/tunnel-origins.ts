@@ -1,6 +1,6 @@
 // Connects a site to the machine behind a router that is its origin `tunnel:NAME`.
 //
-//   visitor ─► any edge ─► channel ─► an edge with the tunnel ◄─ `inxt service register --type origin --through-edge`
+//   visitor ─► any edge ─► channel ─► an edge with the tunnel ◄─ `inxt service register --type inxt-origin --through-edge`
 //
 // Such a tunnel has no host of its own, so every request has passed the rules of its site.
 
@@ -63,7 +63,7 @@ export function openTunnelOrigins({ peers, sites }: TunnelHost, carriers: Carrie
 }
 
 const notConnected = (host: string): Fault =>
-  new Fault('net/unreachable', `the tunnel ${host} has no healthy service of the type origin`)
+  new Fault('net/unreachable', `the tunnel ${host} has no healthy service of the type inxt-origin`)
 
 function join(edge: Duplex, machine: Duplex): void {
   if (edge.destroyed) return void machine.destroy()
