@@ -1,11 +1,15 @@
-// Stops a publication that edges of release 0.2.0 would disclose: they run public code only, and ignore `_proxy.json`.
+// Stops a publication that edges of an earlier release would disclose or could not serve. Those of 0.2.0 run public
+// code only, and ignore `_proxy.json`.
 
 import type { CID } from 'multiformats/cid'
 import { fileText } from '../../base/bytes.ts'
-import { Fault, upgradeFirstHint } from '../../base/fault.ts'
+import { Fault, upgradeFirstHint, withoutFault } from '../../base/fault.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { redirectsBytesMax, tunnelIn } from '../../edge/sites/redirects.ts'
+import { readRules, type SiteRules } from '../../edge/sites/rule-files.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
@@ -69,4 +73,33 @@ export async function isCodePrivate(request: CodeRequest): Promise<boolean> {
       'Without encryption, everybody could read the code and the files that it guards. Nothing was sent.',
     hint: `${upgradeFirstHint} Or accept that with --public-code.`,
   })
+}
+
+/** Stops a version that would fail at an edge of 0.4.0. Fault publish/unsupported. */
+export async function requireSupported(
+  { network, allowEarlierEdges }: { readonly network: Network; readonly allowEarlierEdges?: boolean | undefined },
+  get: GetBlock,
+  root: CID,
+): Promise<void> {
+  if (allowEarlierEdges) return
+  const read = (name: string) => readSiteFile(get, root, name, redirectsBytesMax).catch(withoutFault)
+  const [redirects, proxy] = [await read('_redirects'), await read(proxyFileName)]
+  const files = { ...(redirects && { _redirects: redirects }), ...(proxy && { [proxyFileName]: proxy }) }
+  const feature = newFeatureOf(readRules(files).rules)
+  if (feature === undefined) return
+  const earlier = (await edgeReports(network)).filter(({ status }) => status && !status.content.enforcesRules)
+  if (earlier.length === 0) return
+  const addresses = earlier.slice(0, 8).map(({ edge }) => edge.address).join(', ')
+  throw new Fault('publish/unsupported', `these edges run release 0.4.0 or earlier, which lacks ${feature}: ${addresses}`, {
+    meaning: 'Their visitors would get errors. The site is unchanged.',
+    hint: 'Upgrade them first, or accept that with --allow-earlier-edges.',
+  })
+}
+
+/** Names what the rule files use that release 0.4.0 lacks. */
+export function newFeatureOf({ redirects, proxy }: SiteRules): string | undefined {
+  const listed = [...(proxy?.origins.values() ?? [])]
+  if ([...redirects.origins, ...listed.flatMap(({ fallbacks }) => fallbacks)].some(tunnelIn))
+    return 'tunnels as origins'
+  return listed.some(({ buffer }) => buffer !== undefined) ? `"buffer" in ${proxyFileName}` : undefined
 }

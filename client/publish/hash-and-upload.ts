@@ -11,12 +11,13 @@ import { addressesOf, type Network, type NetworkEdge } from '../network-profile.
 import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { edgeReports, requireLive } from '../status.ts'
-import { isCodePrivate } from './earlier-edges.ts'
+import { isCodePrivate, requireSupported } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
 import type { PrivateValueOptions } from './private-values.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
 import type { StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
@@ -81,6 +82,7 @@ export async function storeFolder(
   stack: AsyncDisposableStack,
 ): Promise<StoredFolder> {
   const { name, imported, edges } = await importFor(request)
+  if (isLive) await requireSupported(request, localTree(imported).get, imported.root)
   const summary = summaryOf(name, imported)
   const session = stack.use(await openSession(request, edges))
   const sameKey = request.newKey ? undefined : request.siteKey

@@ -13,6 +13,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
+import { requireSupported } from './earlier-edges.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { type LiveVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { sealPrivateFiles } from './seal-private-files.ts'
@@ -51,6 +52,7 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   const stored = await version.ensureStored()
   await session.keepProtection(owned, cid)
   using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
+  await requireSupported(request, blocks.get, cid)
   const { keyId, hasFunctions } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
   const live = await goLiveIfWorking(session, { ...stored, name: owned, root, hasFunctions }, request, () =>
