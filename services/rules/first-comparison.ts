@@ -48,8 +48,10 @@ export class FirstComparison {
     this.#beganAt ??= clock.now()
     const outcomes = await this.#compareWith(partners.slice(0, partnersMax))
     this.isDone ||= outcomes.includes('current') || outcomes.every(outcome => outcome === 'complete')
-    if (this.isDone || outcomes.includes('partial')) return
+    if (this.isDone) return
     const hasRules = !this.#isNew || outcomes.includes('complete')
+    // A stranger's edge can make every comparison run out of time, which would keep all sites closed.
+    if (outcomes.includes('partial') && (this.#host.isPrivateNetwork || !hasRules)) return
     const hasLiveFailed = outcomes.slice(0, live.length).includes('failed')
     if (!hasRules && hasLiveFailed) return
     this.isDone = clock.now() - this.#beganAt >= patienceMs[hasRules && !hasLiveFailed ? 'short' : 'long']

@@ -10,6 +10,7 @@ import { callRoute } from '../../edge/testing-routes.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import { bob, type TestEdgeOptions, TestNetwork } from '../testing-host.ts'
+import { FirstComparison } from './first-comparison.ts'
 import { ruleRoutes } from './rule-routes.ts'
 import { requireRoom } from './rule-statements.ts'
 import { RuleStore } from './rules.ts'
@@ -158,4 +159,16 @@ test('damaged rules close all sites, and an edge of a release without rules does
   assert.equal(damaged.announced.at(-1), 'unknown')
   await start(1)
   await until(() => damaged.ids() === 'a')
+})
+
+test("a comparison that never ends is awaited only at a team's own edge", async () => {
+  for (const isPrivate of [true, false]) {
+    const { network } = setUp(isPrivate)
+    network.start(1)
+    const first = new FirstComparison(network.start(2), async () => 'partial')
+    await first.attempt()
+    await network.pass(10_000, 1000)
+    await first.attempt()
+    assert.equal(first.isDone, !isPrivate)
+  }
 })
