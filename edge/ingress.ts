@@ -156,7 +156,7 @@ export function createIngress(options: IngressOptions): Handler {
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
       access,
-      functions(options.functions, isByHash, suffixes),
+      functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),
       allowedMethods(),
       fileOrRedirect(versions, securityFields, pull),

@@ -23,6 +23,7 @@ import {
 import { withClientTag, withOriginTags } from '../sites/coded-tags.ts'
 import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
+import type { FindRules } from './site-rules.ts'
 
 /** Name of the edge in Via and CDN-Loop. */
 const proxyName = 'inxt'
@@ -33,9 +34,10 @@ export function functions(
   service: SiteFunctions | undefined,
   isByHash: (host: string) => boolean,
   suffixes: readonly string[],
+  findRules: FindRules,
 ): IngressStep {
   if (service === undefined) return (context, next) => next(context)
-  const answer = answerByFunction(service, suffixes)
+  const answer = answerByFunction(service, suffixes, findRules)
   return (context, next) => {
     if (context.request.isForFiles || context.isInert) return next(context)
     const site = required(context, 'site')
@@ -64,6 +66,7 @@ const source = () => ({ from: 'function' }) as const
 export function answerByFunction(
   service: SiteFunctions,
   suffixes: readonly string[],
+  findRules?: FindRules,
 ): (context: RequestContext, route: string) => Answer {
   return (context, route) => {
     const { request, password } = context
@@ -75,7 +78,9 @@ export function answerByFunction(
       source,
       failure: answer.status >= 500 ? failureBehind(answer) : undefined,
     })
-    const visit = context.rules?.redirects.origins.length ? visitOf(context) : undefined
+    const set = request.filesOf ? undefined : findRules?.(context)
+    const protectsFiles = typeof set === 'object' && set.dependsOnPaths
+    const visit = protectsFiles || context.rules?.redirects.origins.length ? visitOf(context) : undefined
     return Promise.resolve(
       andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
         service.request(
@@ -97,7 +102,10 @@ export function answerByFunction(
 function visitOf(context: RequestContext): Visit {
   const { client, secure, version, addedFields = [] } = context.request
   const host = formatAuthority(required(context, 'authority'))
-  return { client, secure, version, host, addedNames: addedFields.map(([name]) => name.toLowerCase()) }
+  const addedNames = addedFields.map(([name]) => name.toLowerCase())
+  const { logins, isVersionHost } = context
+  const admission = context.request.filesOf ? undefined : { logins, isVersionHost }
+  return { client, secure, version, host, addedNames, admission }
 }
 
 function failureBehind({ fields }: OriginAnswer): string | undefined {

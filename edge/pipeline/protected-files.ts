@@ -28,9 +28,11 @@ export function protectedFiles(
     })
   }
   return (context, next) => {
-    if (context.request.isForFiles || context.request.filesOf || hasOneName(context)) return next(context)
+    const { isForFiles, filesOf, admission } = context.request
+    if (((isForFiles || filesOf) && !admission) || hasOneName(context)) return next(context)
     const set = find(context)
     if (set === 'unknown') return rulesUnknown()
+    if (admission) return guardFile(guard, set, { ...context, ...admission }, next)
     return guardFile(guard, set, context, guard.sources.isTeam() ? admitted => inTeam(admitted, next) : next)
   }
 }

@@ -29,7 +29,7 @@ export type FindRules = (context: RequestContext) => RuleSet | 'unknown' | undef
 
 export function findRules({ rulesOf }: Sites, isByHash: (host: string) => boolean): FindRules {
   return context => {
-    if (rulesOf === undefined || context.request.isForFiles || context.request.filesOf) return undefined
+    if (rulesOf === undefined) return undefined
     const { label, sequence } = required(context, 'site')
     if (sequence === 0 && isByHash(required(context, 'authority').host)) return undefined
     const rules = rulesOf(label)
@@ -42,6 +42,7 @@ export const rulesUnknown = (): IngressResponse =>
 
 export function siteRules(find: FindRules, guard: AccessGuard): IngressStep {
   return (context, next) => {
+    if (context.request.isForFiles || context.request.filesOf) return next(context)
     const set = find(context)
     if (set === undefined) return next(context)
     if (set === 'unknown') return rulesUnknown()

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { noBody } from '../../edge/semantics/body.ts'
+import type { SiteFunctions } from '../../edge/dependencies.ts'
+import { startEdge } from '../../edge/io/testing-proxy.ts'
+import { chunksOf, noBody } from '../../edge/semantics/body.ts'
 import { emptyResponse, type Field, type IngressRequest } from '../../edge/semantics/message.ts'
 import { visitField } from './runtime-fields.ts'
-import { assetsOf } from './site-assets.ts'
+import { assetsOf, type Pipeline } from './site-assets.ts'
 import { visitToken } from './visit-token.ts'
 
 const key = new Uint8Array(32)
@@ -48,4 +50,29 @@ test('a function cannot invent a visitor, or use one of another version', async 
     const { client, fields } = await passOn([visitField, sent])
     assert.deepEqual([client, fields], ['', [['Host', 'shop.inxt']]])
   }
+})
+
+test('behind middleware, a rule protects a file at its clean URL and behind a rewrite', async t => {
+  let pipeline: Pipeline
+  const functions: SiteFunctions = {
+    connect: handler => void (pipeline = { handler, now: Date.now }),
+    find: () => ({ match: () => ({ route: '{}' }), answersRest: false }),
+    secretsOf: () => ({ values: { USERS: 'shared' } }),
+    async request(_site, _route, { method, path, fields, visit, signal }) {
+      const sent: Field[] = visit ? [...fields, [visitField, visitToken(key, site, visit)]] : [...fields]
+      const assets = assetsOf(pipeline, 'shop.cdn.example.org', site, key)
+      const answer = await assets({ method, url: path, fields: sent, body: noBody, signal })
+      const body = chunksOf(answer.body ?? noBody)
+      return { status: answer.status, fields: answer.fields ?? [], body, trailers: () => [], ended: Promise.resolve() }
+    },
+  }
+  const { send } = await startEdge(t, {
+    files: { 'plan.html': 'secret', 'home.html': 'open', _redirects: '/open /plan.html 200' },
+    rules: [{ action: 'password', secret: 'USERS', when: { paths: ['/plan.html'] } }],
+    ingress: { functions },
+  })
+  const login = { headers: { authorization: `Basic ${btoa('ann:shared')}` } }
+  for (const path of ['/plan.html', '/plan', '/open'])
+    assert.deepEqual([path, (await send(path)).status, (await send(path, login)).text], [path, 401, 'secret'])
+  assert.equal((await send('/home')).text, 'open')
 })
