@@ -52,7 +52,7 @@ import { withFailurePage } from './proxy/failure-page.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
-import { AccessGuard, type CountryOf } from './rules/access-guard.ts'
+import { AccessGuard, type CountryOf, type HasCertificate } from './rules/access-guard.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
@@ -98,6 +98,7 @@ export interface IngressOptions {
   readonly httpsPort?: number
   /** Whether domains outside the suffixes lack certificates, as with a local authority. */
   readonly hasPlainDomains?: boolean
+  readonly hasCertificate?: HasCertificate
   /** Value of `X-Inxt-Edge`; printable ASCII. */
   readonly edgeName?: string
   /** Response for paths of the edge's own address that no route handles. */
@@ -122,12 +123,12 @@ export function createIngress(options: IngressOptions): Handler {
   const versions = options.versions ?? new SiteVersions(content)
   const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
   const pull = withFailurePage(limitPreviews(byName, sites, ruleCache), versions, content)
-  const { countryOf, httpsPort = 0, hasPlainDomains, privacy } = options
+  const { countryOf, httpsPort = 0, hasPlainDomains, hasCertificate, privacy } = options
   const httpsPortOf = (host: string): number =>
     hasPlainDomains && !suffixes.some(suffix => host.endsWith(`.${suffix}`)) ? 0 : httpsPort
   const isTeam = (): boolean => privacy?.isTeam() === true
   const guard = new AccessGuard(
-    { secretsOf: options.functions?.secretsOf, countryOf, isByHash, isTeam, httpsPortOf, pull: byName },
+    { secretsOf: options.functions?.secretsOf, countryOf, isByHash, isTeam, httpsPortOf, hasCertificate, pull: byName },
     options.accessRates,
   )
   const access = accessRules(guard, httpsPort, atEdge)

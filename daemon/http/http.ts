@@ -114,6 +114,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     }),
     countryOf: sources.countryOfClient.awaited,
     httpsPort: settings['http.tlsPort'],
+    hasCertificate: async host => (await certificates?.find(host)) !== undefined,
     hasPlainDomains: settings['certificates.authority'] === 'local',
     functions: services.functions,
     findTunnelled(host, client) {

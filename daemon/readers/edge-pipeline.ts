@@ -30,10 +30,11 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     openReaderContent(context),
     hasApplications ? openReaderApplications(context) : undefined,
   ])
-  const [{ findVersion, mayRun, keepsFiles, accessTo, isServed, challenges }, functions] = await Promise.all([
+  const [decisions, functions] = await Promise.all([
     openDecisions(link, hosts),
     hasFunctions ? openReaderFunctions(context, { countryOf }) : undefined,
   ])
+  const { findVersion, mayRun, keepsFiles, accessTo, isServed, challenges, hasCertificate } = decisions
   const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
   const origins = await openReaderOrigins(context, {
     isOurs: address => hosts.edgeAddresses.has(address),
@@ -92,6 +93,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     meter,
     httpsPort: settings['http.tlsPort'],
     hasPlainDomains: settings['certificates.authority'] === 'local',
+    hasCertificate,
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })

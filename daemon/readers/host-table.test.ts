@@ -101,6 +101,7 @@ test('a version comes with the live one and ends when revoked; a link is checked
     mayRun: async () => true,
     keepsFiles: () => true,
     isServed: () => true,
+    hasCertificate: () => true,
     challenges: async () => undefined,
   })
   const { findVersion, accessTo } = await openDecisions(link, table)

@@ -48,6 +48,7 @@ export function shareSites(
     ...sites,
     isServed: root => subdomains?.isServed(root) === true,
     accessTo: (hostLabel, tokens, request) => privacy.accessTo(hostLabel, tokens, request),
+    hasCertificate: async host => (await certificates?.find(host)) !== undefined,
     challenges: async (host, token) => certificates?.challengeText(host, token),
   })
   sources.otherVersions.onNote(revoke)

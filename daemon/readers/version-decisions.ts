@@ -11,6 +11,7 @@ import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { Privacy, Site, Sites } from '../../edge/dependencies.ts'
 import { createPacer } from '../../edge/io/workers/pacer.ts'
 import type { AcmeChallenges } from '../../edge/pipeline/acme-challenge.ts'
+import type { HasCertificate } from '../../edge/rules/access-guard.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import type { HostTable } from './host-table.ts'
 
@@ -18,6 +19,7 @@ export interface Decisions extends Required<Pick<Sites, 'findVersion' | 'mayRun'
   readonly isServed: (root: string) => boolean | Promise<boolean>
   readonly accessTo: Privacy['accessTo']
   readonly challenges: AcmeChallenges
+  readonly hasCertificate: HasCertificate
 }
 
 type Kind = keyof Decisions
@@ -78,6 +80,7 @@ export async function openDecisions(link: Link, hosts: HostTable): Promise<Decis
         ? ask('accessTo', hostLabel, tokens, { client })
         : access
     },
+    hasCertificate: host => leased('hasCertificate', host),
     challenges: (host, token) => ask('challenges', host, token),
   }
 }

@@ -31,6 +31,9 @@ import type { RuleSet } from './rule-set.ts'
 /** Returns the country code of an address, or undefined if it is unknown. Rejects with a Fault without a database. */
 export type CountryOf = (address: string) => string | undefined | Promise<string | undefined>
 
+/** Whether a TLS handshake for the host would get a certificate. */
+export type HasCertificate = (host: string) => boolean | Promise<boolean>
+
 export interface AccessSources {
   readonly secretsOf: SecretsOf | undefined
   readonly countryOf: CountryOf | undefined
@@ -38,6 +41,7 @@ export interface AccessSources {
   readonly isTeam: () => boolean
   /** Returns 0 for a host without HTTPS. */
   readonly httpsPortOf: (host: string) => number
+  readonly hasCertificate: HasCertificate | undefined
   readonly pull: OriginPull
 }
 
@@ -145,7 +149,11 @@ export class AccessGuard {
     const password = context.password ?? fieldValue(request.fields, 'authorization')
     return this.#checkPassword(context, effect.secret, password).then(refusal => {
       // Scripts that send the password of a `_proxy.json` over HTTP without being asked go on working.
-      if (refusal !== undefined) return refusal.status === 401 ? (upgrade ?? refusal) : refusal
+      if (refusal?.status === 401 && upgrade !== undefined) {
+        const hasHttps = this.sources.hasCertificate?.(required(context, 'authority').host) ?? true
+        return andThen(hasHttps, has => (has ? upgrade : refusal))
+      }
+      if (refusal !== undefined) return refusal
       const fields = request.fields.filter(([name]) => !isNamed(name, 'authorization'))
       return onward({ ...context, password, request: withChanges(request, { fields }) })
     })
