@@ -128,7 +128,15 @@ export function createIngress(options: IngressOptions): Handler {
     hasPlainDomains && !suffixes.some(suffix => host.endsWith(`.${suffix}`)) ? 0 : httpsPort
   const isTeam = (): boolean => privacy?.isTeam() === true
   const guard = new AccessGuard(
-    { secretsOf: options.functions?.secretsOf, countryOf, isByHash, isTeam, httpsPortOf, hasCertificate, pull: byName },
+    {
+      secretsOf: options.functions?.secretsOf,
+      countryOf,
+      isByHash,
+      isTeam,
+      httpsPortOf,
+      hasCertificate,
+      pull: byName,
+    },
     options.accessRates,
   )
   const access = accessRules(guard, httpsPort, atEdge)

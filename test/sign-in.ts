@@ -125,7 +125,8 @@ test('a server behind a router', async t => {
     socket.on('error', () => {}).on('end', () => socket.destroy())
     socket.on('close', () => origin.server.emit('left'))
   })
-  const register = `service register nas --type inxt-origin --port ${new URL(origin.url).port} --under home --through-edge`
+  const originPort = new URL(origin.url).port
+  const register = `service register nas --type inxt-origin --port ${originPort} --under home --through-edge`
   const openTunnel = () =>
     start(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...wordsOf(register)], async output => {
       if (!output.includes('tunnel:nas\n')) return false

@@ -77,7 +77,10 @@ export async function isCodePrivate(request: CodeRequest): Promise<boolean> {
 
 /** Stops a version that would fail at an edge of 0.4.0. Fault publish/unsupported. */
 export async function requireSupported(
-  { network, allowEarlierEdges }: { readonly network: Network; readonly allowEarlierEdges?: boolean | undefined },
+  {
+    network,
+    allowEarlierEdges,
+  }: { readonly network: Network; readonly allowEarlierEdges?: boolean | undefined },
   get: GetBlock,
   root: CID,
 ): Promise<void> {
@@ -89,11 +92,18 @@ export async function requireSupported(
   if (feature === undefined) return
   const earlier = (await edgeReports(network)).filter(({ status }) => status && !status.content.enforcesRules)
   if (earlier.length === 0) return
-  const addresses = earlier.slice(0, 8).map(({ edge }) => edge.address).join(', ')
-  throw new Fault('publish/unsupported', `these edges run release 0.4.0 or earlier, which lacks ${feature}: ${addresses}`, {
-    meaning: 'Their visitors would get errors. The site is unchanged.',
-    hint: 'Upgrade them first, or accept that with --allow-earlier-edges.',
-  })
+  const addresses = earlier
+    .slice(0, 8)
+    .map(({ edge }) => edge.address)
+    .join(', ')
+  throw new Fault(
+    'publish/unsupported',
+    `these edges run release 0.4.0 or earlier, which lacks ${feature}: ${addresses}`,
+    {
+      meaning: 'Their visitors would get errors. The site is unchanged.',
+      hint: 'Upgrade them first, or accept that with --allow-earlier-edges.',
+    },
+  )
 }
 
 /** Names what the rule files use that release 0.4.0 lacks. */

@@ -115,7 +115,10 @@ test('a password is asked for only over HTTPS, where the host has it', async t =
   const [ingress, access] = [{ httpsPort: 443 }, [{ path: '/*', passwordSecret: 'USERS' }]]
   await (await start(t, [password], { ingress })).expect(['/', 308], ['/', 308, login])
   await (await start(t, [], { ingress, access })).expect(['/', 308], ['/', 200, login])
-  await (await start(t, [], { ingress: { ...ingress, hasCertificate: async () => false }, access })).expect(['/', 401])
+  await (await start(t, [], { ingress: { ...ingress, hasCertificate: async () => false }, access })).expect([
+    '/',
+    401,
+  ])
   const local = await start(t, [password], { ingress: { ...ingress, hasPlainDomains: true } })
   await local.expect(['/', 401], ['/', 308, earlierVersion])
 })

@@ -12,7 +12,7 @@ import { type Field, fieldLines, fieldValue, type IngressRequest, type Tunnel } 
 import { targetLengthMax } from '../semantics/request-target.ts'
 
 /** What an origin learns of a visitor from the edge. */
-export interface Visit extends Pick<IngressRequest, 'client' | 'secure' | 'version'> {
+export interface Visit extends Pick<IngressRequest, 'client' | 'secure' | 'version' | 'admission'> {
   readonly host: string
   /** Names of the request's `addedFields`, in lower case. */
   readonly addedNames: readonly string[]

@@ -40,7 +40,9 @@ export interface IngressRequest {
   /** A function of the site or another edge sent this request, so neither functions nor rules of access apply. */
   readonly isForFiles?: boolean
   /** Progress of a visitor whose request a function passes on. The site's rules still protect the file that answers. */
-  readonly admission?: { readonly logins?: readonly string[] | undefined; readonly isVersionHost?: boolean | undefined } | undefined
+  readonly admission?:
+    | { readonly logins?: readonly string[] | undefined; readonly isVersionHost?: boolean | undefined }
+    | undefined
   /** Another edge has checked the link to the preview, or a function of a preview sent the request. */
   readonly isFromTeam?: boolean
   /** Another edge uses this one as its shield, and wants the response as the cache has it. */

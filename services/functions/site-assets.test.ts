@@ -63,7 +63,13 @@ test('behind middleware, a rule protects a file at its clean URL and behind a re
       const assets = assetsOf(pipeline, 'shop.cdn.example.org', site, key)
       const answer = await assets({ method, url: path, fields: sent, body: noBody, signal })
       const body = chunksOf(answer.body ?? noBody)
-      return { status: answer.status, fields: answer.fields ?? [], body, trailers: () => [], ended: Promise.resolve() }
+      return {
+        status: answer.status,
+        fields: answer.fields ?? [],
+        body,
+        trailers: () => [],
+        ended: Promise.resolve(),
+      }
     },
   }
   const { send } = await startEdge(t, {

@@ -1,6 +1,6 @@
 // Connects a site to the machine behind a router that is its origin `tunnel:NAME`.
 //
-//   visitor ─► any edge ─► channel ─► an edge with the tunnel ◄─ `inxt service register --type inxt-origin --through-edge`
+//   visitor ─► any edge ─► channel ─► an edge with the tunnel ◄─ `inxt service register --type inxt-origin`
 //
 // Such a tunnel has no host of its own, so every request has passed the rules of its site.
 
