@@ -17,6 +17,9 @@ const filesMax = Math.min(2048, openFilesMax() / 8)
 /** This share of the disk stays free for the blocks of sites. */
 const spareShareDefault = 0.2
 
+/** A file has this name until it is unlinked. Backups know the prefix (daemon/backup/data-files.ts). */
+const newPathIn = (folder: string): string => join(folder, `inxt-response-${randomUUID()}`)
+
 export function createBodyFiles(
   bytesMax: number,
   folder = tmpdir(),
@@ -57,7 +60,7 @@ const spoolSpareBytes = 512 * 1024 * 1024
 
 /** Unlike a plain descriptor, a file handle is closed when its thread ends. */
 export function createSpoolFile(folder = tmpdir()): SpoolFile {
-  const path = join(folder, `inxt-body-${randomUUID()}`)
+  const path = newPathIn(folder)
   const opened = open(path, 'wx+', 0o600)
   const unnamed = opened.then(file => unlink(path).then(() => file))
   return {
@@ -91,7 +94,7 @@ function hasSpace(folder: string, sizeBytes: number, spareShare: number): boolea
 }
 
 function openUnnamed(folder: string): number | undefined {
-  const path = join(folder, `inxt-response-${randomUUID()}`)
+  const path = newPathIn(folder)
   try {
     const descriptor = openSync(path, 'wx+', 0o600)
     unlinkSync(path)
