@@ -78,23 +78,24 @@ test('the whole crowd gets the stale page after one failed request', async () =>
   assert.deepEqual(await crowd(), [1, 1])
 })
 
-test('a cacheable stream without an end holds up others once', async () => {
-  async function* radio(): AsyncGenerator<Uint8Array> {
-    yield bytes('la')
-    await new Promise(() => {})
-  }
-  const { send, pass, forwarded } = createTestCache(() => ({
-    ...cacheable(''),
-    body: radio(),
-    sizeBytes: undefined,
-  }))
-  await send('/')
-  const second = send('/')
-  pass(5000)
-  await second
-  await send('/')
-  assert.equal(forwarded.length, 3)
-})
+for (const [type, waitMs] of Object.entries({ 'audio/mpeg': 5000, 'application/json': 30_000 }))
+  test(`a cacheable stream of ${type} without an end holds up others once`, async () => {
+    async function* radio(): AsyncGenerator<Uint8Array> {
+      yield bytes('la')
+      await new Promise(() => {})
+    }
+    const { send, pass, forwarded } = createTestCache(() => ({
+      ...cacheable('', ['Content-Type', type]),
+      body: radio(),
+      sizeBytes: undefined,
+    }))
+    await send('/')
+    const second = send('/')
+    pass(waitMs)
+    await second
+    await send('/')
+    assert.equal(forwarded.length, 3)
+  })
 
 test('a fetch that comes back through another edge does not wait for itself', async () => {
   const cache: ReturnType<typeof createTestCache> = createTestCache(async ({ fields }) =>
@@ -103,4 +104,13 @@ test('a fetch that comes back through another edge does not wait for itself', as
   const first = cache.get('/')
   cache.pass(5000)
   assert.equal((await first).text, 'page')
+})
+
+test('a visitor with a cookie is answered although the long poll of another one never ends', async () => {
+  let count = 0
+  const { get, pass } = createTestCache(() => (count++ === 0 ? new Promise<never>(() => {}) : personal()))
+  void get('/poll', ...withCookie(1))
+  const second = get('/poll', ...withCookie(2))
+  pass(30_000)
+  assert.equal((await second).text, 'page')
 })

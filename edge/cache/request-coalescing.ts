@@ -23,7 +23,7 @@ import { freshnessOf, type Heuristic } from './response-age.ts'
 import type { Store } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
-import { forbidsStoring, hasStatedLifetime, isCookie, storable } from './storable.ts'
+import { forbidsStoring, hasCredentials, hasStatedLifetime, isCookie, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -80,8 +80,8 @@ interface PassedOutcome {
 /** Why a request did not get the response that it waited for. A list has the fields by which that one varies. */
 type Missed = 'failed' | 'late' | readonly string[]
 
-/** Wait for a response that may be personal, or may never be complete. nginx's proxy_cache_lock has the same. */
-const doubtfulWaitMs = 5000
+/** Limits of waits that may be in vain. The short one is that of nginx's proxy_cache_lock. */
+const waitMs = { short: 5000, long: 30_000 }
 /** A request is forwarded after it has waited in vain for this many others. */
 const waitsMax = 3
 
@@ -271,8 +271,6 @@ export class RequestCoalescer {
     { wasShared, mayBeAwaited }: { readonly wasShared: boolean; readonly mayBeAwaited: boolean },
   ): Promise<StoredOutcome | Missed> {
     const { store, now } = this.#options
-    // RFC 9111 §3.5: the response is private unless the origin says otherwise.
-    const isAuthorized = hasField(request.fields, 'authorization')
     const deadlines: { head?: number; body?: number } = {}
     const cancelled = orCancelled(new Promise<never>(() => {}), cancellationOf(request))
     cancelled.catch(() => {})
@@ -292,12 +290,12 @@ export class RequestCoalescer {
       if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
       const head = result === 'pending' ? undefined : result.announced
       if (head !== undefined && !this.#suitsWaiter(head, request)) return head.names
-      const isDoubtful =
-        head === undefined ? mayBeAwaited || (isAuthorized && !wasShared) : mayBeEndless(head) && !wasShared
-      const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + doubtfulWaitMs) - now()
-      if (isDoubtful && leftMs <= 0) return 'late'
+      const limitMs =
+        head === undefined && mayBeAwaited ? waitMs.short : waitLimitMs(request, head, wasShared)
+      const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + limitMs) - now()
+      if (leftMs <= 0) return 'late'
       const next = Promise.race([changed, cancelled])
-      await (isDoubtful ? within(this.#options, leftMs, next) : next)
+      await (Number.isFinite(leftMs) ? within(this.#options, leftMs, next) : next)
     }
   }
 
@@ -423,7 +421,15 @@ const unstorableSharing = (status: number): Sharing => (status < 400 ? 'private'
 const asksForEvents = ({ fields }: IngressRequest): boolean =>
   fieldValue(fields, 'accept') === 'text/event-stream'
 
-/** For a body of unknown length. Documents end, while radio and logs may not. */
+/** Limits the wait for the head of a response or, once `head` has arrived, for its body of unknown length. */
+function waitLimitMs(request: IngressRequest, head: Head | undefined, wasShared: boolean): number {
+  if (head !== undefined) return !wasShared && mayBeEndless(head) ? waitMs.short : waitMs.long
+  if (wasShared || !hasCredentials(request.fields)) return Number.POSITIVE_INFINITY
+  // RFC 9111 §3.5: with Authorization, the response is private unless the origin says otherwise.
+  return hasField(request.fields, 'authorization') ? waitMs.short : waitMs.long
+}
+
+/** For a body of unknown length. Most documents end, while radio and logs may not. */
 const mayBeEndless = ({ fields }: Head): boolean =>
   !/^[^;]*[/+](html|xml|json)\s*(;|$)/i.test(fieldValue(fields, 'content-type') ?? '')
 
