@@ -23,7 +23,15 @@ function countingFiles(limits: Partial<Buffers> = {}) {
 /** Sends half of a body to an origin that returns it. */
 async function beginUpload(t: TestContext, site: TestSite, headers = {}) {
   const { url: origin, seen } = await startOrigin(t, async (from, to) => to.end(await buffer(from)))
-  const { port, send, counts } = await startEdge(t, { origin, ...site })
+  const timers = new Set<() => void>()
+  const after = (_: number, action: () => void) => {
+    timers.add(action)
+    return () => timers.delete(action)
+  }
+  const passTime = (): void => {
+    for (const action of [...timers]) if (timers.delete(action)) action()
+  }
+  const { port, send, counts } = await startEdge(t, { origin, ...site, pull: { ...site.pull, after } })
   const to = { host: '127.0.0.1', port, agent: false }
   const upload = request({ ...to, method: 'POST', headers: { host: 'shop.example', ...headers } })
   upload.on('error', () => {}).write(half)
@@ -31,7 +39,7 @@ async function beginUpload(t: TestContext, site: TestSite, headers = {}) {
     const [response] = await once(upload.end(half), 'response')
     assert.ok((await buffer(response)).equals(Buffer.concat([half, half])))
   }
-  return { upload, finish, seen, send, counts }
+  return { upload, finish, seen, send, counts, passTime }
 }
 
 test('an upload reaches the origin when it is complete, with its length', async t => {
@@ -44,6 +52,26 @@ test('an upload reaches the origin when it is complete, with its length', async 
     await finish()
     assert.equal(seen[1]!.headers['content-length'], '600000')
     await eventually('the file is closed', () => files.size === 0)
+  }
+})
+
+test('an upload that pauses is streamed, because its client may be waiting for the response', async t => {
+  const { finish, seen, passTime } = await beginUpload(t, {})
+  await eventually('the request arrives', () => {
+    passTime()
+    return seen.length === 1
+  })
+  await finish()
+})
+
+test('a form, or an upload with a length, is buffered despite a pause', async t => {
+  for (const headers of [{ 'content-type': 'multipart/form-data' }, { 'content-length': 600_000 }]) {
+    const { files, pull } = countingFiles()
+    const { finish, seen, send, passTime } = await beginUpload(t, { pull }, headers)
+    await eventually('the body is in a file', () => files.size === 1)
+    for (let i = 0; i < 10; i++) await send('/').then(passTime)
+    assert.equal(seen.length, 10)
+    await finish()
   }
 })
 

@@ -3,6 +3,7 @@
 // A request is sent once its body has arrived, and with its length, without which Django reads no body. A response is
 // read ahead of a slow reader. Whatever exceeds the limits is streamed.
 
+import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
@@ -43,6 +44,9 @@ const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
 const unreadMsMax = 600_000
 /** Messages of these types are meant to be read as they arrive. */
 const streamTypes = /^(text\/event-stream|application\/connect\+|multipart\/x-mixed-replace)/i
+const formTypes = /^(multipart\/form-data|application\/x-www-form-urlencoded)/i
+/** A client that sends nothing in such an interval may be waiting for the response. */
+const pauseMs = 5000
 
 export function withBuffering(origin: Origin, site: string, options: BufferingOptions): Origin {
   const { buffers, counts, meter, after } = options
@@ -70,7 +74,7 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     const body = new Spool(source[Symbol.asyncIterator](), uploads, cancellation)
     let outcome: Outcome = { failure: 'broken', what: 'the body of the request did not arrive completely' }
     try {
-      const state = await body.filled
+      const state = await (mayBeTwoWay(request.fields) ? filledOrPaused(body, after) : body.filled)
       if (cancellation.reason !== undefined) throw cancellation.reason
       const getsLength = state === 'whole' && !hasField(request.fields, 'content-length')
       const length: Field[] = getsLength ? [['Content-Length', String(body.receivedBytes)]] : []
@@ -90,6 +94,18 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
         ? send(request)
         : upload(request, body)
     },
+  }
+}
+
+const mayBeTwoWay = (fields: readonly Field[]): boolean =>
+  !hasField(fields, 'content-length') && !formTypes.test(fieldValue(fields, 'content-type') ?? '')
+
+async function filledOrPaused(body: Spool, after: Clock['after']) {
+  for (;;) {
+    const before = body.receivedBytes
+    const state = await within({ after }, pauseMs, body.filled)
+    if (state !== undefined) return state
+    if (body.receivedBytes === before) return 'paused'
   }
 }
 
