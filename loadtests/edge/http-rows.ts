@@ -48,14 +48,22 @@ export class HttpRows {
       this.#row('http1', 'the same over HTTP/1.1', async at =>
         this.#h2load(at, 'images', await images(), ['--h1', '-c4']),
       ),
-      this.#row('rules', '`files` with 100 rules and 10,000 blocked addresses; nginx has none', async at => {
-        const paths = await images()
-        await this.#once('rules', async () => {
-          await this.#network.publish(this.#folder('images'), 'guarded')
-          await this.#network.addRules('guarded', measuredRules)
-        })
-        return this.#h2load(at, at.address === this.#network.address ? 'guarded' : 'images', paths)
-      }),
+      {
+        name: 'rules',
+        traffic: '`files` with 100 rules and 10,000 blocked addresses, beside a site without',
+        peer: 'itself',
+        hasNoBaseline: true,
+        prepare: async () => {
+          const paths = await images()
+          await this.#once('rules', async () => {
+            await this.#network.publish(this.#folder('images'), 'guarded')
+            await this.#network.addRules('guarded', measuredRules)
+          })
+          const at = this.#network
+          const contender = (site: string) => ({ pid: at.pid, drive: this.#h2load(at, site, paths) })
+          return { edge: contender('guarded'), peer: contender('images') }
+        },
+      },
       this.#row('disk', '16,000 such files, which the memory cannot hold', async at => {
         const paths = await this.#site('archive', folder => writeImages(folder, 16_000, this.#random))
         return this.#h2load(at, 'archive', paths)

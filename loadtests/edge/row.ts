@@ -15,6 +15,8 @@ export interface Row {
   readonly peer: string
   /** Whether the time of child processes is left out. */
   readonly omitsChildren?: boolean
+  /** Whether the row needs a feature that earlier releases lack. */
+  readonly hasNoBaseline?: boolean
   /** Publishes what the row needs, and starts the peer on core 0. */
   prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender }>
 }
@@ -51,7 +53,10 @@ interface Rounds {
 
 /** `baseline` is the same row in the network of another build. */
 export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline?: Row): Promise<Figures> {
-  const [{ edge, peer }, other] = await Promise.all([row.prepare(), baseline?.prepare()])
+  const [{ edge, peer }, other] = await Promise.all([
+    row.prepare(),
+    row.hasNoBaseline ? undefined : baseline?.prepare(),
+  ])
   for (const contender of [other?.edge, edge, peer]) if (contender) await warmUp(contender)
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
   const measure = async (contender: Contender) => {
