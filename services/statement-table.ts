@@ -28,6 +28,8 @@ export interface StatementKind<S> {
   /** Returns false for a statement that will never count again. */
   isNeeded(label: string, statement: S): boolean
   onAdded?(label: string, statement: S): void
+  /** Called for a valid, new statement of another edge that does not fit into the table. */
+  onNoRoom?(label: string, statement: S): void
   /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
   readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
 }
@@ -190,18 +192,28 @@ class KindRows<S> implements Statements<S> {
 
   add(label: string, json: unknown, isVouched = false): Verdict {
     this.requireIntact()
-    return this.addFromEdge(label, json, isVouched)
+    return this.#add(label, json, isVouched)
   }
 
   addFromEdge(label: string, json: unknown, isVouched: boolean): Verdict {
+    return this.#add(label, json, isVouched, this.#kind.onNoRoom)
+  }
+
+  #add(label: string, json: unknown, isVouched: boolean, onNoRoom?: StatementKind<S>['onNoRoom']): Verdict {
     const kind = this.#kind
     const statement = parse(kind.schema, json, 'bytes/malformed', 'the statement') as S
     const row = rowOf(kind.name, label, statement)
     if (this.#index.get(row.id) !== undefined) return 'old'
     const subject = kind.subjectOf(statement)
-    this.#requireRoom(row, this.#names.get(label)?.get(subject))
+    const hasRoom = this.#hasRoom(row, this.#names.get(label)?.get(subject))
+    const full = () => new Fault('store/full', `this edge has no room for more ${kind.name} of ${label}`)
+    if (!hasRoom && onNoRoom === undefined) throw full()
     const verdict = kind.judge(label, statement, this.get(label, subject))
     if (verdict === 'old' || (verdict === 'unproven' && !isVouched)) return verdict
+    if (!hasRoom) {
+      onNoRoom?.(label, statement)
+      throw full()
+    }
     this.#put(label, subject, row)
     this.#file!.write()
     kind.onAdded?.(label, statement)
@@ -228,16 +240,16 @@ class KindRows<S> implements Statements<S> {
     }
   }
 
-  #requireRoom({ label, text }: Row, replaced: Row | undefined): void {
+  /** Fault bytes/too-large. */
+  #hasRoom({ label, text }: Row, replaced: Row | undefined): boolean {
     const { bytesMax = kindBytesMax } = this.#options
     const { bytesMax: ownBytesMax = statementBytesMax } = this.#kind
     if (Buffer.byteLength(text) > ownBytesMax)
       throw new Fault('bytes/too-large', `a statement may have ${ownBytesMax} bytes`)
     const growth = text.length - (replaced?.text.length ?? 0)
-    if (growth <= 0 || this.#bytes + growth <= bytesMax) return
+    if (growth <= 0 || this.#bytes + growth <= bytesMax) return true
     const bytes = this.rowsOf(label).reduce((sum, row) => sum + row.text.length, growth)
-    if (bytes > shareBytes || this.#bytes + growth > 2 * bytesMax)
-      throw new Fault('store/full', `this edge has no room for more ${this.#kind.name} of ${label}`)
+    return bytes <= shareBytes && this.#bytes + growth <= 2 * bytesMax
   }
 
   #put(label: string, subject: string, row: Row | undefined): void {

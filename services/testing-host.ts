@@ -77,6 +77,8 @@ export class TestNetwork {
   readonly messages: string[] = []
   /** It is true for a private network. */
   trustsEdges = false
+  /** Room for each kind of statements at the edges that start from now on. */
+  tableLimits: { readonly bytesMax?: number } = {}
 
   static peerOf(number: number): string {
     return testKey(number).id
@@ -202,7 +204,12 @@ export class TestNetwork {
     }
     const files = { open, async read() {}, async remove() {} }
     const exchange = new StatementExchange({
-      table: new StatementTable({ files, damage, isRegistered: label => this.owners.has(label) }),
+      table: new StatementTable({
+        ...this.tableLimits,
+        files,
+        damage,
+        isRegistered: label => this.owners.has(label),
+      }),
       peers: { self, members: () => this.#members, nearest: (edges, countMax) => edges.slice(0, countMax) },
       ask: async (peer, request) => {
         if (!this.isAlive(peer)) throw new Fault('net/unreachable', 'the edge is off')

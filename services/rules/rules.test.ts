@@ -172,3 +172,24 @@ test("a comparison that never ends is awaited only at a team's own edge", async 
     assert.equal(first.isDone, !isPrivate)
   }
 })
+
+test('an edge without room for a password closes that site until the rule ends', async () => {
+  const { network, sign, start, until } = setUp(false)
+  const first = await start(1)
+  const added = sign('a', { rule: password })
+  await first.send(added)
+  await first.send(sign('b', { rule: { action: 'block', when: { addresses: ['192.0.2.7'] } } }))
+  network.tableLimits = { bytesMax: 1 }
+  const full = await start(2, { peers: {} })
+  assert.deepEqual([full.ids(), full.store.isRestricted('shop')], ['unknown', true])
+  assert.ok(!full.announced.includes(''))
+  assert.equal(full.store.of('blog'), undefined)
+  await first.send(sign('a', { added: { at: added.at, by: owner } }))
+  await until(() => full.announced.at(-1) === '')
+  await assert.rejects(full.send(sign('c', { rule: password })), /no room/)
+  assert.equal(full.ids(), '')
+  await first.send(sign('d', { rule: { ...password, expiresAt: first.host.date() + 5000 } }))
+  await network.pass(500, 250)
+  assert.equal(full.announced.at(-1), 'unknown')
+  await until(() => full.announced.at(-1) === '')
+})

@@ -2,11 +2,12 @@
 
 import { LRUCache } from 'lru-cache'
 import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { FirstComparison } from './first-comparison.ts'
+import { MissingRules } from './missing-rules.ts'
 import { isPossible, ownerOfRules, ruleKind, type StoredChange, sizeOf } from './rule-statements.ts'
 
 interface Snapshot {
@@ -26,6 +27,7 @@ export class RuleStore {
   readonly #snapshots = new Map<string, Snapshot>()
   readonly #packed = new WeakMap<RuleChange, PackedRule>()
   readonly #changed = new Set<string>()
+  readonly #missing = new MissingRules()
   readonly #early = new LRUCache<string, readonly [string, StoredChange]>({
     maxSize: 1024 * 1024,
     sizeCalculation: ([, change]) => sizeOf(change),
@@ -56,8 +58,10 @@ export class RuleStore {
         now: () => this.now(),
         onEarly: (label, change) => this.#early.set(change.signature, [label, change]),
       }),
-      isCurrent: () => this.#first.isDone,
-      onAdded: (label, { rule }) => {
+      isCurrent: () => this.#first.isDone && this.#missing.isEmpty,
+      onNoRoom: (label, change) => this.#noteMissing(label, change),
+      onAdded: (label, { id, rule }) => {
+        this.#missing.delete(label, id)
         this.#snapshots.delete(label)
         // A comparison may bring hundreds of rules, so the next turn announces them together.
         this.#changed.add(label)
@@ -99,11 +103,13 @@ export class RuleStore {
 
   /** Returns the same object until the rules of the site change. */
   of(label: string): PackedRules | 'unknown' | undefined {
-    return this.#isKnown ? this.#snapshotOf(label)?.packed : 'unknown'
+    return this.#knows(label) ? this.#snapshotOf(label)?.packed : 'unknown'
   }
 
   isRestricted(label: string): boolean {
-    return !this.#isKnown || this.#snapshotOf(label)?.changes.some(({ rule }) => keepsOut(rule!)) === true
+    return (
+      !this.#knows(label) || this.#snapshotOf(label)?.changes.some(({ rule }) => keepsOut(rule!)) === true
+    )
   }
 
   /** Oldest first. */
@@ -135,6 +141,19 @@ export class RuleStore {
     ])
   }
 
+  #knows(label: string): boolean {
+    return this.#isKnown && !this.#missing.has(label)
+  }
+
+  #noteMissing(label: string, change: StoredChange): void {
+    const wasClosed = this.#missing.has(label)
+    if (change.rule === undefined) this.#missing.delete(label, change.id)
+    else this.#missing.add(label, change, this.now())
+    if (wasClosed === this.#missing.has(label)) return
+    this.#changed.add(label)
+    if (!wasClosed) this.#host.log.warn(`${label} is closed at this edge, which has no room for its rules`)
+  }
+
   #snapshotOf(label: string): Snapshot | undefined {
     if (this.#snapshots.has(label) || this.#statements.of(label).length === 0)
       return this.#snapshots.get(label)
@@ -160,7 +179,9 @@ export class RuleStore {
       try {
         this.#statements.add(label, change)
       } catch (error) {
-        withoutFault(error)
+        if (!isFault(error)) throw error
+        if (error.code === 'store/full' && this.#host.sites.may(change.by, 'manage', label))
+          this.#noteMissing(label, change)
       }
     }
     this.#announce()
@@ -173,6 +194,8 @@ export class RuleStore {
       this.#snapshots.delete(label)
       this.#changed.add(label)
     }
+    for (const label of this.#missing.prune(now, one => ownerOfRules(this.#host, one)))
+      this.#changed.add(label)
     // An unregistered edge of an open network is in no DNS answer, and has only what any stranger can get.
     const isCurrent = this.#first.isDone || !(this.#host.isPrivateNetwork || this.#first.isRegistered)
     const wasKnown = this.#isKnown

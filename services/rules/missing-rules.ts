@@ -1,0 +1,45 @@
+// The protective rules that other edges have, and for which this edge has no room. Their sites stay closed here.
+
+import { keepsOut, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import type { StoredChange } from './rule-statements.ts'
+
+/** A ban of some addresses or bots hides nothing from the public, so it is not worth closing a site. */
+const hidesPages = (rule: SiteRule): boolean =>
+  keepsOut(rule) && !(rule.action === 'block' && (rule.when?.addresses || rule.when?.agents))
+
+export class MissingRules {
+  /** For each site, the end of each rule by its id. */
+  readonly #sites = new Map<string, { readonly owner: string; readonly ends: Map<string, number> }>()
+
+  get isEmpty(): boolean {
+    return this.#sites.size === 0
+  }
+
+  has(label: string): boolean {
+    return this.#sites.has(label)
+  }
+
+  add(label: string, { id, owner, rule }: StoredChange, now: number): void {
+    const end = rule?.expiresAt ?? Infinity
+    if (rule === undefined || !hidesPages(rule) || end <= now) return
+    if (this.#sites.get(label)?.owner !== owner) this.#sites.set(label, { owner, ends: new Map() })
+    const { ends } = this.#sites.get(label)!
+    if (ends.size < 2 * ruleLimits.rulesMax) ends.set(id, end)
+  }
+
+  delete(label: string, id: string): void {
+    const ends = this.#sites.get(label)?.ends
+    if (ends?.delete(id) && ends.size === 0) this.#sites.delete(label)
+  }
+
+  /** Forgets expired rules and those of former owners. Yields the sites that lack none any more. */
+  *prune(now: number, ownerOf: (label: string) => string): Generator<string> {
+    for (const [label, { owner, ends }] of this.#sites) {
+      for (const [id, end] of ends) {
+        if (end > now && owner === ownerOf(label)) break
+        this.delete(label, id)
+      }
+      if (!this.has(label)) yield label
+    }
+  }
+}
