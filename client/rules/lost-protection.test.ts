@@ -60,3 +60,12 @@ test('an earlier expiry and a new exemption weaken the rule of a site', () => {
   assert.equal(count([block], [block, { ...allow, skips: ['limit'] }]), 0)
   assert.equal(count([block, allow, { action: 'maintenance' }], [allow, block]), 0)
 })
+
+test('a final slash and an exception for other pages lose nothing', () => {
+  const count = (path: string, next: object): number =>
+    lostProtection(rules({ ...password, path }), rules({ ...password, path: '/*', ...next })).length
+  assert.equal(count('/a/', { path: '/a' }), 0)
+  assert.equal(count('/a/*', { except: ['/health', '/public/*'] }), 0)
+  for (const except of ['/A/b', '/%61/b', '/:any/b', '/*.css', '/a.html', '/a*'])
+    assert.equal(count('/a/*', { except }), 1, except)
+})

@@ -2,6 +2,7 @@
 
 import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
 import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
+import { type Pattern, parsePattern } from '../../edge/sites/path-pattern.ts'
 import { type AccessRule, parseProxyFile } from '../../edge/sites/proxy-file.ts'
 import { ruleSummary } from './describe-rule.ts'
 
@@ -87,10 +88,26 @@ type Field = keyof RuleConditions
 /** Whether `rule` applies to every request that `other` applies to. */
 export function appliesToAllOf(rule: SiteRule, other: SiteRule): boolean {
   const fieldsOf = (all: RuleConditions = {}) => (Object.keys(all) as Field[]).filter(field => all[field])
+  const paths = rule.unless?.paths?.filter(one => !other.when?.paths?.every(path => areApart(one, path)))
   return (
     fieldsOf(rule.when).every(field => other.when?.[field] && includes(field, rule.when, other.when)) &&
-    fieldsOf(rule.unless).every(field => includes(field, other.unless, rule.unless))
+    fieldsOf(rule.unless).every(field => includes(field, other.unless, { ...rule.unless, paths }))
   )
+}
+
+/** Whether no page matches both patterns. A page has the same rules with and without `.html`. */
+function areApart(one: string, other: string): boolean {
+  const literalsOf = (path: string) =>
+    ((parsePattern(path) as Partial<Pattern>).before ?? []).map(
+      ({ kind, text }) =>
+        kind === 'literal' &&
+        text
+          .normalize('NFC')
+          .toLowerCase()
+          .replace(/(\.html)+$/, ''),
+    )
+  const others = literalsOf(other)
+  return literalsOf(one).some((text, i) => text && others[i] && text !== others[i])
 }
 
 function includes(field: Field, wide: RuleConditions = {}, narrow: RuleConditions = {}): boolean {
@@ -98,8 +115,7 @@ function includes(field: Field, wide: RuleConditions = {}, narrow: RuleCondition
     (all[field] ?? []).map(one => (typeof one === 'string' ? one.toLowerCase() : JSON.stringify(one)))
   const wider = textsOf(wide)
   const rest = [...new Set(textsOf(narrow)).difference(new Set(wider))]
-  if (field === 'paths')
-    return rest.every(path => wider.some(one => one.endsWith('*') && `${path}/`.startsWith(one.slice(0, -1))))
+  if (field === 'paths') return rest.every(path => wider.some(one => coversPath(one, path)))
   if (field !== 'addresses') return rest.length === 0
   const networks = wider.map(text => parseIpNetwork(text)!)
   return rest.every(text => {
@@ -109,4 +125,9 @@ function includes(field: Field, wide: RuleConditions = {}, narrow: RuleCondition
       networks.filter(network => network.bits <= bits),
     )
   })
+}
+
+function coversPath(wide: string, narrow: string): boolean {
+  if (wide.endsWith('*')) return `${narrow}/`.startsWith(wide.slice(0, -1))
+  return wide.replace(/\/$/, '') === narrow.replace(/\/$/, '')
 }
