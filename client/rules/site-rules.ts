@@ -13,6 +13,7 @@ import { deleteSecret, listSecrets, setSecrets } from '../site-secrets.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
+import { findLockouts } from './lockouts.ts'
 import { isProtective } from './lost-protection.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { RuleEdges } from './rule-edges.ts'
@@ -122,7 +123,13 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     for (const text of ruleWarnings(rule, site)) onWarning?.(text)
     const id = same?.id ?? randomBytes(4).toString('hex')
     const change = same ?? (await edges.sign({ id, at: Date.now(), summary, rule }))
-    return { id, summary, edges: await edges.send(change, onWarning) }
+    const confirmed = await edges.send(change, onWarning)
+    if (onWarning !== undefined) {
+      const live = request.network.edges.filter(({ address }) => confirmed.includes(address))
+      const { contenthash } = edges.rights.record
+      for (const text of await findLockouts(rule, { chain, edges: live, name, contenthash })) onWarning(text)
+    }
+    return { id, summary, edges: confirmed }
   })
 }
 
