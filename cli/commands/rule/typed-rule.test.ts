@@ -35,3 +35,8 @@ test('a word that would be ignored, or would widen the rule, is refused', async 
   for (const words of rows)
     await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
 })
+
+test('a comma before a slash separates paths', async () => {
+  const { when } = await typedRule('password', undefined, { path: ['/a,/b/*, /c,d'] })
+  assert.deepEqual(when?.paths, ['/a', '/b/*', '/c,d'])
+})

@@ -55,7 +55,7 @@ export async function typedRule(
     expiresAt: expires === undefined ? undefined : Date.now() + expires,
     when: given({
       hosts: hosts(options.host),
-      paths: options.path,
+      paths: paths(options.path),
       methods: capitals(options.method),
       addresses: await addresses(options.address, options.addressFile),
       countries: capitals(options.country),
@@ -64,7 +64,7 @@ export async function typedRule(
     }),
     unless: given({
       hosts: hosts(options.exceptHost),
-      paths: options.exceptPath,
+      paths: paths(options.exceptPath),
       addresses: await addresses(options.exceptAddress, options.exceptAddressFile),
       countries: capitals(options.exceptCountry),
     }),
@@ -95,6 +95,8 @@ function given(fields: object): object | undefined {
 }
 
 const words = (texts?: string[]) => texts?.flatMap(text => text.split(',')).map(text => text.trim())
+/** A path may contain a comma, but `/a,/b` as one pattern would protect neither page. */
+const paths = (texts?: string[]) => texts?.flatMap(text => text.split(/,\s*(?=\/)/))
 const capitals = (texts?: string[]) => words(texts)?.map(text => text.toUpperCase())
 /** `domainToASCII` would silently cut a path off. */
 const hosts = (texts?: string[]) =>
