@@ -155,8 +155,8 @@ const trustedFields = [
   'proxy',
 ].join('|')
 const replacedFields = new RegExp(`^(host|expect|max-forwards|inxt-variant|${trustedFields})$`, 'i')
-/** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". */
-export const spelling = memoized(name => name.toLowerCase().replaceAll('_', '-'))
+/** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". PHP does so for "X.Real.IP" too. */
+export const spelling = memoized(name => name.toLowerCase().replace(/[^a-z0-9]/g, '-'))
 const isReplaced = memoized(name => replacedFields.test(spelling(name)))
 
 /**
