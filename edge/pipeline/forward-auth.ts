@@ -34,7 +34,11 @@ export function forwardAuth(pull: OriginPull, service: AuthService): IngressStep
     const check = { method: 'GET', body: noBody, fields: endToEnd(request.fields, isOfPage), interim() {} }
     const target = { kind: 'origin', alias: '', keepsUrls: true, ...addressOf(service.url) } as const
     const verdict = await pull(forService(context, check), target)
-    if (verdict.failure !== undefined) return serviceFailed(verdict.status, verdict.failure)
+    if (verdict.failure !== undefined) {
+      // The request log then takes the reason from the page, which names the sign-in service.
+      if (request.trace) request.trace.failure = undefined
+      return serviceFailed(verdict.status, verdict.failure)
+    }
     const cookies = verdict.fields.filter(([name]) => isNamed(name, 'set-cookie'))
     if (verdict.status === 401 && service.signIn !== undefined && /^(GET|HEAD)$/.test(request.method)) {
       discard(verdict.body)

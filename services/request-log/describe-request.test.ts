@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyResponse } from '../../edge/semantics/message.ts'
+import { internalOrigin } from '../../edge/sites/redirects.ts'
 import { describeRequest } from './describe-request.ts'
 import { endedRequest } from './testing-requests.ts'
 
@@ -28,4 +29,12 @@ test('a line has the cache result and both times, and is bounded', () => {
   const ended = { ...endedRequest({ target: '/'.repeat(9000), begunAt: 10 }), response, answeredAt: 15 }
   const { cache, at, ms, totalMs, url } = describeRequest(ended, 30, 1000)
   assert.deepEqual([cache, at, ms, totalMs, url.length], ['revalidated', 980, 5, 20, 301])
+})
+
+test('applications and tunnels have the names that their owner typed', () => {
+  for (const typed of ['app:shop', 'tunnel:home']) {
+    const ended = endedRequest({})
+    ended.trace.origin = internalOrigin(typed)
+    assert.equal(describeRequest(ended, 0, 0).origin, typed)
+  }
 })

@@ -4,6 +4,7 @@ import type { LoggedRequest } from '../../base/api/request-log.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { EndedRequest } from '../../edge/request-log.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
+import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 
 const charactersMax = 300
 
@@ -37,7 +38,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     id,
     agent: agent && shortened(agent),
     rule: trace.rule,
-    origin: trace.origin && shortened(withoutCredentials(trace.origin)),
+    origin: trace.origin && shortened(originText(trace.origin)),
     originMs: trace.originMs && rounded(trace.originMs),
     totalMs: rounded(now - begunAt),
     // A reason may quote the URL.
@@ -45,6 +46,12 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
       reason &&
       shortened(reason.slice(0, 4 * charactersMax).replace(/(?<=\/\/)[^\s/?#]*@|(?<=\S)[?#;]\S+/g, '')),
   }
+}
+
+function originText(origin: string): string {
+  const [application, tunnel] = [applicationIn(origin), tunnelIn(origin)]
+  if (application !== undefined) return `app:${application}`
+  return tunnel === undefined ? withoutCredentials(origin) : `tunnel:${tunnel}`
 }
 
 function reasonOf(status: number, cache: string): string | undefined {
