@@ -18,11 +18,12 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
   if (isForInsiders) {
     if (when?.hosts?.includes(host) === false)
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
-    for (const path of when?.paths ?? [])
-      if (!/[*.]/.test(path))
-        yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
     if (!isTeam) yield 'On this network, everybody can still read the published files by their CID.'
   }
+  if (isForInsiders || action === 'block')
+    for (const path of when?.paths ?? [])
+      if (!/[*.]/.test(path) && (isForInsiders || path.endsWith('/')))
+        yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
   for (const { id, rule: other } of others) {
     if (other.action === 'allow' && isProtective(rule) && (other.skips?.some(one => one === action) ?? true))
       yield `Rule ${id} exempts some requests from this rule (${ruleSummary(other)}).`

@@ -1,6 +1,6 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
-import { hash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { isInForce, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
@@ -15,6 +15,7 @@ import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { isProtective } from './lost-protection.ts'
+import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { RuleEdges } from './rule-edges.ts'
 import { ruleWarnings } from './rule-warnings.ts'
@@ -59,7 +60,6 @@ export interface ChangedRule {
   readonly edges: readonly string[]
 }
 
-const secretPrefix = 'RULE_PASSWORD_'
 const yesHint = 'If you want that, answer y, or run the command with --yes.'
 
 /** Lists the rules of a site and their history. Faults: access/denied, net/unreachable, chain/*. */
@@ -104,7 +104,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       onWarning?.(outdatedText(edges))
     }
     const present = inForce((await edges.read()).changes)
-    const same = present.find(one => JSON.stringify(one.rule) === JSON.stringify(rule))
+    const same = present.find(one => isSameRule(one.rule, rule))
     if (rule.action === 'allow' && same === undefined) {
       const skipped = rule.skips
         ? `the ${rule.skips.join(', ')} rules`
@@ -113,10 +113,10 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       await confirmWeakening(request, lines, yesHint)
     }
     if (rule.action === 'password') {
+      const sharing = present.filter(one => request.password !== undefined && secretOf(one) === rule.secret)
+      requirePasswordExpires(rule, sharing)
       await preparePassword(request, rule.secret)
-      for (const one of present)
-        if (request.password !== undefined && secretOf(one) === rule.secret)
-          onWarning?.(`The new password replaces that of rule ${one.id}.`)
+      for (const one of sharing) onWarning?.(`The new password replaces that of rule ${one.id}.`)
     }
     const others = present.filter(one => one !== same)
     const site = { host: `${name}.${request.network.suffix}`, isTeam: await keepsPrivate(chain), others }
@@ -195,10 +195,7 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
     throw new Fault('input/invalid', 'a block rule without a condition would block every visitor', {
       hint: 'Name addresses, countries or user agents. To block everybody, name the path /*.',
     })
-  if (!needsSecret) return rule
-  // Rules for the same requests share a secret, because a browser sends only one password.
-  const digest = hash('sha256', JSON.stringify([rule.when ?? {}, rule.unless ?? {}]))
-  return checkRule({ ...rule, secret: secretPrefix + digest.slice(0, 8).toUpperCase() })
+  return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }
 
 /** Without its secret, a rule would refuse everybody. */
