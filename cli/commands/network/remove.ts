@@ -126,6 +126,7 @@ async function reportRemoval(
   if (json) return printJson({ removed: gone.account, ...outcome, ...records, invitations })
   const terminal = createTerminal()
   if (records !== undefined) printRecordChanges(terminal, suffix, records)
+  else terminal.line('\n  The rules and passwords of sites stay. Review them with `inxt rule list SITE`.')
   if (invitations.length > 0)
     terminal.line(`\n  Open invitations: ${invitations.join(', ')}. Revoke those that ${gone.name} may know.`)
   terminal.line()
