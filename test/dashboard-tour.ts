@@ -268,7 +268,9 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   test('adds a password and a maintenance page, and asks before it removes the password', async () => {
     await visit(owner, 'sites/shop/rules')
-    await rowOf(owner, 'ExampleBot').getByText(/^Until/).waitFor()
+    await rowOf(owner, 'ExampleBot')
+      .getByText(/^Until/)
+      .waitFor()
     const dialog = owner.getByRole('dialog')
     for (const [action, fields] of Object.entries({
       password: { Password: 'open sesame', Paths: '/staff/*, /drafts/*', Note: markup },
