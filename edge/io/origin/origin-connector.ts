@@ -157,11 +157,13 @@ function readInto(received: (bytes: Buffer) => void): OnReadOpts {
 export class ProtocolMissing extends Error {}
 
 export function failureOf(
-  error: Error & { code?: string; isOfHost?: boolean },
+  error: Error & { code?: string; syscall?: string; isOfHost?: boolean },
   connected: boolean,
 ): OriginFailure {
+  // With the origin's address, a visitor could bypass the rules of the site.
+  const message = error.syscall === 'connect' ? '' : error.message
   // An AggregateError has no message. Node's advice about its flags is of no use to a visitor.
-  const what = (error.message || `connect ${error.code}`).toLowerCase().replace(/\.$|; if the root ca .*/, '')
+  const what = (message || `connect ${error.code}`).toLowerCase().replace(/\.$|; if the root ca .*/, '')
   if (error instanceof NotPublic) return { failure: 'refused', what }
   // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.
   if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
