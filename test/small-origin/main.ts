@@ -125,7 +125,9 @@ describe('a small origin', () => {
 
     test(`${proxy}: steady traffic follows the name of the origin`, async () => {
       const moving = through(proxy, 'moving')
-      for (const address of ['127.0.0.20', '127.0.0.21']) {
+      // Each proxy sees one move. After a move back, a thread that lags by a second would seem to have followed.
+      const stops = ['127.0.0.20', '127.0.0.21']
+      for (const address of proxy === 'nginx' ? stops : stops.toReversed()) {
         await servers.moveTo(address)
         await eventually(`requests reach ${address}`, async () => (await read(moving('/'))) === address)
       }
@@ -143,6 +145,6 @@ describe('a small origin', () => {
     t.after(() => servers.resolver.kill('SIGCONT'))
     await delay(1000 * ttlS)
     const moving = through('edge', 'moving')
-    assert.deepEqual([...(await differentPages(20, i => moving(`/${i}`)))], ['127.0.0.21'])
+    assert.deepEqual([...(await differentPages(20, i => moving(`/${i}`)))], ['127.0.0.20'])
   })
 })
