@@ -97,7 +97,9 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     for (const route of routes.filter(({ action }) => action && right.actions.includes(action))) {
       const { status, text } = await tryRoute(place, route, caller)
       const isRefused = [401, 403].includes(status) && refusal.test(text)
-      if (caller.has(right) ? isRefused || status === 500 || /the grant|signature/.test(text) : !isRefused)
+      // A list of rules has the field "signature".
+      const rejectsProof = /the grant|signature(?!":)/.test(text)
+      if (caller.has(right) ? isRefused || status === 500 || rejectsProof : !isRefused)
         wrong.push(
           `${route.method} ${route.path} must be ${verdictOf(caller, right)} for ${caller.name}: ${status} ${text}`,
         )
