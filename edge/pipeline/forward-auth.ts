@@ -22,7 +22,7 @@ import { type AuthService, splitServiceUrl } from '../sites/auth-service.ts'
 import { noRules } from '../sites/rule-files.ts'
 
 const addressOf = memoized(url => splitServiceUrl(url)!)
-/** These describe the page or the visitor's body, and would change the status of the check. */
+/** Fields about the page or the visitor's body, which would change the status of the check. */
 const isOfPage = memoized(name => /^(content-(length|encoding)|range|if-.*)$/i.test(name))
 
 const copies = ({ copyHeaders = [] }: AuthService, name: string): boolean =>
