@@ -25,6 +25,8 @@ import { lostProtection, type Protection, protectionOfFile } from './lost-protec
 interface Caller {
   readonly ask?: Ask<ConsentQuestion>
   readonly onProgress?: OnProgress
+  /** Consent to replace a version that no edge has, however it was protected. */
+  readonly makePublic?: boolean | undefined
 }
 
 interface VersionChange {
@@ -56,7 +58,7 @@ export async function keepProtection(caller: Caller, change: VersionChange): Pro
 
 /** Returns no lines if the next version protects all that the last one did. Faults: content/*, chain/*. */
 export async function describeWeakening(
-  { onProgress }: Caller,
+  { onProgress, makePublic }: Caller,
   { chain, edges, name: { label, contenthash, isNew }, next }: VersionChange,
 ): Promise<string[]> {
   if (isNew) return []
@@ -82,8 +84,7 @@ export async function describeWeakening(
   } catch (error) {
     if (!isFault(error)) throw error
     const what = `the access rules of ${label} cannot be compared: ${error.message}`
-    if (hasRoot) return [`This version may protect less, because ${what}`]
-    // `keepEncrypted` has decided whether a version that is lost altogether may be replaced.
+    if (hasRoot || !makePublic) return [`This version may protect less, because ${what}`]
     await createSteps(onProgress).note(what)
     return []
   }
