@@ -194,7 +194,7 @@ const page = await build({
     'app.webmanifest',
     'resolver/main.tsx',
     'resolver/index.html',
-  ].map(name => `dashboard/${name}`),
+  ].map(name => `dashboard/page/${name}`),
   outdir: join(dist, 'dashboard'),
   format: 'esm',
 })

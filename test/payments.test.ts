@@ -13,15 +13,15 @@ import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
 import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
-import { createDashboard } from '../cli/dashboard/dashboard-api.ts'
+import { createDashboard } from '../dashboard/server/dashboard-api.ts'
 import { openChainFor } from '../cli/open-chain.ts'
 import type {
   AccountDetails,
   AccountOverview,
   EarningsDetails,
   EarningsOverview,
-} from '../client/dashboard/payment-sums.ts'
-import { PublicNetwork } from '../client/dashboard/public-network.ts'
+} from '../dashboard/overviews/payment-sums.ts'
+import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
 import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'

@@ -58,12 +58,14 @@ const mayImport: Record<string, readonly string[]> = {
     'services/io',
     'services/health-reports.ts',
   ],
-  cli: [...parts, 'daemon', 'local-resolver', 'client'],
-  dashboard: ['base', 'client'],
+  cli: [...parts, 'daemon', 'local-resolver', 'client', 'dashboard/server'],
+  'dashboard/overviews': [...parts, 'client'],
+  'dashboard/page': ['base', 'client', 'dashboard/overviews'],
+  'dashboard/server': [...parts, 'daemon', 'client', 'cli', 'dashboard/overviews'],
 }
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
-const operationTypes = /^import type \{[^}]*\} from '[./]+cli\/dashboard\/operations\/all-operations\.ts'$/m
+const operationTypes = /^import type \{[^}]*\} from '[./]+server\/operations\/all-operations\.ts'$/m
 const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
@@ -82,10 +84,10 @@ function linesMatching(pattern: RegExp, what: string, files: typeof sources): st
 describe('rules of the source', () => {
   test('folders import only what the table allows', () => {
     const findings: string[] = []
-    for (const { path, text, folder } of sources) {
-      const allowed = mayImport[folder]
+    for (const { path, text } of sources) {
+      const [folder, allowed] = Object.entries(mayImport).find(([one]) => path.startsWith(`${one}/`)) ?? []
       if (allowed === undefined) continue
-      const code = folder === 'dashboard' ? text.replace(operationTypes, '') : text
+      const code = folder === 'dashboard/page' ? text.replace(operationTypes, '') : text
       for (const [, target] of code.matchAll(relativeImports)) {
         const other = normalize(join(dirname(path), target!))
         const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))

@@ -7,7 +7,7 @@ import { requireRoots } from '../../client/domains/domain-lookup.ts'
 import { endpointsForOthers } from '../../client/endpoints-for-others.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
-import { startDashboard } from '../dashboard/start.ts'
+import { startDashboard } from '../../dashboard/server/start.ts'
 import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { edgeSettings } from '../read-edge-settings.ts'
 import { createTerminal, printWarning } from '../terminal.ts'
@@ -24,7 +24,7 @@ export async function dashboard(options: DashboardCommandOptions): Promise<void>
   // A wrong network is an error of the command, not of the page.
   const network = await findEdges(options)
   if (options.export !== undefined) {
-    const { exportDashboard } = await import('../dashboard/export-as-site.ts')
+    const { exportDashboard } = await import('../../dashboard/server/export-as-site.ts')
     const rpc = endpointsForOthers(network.rpc, options.publicRpc, printWarning)
     await exportDashboard(options.export, { ...network, rpc, addresses: await addressesOf(network) })
     return createTerminal().line(`\n  publish it with: inxt publish ${options.export} dashboard\n`)

@@ -20,7 +20,7 @@ import { compileContracts } from '../../registry-contract/io/deployment/compile.
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import { containerProblem } from '../../services/hosting/privileged/container-podman.ts'
-import { startDashboard } from '../dashboard/start.ts'
+import { startDashboard } from '../../dashboard/server/start.ts'
 import { type Chain, startChain } from '../devnet/chain.ts'
 import { deployRegistry, replacementLine } from '../devnet/contracts.ts'
 import { type RunningEdge, startEdge } from '../devnet/edges.ts'

@@ -13,9 +13,9 @@ import {
   chromium,
   type Page,
 } from 'playwright-core'
-import type { AccountOverview } from '../../client/dashboard/payment-sums.ts'
+import type { AccountOverview } from '../../dashboard/overviews/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { inxtText } from '../../dashboard/format-amounts.ts'
+import { inxtText } from '../../dashboard/page/format-amounts.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'

@@ -1,0 +1,163 @@
+// The one way in which the page changes something: a button opens a dialog that says what will happen, and then runs
+// an operation. The dialog shows its steps, questions and warnings, and the command that does the same.
+
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
+import { YesButton } from '../wallet/question.tsx'
+import { type CommandRequest, lineOf } from './command-line.ts'
+import { Dialog } from './dialog.tsx'
+import { Copyable, Field, type FormValues, submitting, valuesOf } from './fields.tsx'
+import { Difference } from './lists.tsx'
+import { useOnChange } from './on-change.tsx'
+import { type SiteAction, useMay } from './site-rights.tsx'
+import { Warnings } from './states.tsx'
+import { toast } from './toasts.tsx'
+
+interface ButtonProps<Result> {
+  readonly label: string
+  readonly class?: string
+  readonly title: string
+  /** This is the label of the button that confirms. */
+  readonly confirm?: string
+  readonly isDangerous?: boolean
+  /** The button is not shown unless the visitor may do this with the site. */
+  readonly needs?: SiteAction
+  /** The dialog cannot be confirmed yet. */
+  readonly isWaiting?: boolean
+  /** The visitor must type this text to confirm. */
+  readonly typed?: string
+  /** The commands that do the same in a terminal. They are only shown. */
+  readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
+  /** Warnings keep the dialog open. */
+  readonly warningsOf?: (result: Result) => readonly string[]
+  /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
+  readonly done: string | ((result: Result) => ComponentChildren)
+  readonly children: ComponentChildren
+}
+
+interface Review {
+  readonly difference: readonly string[]
+  /** With it, the server refuses to do anything but what was reviewed. */
+  readonly digest?: string
+}
+
+interface OperationButtonProps<Name extends OperationName> extends ButtonProps<ResultOf<Name>> {
+  readonly operation: Name
+  /** Several inputs run in order, until one fails. `shown` is the digest of the review. */
+  readonly input: (values: FormValues, shown: string) => InputOf<Name> | InputOf<Name>[]
+  /** The visitor sees this difference before anything is saved. */
+  readonly review?: (values: FormValues, perform: Perform) => Review | Promise<Review | undefined>
+  /** The operation may have failed because the dialog is out of date, so this reads its content again. */
+  readonly onFailure?: () => void
+}
+
+export function OperationButton<Name extends OperationName>(props: OperationButtonProps<Name>) {
+  const [isOpen, setOpen] = useState(false)
+  const { label, title, class: kind, needs } = props
+  if (!useMay(needs)) return null
+  return (
+    <>
+      <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && <OperationDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function OperationDialog<Name extends OperationName>(
+  props: OperationButtonProps<Name> & { readonly onClose: () => void },
+) {
+  const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
+  const action = useAction()
+  const { question } = action
+  const onChange = useOnChange()
+  const form = useRef<HTMLFormElement>(null)
+  const hasStarted = useRef(false)
+  const [values, setValues] = useState<FormValues>()
+  const [reviewed, setReviewed] = useState<Review>()
+  const difference = reviewed?.difference
+  const [outcome, setOutcome] = useState<{
+    readonly shown: ComponentChildren
+    readonly warnings: readonly string[]
+  }>()
+  const requestsOf = (given: FormValues): CommandRequest[] => [command(given)].flat()
+  const isToReview = review !== undefined && difference === undefined
+
+  const submit = async (given: FormValues, close: () => void): Promise<void> => {
+    if (isBlocked || outcome !== undefined) return
+    if (isToReview) return setReviewed(await review(given, action.perform))
+    hasStarted.current = true
+    const input = props.input(given, reviewed?.digest ?? '')
+    let result: ResultOf<Name> | undefined
+    for (const one of Array.isArray(input) ? input : [input]) {
+      result = await action.perform(props.operation, one)
+      if (result === undefined) break
+    }
+    if (result === undefined) {
+      setReviewed(undefined)
+      return props.onFailure?.()
+    }
+    const shown = typeof done === 'string' ? done : done(result)
+    const warnings = props.warningsOf?.(result) ?? []
+    if (typeof shown !== 'string' || action.hasWarned() || warnings.length > 0)
+      return setOutcome({ shown, warnings })
+    toast(shown)
+    close()
+  }
+  const edited = (): void => {
+    setValues(valuesOf(form.current!))
+    setReviewed(undefined)
+  }
+  // A link in the dialog, or a newer list behind it, also ends the dialog.
+  useEffect(() => () => void (hasStarted.current && onChange()), [])
+  const isBlocked =
+    props.isWaiting ||
+    action.isRunning ||
+    difference?.length === 0 ||
+    (typed !== undefined && values?.['typed'] !== typed)
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {close => (
+        <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
+          {outcome ? (
+            <div class="stack" role="status">
+              {typeof outcome.shown === 'string' ? <p>{outcome.shown}</p> : outcome.shown}
+              <Warnings texts={outcome.warnings} />
+            </div>
+          ) : (
+            <fieldset class="stack" disabled={action.isRunning}>
+              {props.children}
+              {typed !== undefined && <Field name="typed" label={`Type ${typed} to confirm`} />}
+            </fieldset>
+          )}
+          <div aria-live="polite">{difference && !outcome && <Difference lines={difference} />}</div>
+          <ActionSteps action={action} />
+          {!outcome && (
+            <details onToggle={() => setValues(before => before ?? valuesOf(form.current!))}>
+              <summary>The same in a terminal</summary>
+              {values && <Copyable text={requestsOf(values).map(lineOf).join(' && ')} />}
+            </details>
+          )}
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              {outcome || (hasStarted.current && !question) ? 'Close' : 'Cancel'}
+            </button>
+            {question && <YesButton question={question} isDangerous={isDangerous} />}
+            {!outcome && !question && (
+              <button
+                type="submit"
+                class={isDangerous && !isToReview ? 'main danger' : 'main'}
+                disabled={isBlocked}
+              >
+                {isToReview ? 'Review' : confirm}
+              </button>
+            )}
+          </div>
+        </form>
+      )}
+    </Dialog>
+  )
+}

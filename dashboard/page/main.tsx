@@ -1,0 +1,97 @@
+// The page of `inxt dashboard`: the visitor's sites, the network, its team, what sites cost, and what edges earn.
+
+import { render } from 'preact'
+import { isUp } from '../overviews/edge-summaries.ts'
+import { Loading, Problem } from './controls/states.tsx'
+import { Toasts } from './controls/toasts.tsx'
+import { suffixText } from './format-text.ts'
+import { EdgePage } from './network/edge-page.tsx'
+import { NetworkPage } from './network/network-page.tsx'
+import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
+import { isSite } from './network-source.ts'
+import { Earnings } from './payments/earnings.tsx'
+import { Spending } from './payments/spending.tsx'
+import { useRoute } from './route.tsx'
+import { Sites } from './sites/sites.tsx'
+import { History } from './team/history.tsx'
+import { Keys } from './team/keys.tsx'
+import { Members } from './team/members.tsx'
+import { SignedIn, VisitorAccount } from './wallet/sign-in.tsx'
+import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
+
+const titles = {
+  sites: 'Sites',
+  network: 'Network',
+  members: 'Members',
+  keys: 'Keys',
+  history: 'History',
+  spending: 'Spending',
+  earnings: 'Earnings',
+}
+type PageName = keyof typeof titles
+
+/** The first page is the one that opens. */
+function pagesOf(network: NetworkState | undefined): PageName[] {
+  const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
+  if (network === undefined) return first
+  return first.concat(
+    network.isPrivate ? (isSite ? [] : ['members', 'keys', 'history']) : ['spending', 'earnings'],
+  )
+}
+
+function Content({ page, below }: { readonly page: PageName; readonly below: readonly string[] }) {
+  if (page === 'spending') return <Spending />
+  if (page === 'earnings') return <Earnings />
+  if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
+  const pages = { sites: <Sites route={below} />, members: <Members />, keys: <Keys />, history: <History /> }
+  return <SignedIn>{pages[page]}</SignedIn>
+}
+
+function NetworkStatus({ network: { edges, suffix } }: { readonly network: NetworkState }) {
+  const up = edges.filter(isUp).length
+  return (
+    <span class={`dot ${up === edges.length ? 'good' : up === 0 ? 'bad' : 'warning'}`}>
+      {edges.length === 1
+        ? `The edge of ${suffixText(suffix)} ${up === 1 ? 'answers' : 'does not answer'}`
+        : `${up} of ${edges.length} edges of ${suffixText(suffix)} answer`}
+    </span>
+  )
+}
+
+function Dashboard() {
+  const [wanted, ...below] = useRoute()
+  const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000)
+  const visitor = useVisitorState()
+  const pages = pagesOf(network)
+  const page = pages.find(name => name === wanted) ?? pages[0]!
+  return (
+    <NetworkContext value={network}>
+      <VisitorContext value={visitor}>
+        <header>
+          <a class="brand" href={`#${pages[0]}`}>
+            <img src="/icon.svg" alt="" width="26" height="26" />
+            INXT
+          </a>
+          <nav aria-label="Main">
+            {pages.map(name => (
+              <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
+                {titles[name]}
+              </a>
+            ))}
+          </nav>
+          <p role="status">{network && !problem && <NetworkStatus network={network} />}</p>
+          {network && !isSite && <VisitorAccount />}
+        </header>
+        <main>
+          <Problem text={problem} />
+          {network ? <Content page={page} below={below} /> : !problem && <Loading />}
+          <Toasts />
+        </main>
+      </VisitorContext>
+    </NetworkContext>
+  )
+}
+
+render(<Dashboard />, document.body)
+// The page opens without its server, and then says so.
+navigator.serviceWorker?.register('/offline.js').catch(() => {})

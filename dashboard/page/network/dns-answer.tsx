@@ -1,0 +1,68 @@
+// Asks which edges DNS names for a reader, and why.
+
+import { useState } from 'preact/hooks'
+import type { WhyResponse } from '../../../base/api/edge.ts'
+import { submitting } from '../controls/fields.tsx'
+import { Table } from '../controls/layout.tsx'
+import { Problem } from '../controls/states.tsx'
+import { msText } from '../format-text.ts'
+import { useAnswer } from '../use-polling.tsx'
+
+/** The question is repeated, so that the page shows how the answer changes when an edge is lost. */
+const repeatMs = 2000
+const heads = [
+  'Edge',
+  'In the answer',
+  'Distance:number',
+  'Load:number optional',
+  'Reputation:number optional',
+]
+
+export function useDnsAnswer(suffix: string) {
+  const [typed, setTyped] = useState<Readonly<Record<string, string>>>()
+  // The first question is the page's own. Every network answers for its suffix.
+  const query = new URLSearchParams({ name: `${suffix}.`, ...typed })
+  const { answer, problem } = useAnswer<WhyResponse>('/why', `${query}`, 0, repeatMs)
+  return { answer: problem ? undefined : answer, problem: typed ? problem : '', setTyped }
+}
+
+export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAnswer>) {
+  const submit = submitting(({ name, client }) =>
+    setTyped({ ...(name && { name }), ...(client && { client }) }),
+  )
+  return (
+    <>
+      <form onSubmit={submit}>
+        <label>
+          Site <input name="name" placeholder="mysite" size={14} />
+        </label>
+        <label>
+          Address of the reader <input name="client" placeholder="198.51.100.7" size={16} />
+        </label>
+        <button type="submit">Ask</button>
+      </form>
+      <Problem text={problem} />
+      {!answer && !problem && (
+        <p class="none">
+          Enter a site to see the edges that DNS names, and why. Without an address, the reader is this
+          machine.
+        </p>
+      )}
+      {answer && (
+        <Table heads={heads}>
+          {answer.candidates.map(({ address, isChosen, reason, rttMs, load, reputation }) => (
+            <tr key={address}>
+              <td>{address}</td>
+              <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
+              <td class="number">{rttMs === null ? 'unknown' : msText(rttMs)}</td>
+              <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
+              <td class="number optional">
+                {reputation.evidence.length === 0 ? 'new' : reputation.score.toFixed(2)}
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,67 @@
+// The edges of a network: their health and load, a map, and those that DNS names for a reader.
+
+import { useState } from 'preact/hooks'
+import { type EdgeFigures, isUp } from '../../overviews/edge-summaries.ts'
+import { Card, Heading } from '../controls/layout.tsx'
+import { Figures } from '../figure-row.tsx'
+import { bytesText, rateText, suffixText } from '../format-text.ts'
+import { isSite } from '../network-source.ts'
+import { Answer, useDnsAnswer } from './dns-answer.tsx'
+import { checksOf, worstOf } from './edge-checks.ts'
+import { EdgeMap } from './edge-map.tsx'
+import { EdgeTable } from './edge-table.tsx'
+import { useNetwork } from './network-state.tsx'
+
+export function NetworkPage() {
+  const { edges, suffix, history } = useNetwork()
+  const [selected, select] = useState<string>()
+  const dns = useDnsAnswer(suffix)
+  const rates = history.at(-1)?.rates ?? {}
+  const troubled = edges.filter(edge => worstOf(checksOf(edge, edges))).length
+  const sumOf = (of: (report: EdgeFigures) => number): number =>
+    edges.reduce((sum, { report }) => sum + (report ? of(report) : 0), 0)
+  const rateOf = (kind: 'requests' | 'queries'): string =>
+    history.length === 0 ? '…' : rateText(Object.values(rates).reduce((sum, rate) => sum + rate[kind], 0))
+  const note = isSite && (
+    <>
+      This page is a site of the network, and reads public data only. <code>inxt dashboard</code> shows your
+      sites.
+    </>
+  )
+  return (
+    <>
+      <Heading title={`Network ${suffixText(suffix)}`} note={note} />
+      <div class="grid">
+        <section class="wide" aria-label="Sums">
+          <Figures
+            rows={[
+              [
+                'Edges',
+                `${edges.filter(isUp).length} of ${edges.length}`,
+                troubled === 0 ? 'no problem is known' : `${troubled} with a problem`,
+              ],
+              ['Requests', rateOf('requests'), 'each second'],
+              ['DNS queries', rateOf('queries'), 'each second'],
+              [
+                'Stored',
+                bytesText(sumOf(({ content }) => content.bytes)),
+                `of ${bytesText(sumOf(({ content }) => content.bytesMax))}`,
+              ],
+            ]}
+          />
+        </section>
+        <Card class="wide" title="Edges">
+          <EdgeTable edges={edges} rates={rates} selected={selected} />
+        </Card>
+        {edges.length > 1 && (
+          <Card class="map" title="Map" note="Distances match the round trips between the edges.">
+            <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={dns.answer} />
+          </Card>
+        )}
+        <Card class={edges.length > 1 ? '' : 'wide'} title="Which edges does a reader get?">
+          <Answer {...dns} />
+        </Card>
+      </div>
+    </>
+  )
+}

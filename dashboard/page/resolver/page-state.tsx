@@ -1,0 +1,71 @@
+// What all parts of the resolver's page share: its status, and the requests that change something.
+
+import { createContext } from 'preact'
+import { useContext, useState } from 'preact/hooks'
+import type { ResolverStatus } from '../../../base/resolver-api.ts'
+import { send } from '../api.ts'
+
+/** The page comes from the resolver that it asks, so no field is missing. */
+export type Status = { readonly [Key in keyof ResolverStatus]-?: Exclude<ResolverStatus[Key], undefined> }
+
+interface PageState {
+  readonly status: Status
+  /** The number grows with each change, after which everything is requested again. */
+  readonly round: number
+  readonly refresh: () => void
+}
+
+export const PageContext = createContext<PageState | undefined>(undefined)
+
+export function usePage(): PageState {
+  return useContext(PageContext)!
+}
+
+export interface Change {
+  readonly isRunning: boolean
+  readonly problem: string
+  /** Resolves with undefined if the request failed. */
+  readonly run: <Answer>(path: string, fields?: object) => Promise<Answer | undefined>
+}
+
+export function useChange(): Change {
+  const { refresh } = usePage()
+  const [isRunning, setRunning] = useState(false)
+  const [problem, setProblem] = useState('')
+  const run = async <Answer,>(path: string, fields?: object): Promise<Answer | undefined> => {
+    setRunning(true)
+    setProblem('')
+    try {
+      return await send<Answer>(path, fields)
+    } catch (error) {
+      setProblem((error as Error).message)
+      return undefined
+    } finally {
+      setRunning(false)
+      refresh()
+    }
+  }
+  return { isRunning, problem, run }
+}
+
+export function Problem({ text }: { readonly text: string | null | undefined }) {
+  return text ? (
+    <p class="problem breaks" role="alert">
+      {text}
+    </p>
+  ) : null
+}
+
+/** Returns a handler that gets the texts of the form's fields by their names. */
+export function onForm(submit: (field: (name: string) => string, form: HTMLFormElement) => unknown) {
+  return (event: Event): void => {
+    event.preventDefault()
+    const form = event.currentTarget as HTMLFormElement
+    const data = new FormData(form)
+    void submit(name => `${data.get(name) ?? ''}`, form)
+  }
+}
+
+export const linesIn = (text: string): string[] => text.split(/\r?\n/).flatMap(line => line.trim() || [])
+export const hostText = (name: string): string => name.replace(/(?<=.)\.$/, '')
+export const numberText = (count: number): string => count.toLocaleString('en')

@@ -1,0 +1,24 @@
+// The lines that show which files of a site change.
+
+import type { FileChange } from '../../../client/publish/compare-versions.ts'
+import { bytesText } from '../format-text.ts'
+
+/** These paths say nothing to people (content/private-files.ts). */
+const encryptedPath = /^_private\/(?:index|[0-9a-f]{2}\/[0-9a-f]{30})$/
+/** A publication generates this file from the functions of a site (edge/sites/function-routes.ts). */
+const codeFile = '_functions.json'
+const signs = { added: '+', changed: '~', removed: '-' } as const
+
+function lineOf({ path, change, bytes, bytesBefore }: FileChange): string {
+  if (path === codeFile) return `${signs[change]} server code`
+  if (change === 'changed') return `~ ${path} (${bytesText(bytesBefore)} → ${bytesText(bytes)})`
+  return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
+}
+
+/** The encrypted files become one line, which is the first. */
+export function changeLines(changes: readonly FileChange[]): string[] {
+  const lines = changes.filter(({ path }) => !encryptedPath.test(path)).map(lineOf)
+  if (lines.length === changes.length) return lines
+  const { change = 'changed' } = changes.find(({ path }) => path === '_private/index') ?? {}
+  return [`${signs[change]} functions or protected files (encrypted)`, ...lines]
+}

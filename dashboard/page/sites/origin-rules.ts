@@ -1,0 +1,72 @@
+// The fields of the form for an origin, and their place in the text of `_proxy.json`.
+
+import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+
+export interface OriginFields {
+  readonly host: string
+  /** The URLs are separated by spaces. */
+  readonly fallbacks: string
+  readonly healthPath: string
+  readonly http2: boolean
+  readonly shield: boolean
+  readonly httpsOnly: boolean
+}
+
+interface Rules {
+  httpsOnly?: boolean
+  origins?: Record<string, Record<string, unknown>>
+}
+
+function rulesIn(text: string): Rules {
+  return parseJsonText(text.replace(/^\ufeff/, '').trim() || '{}') as Rules
+}
+
+/** The file may spell the origin with a last slash, or with capitals. */
+function keyOf({ origins = {} }: Rules, origin: string): string {
+  return Object.keys(origins).find(key => URL.parse(key)?.origin === origin) ?? origin
+}
+
+export function readFields(text: string, origin: string): OriginFields {
+  const rules = rulesIn(text)
+  const {
+    host = '',
+    fallbacks = [],
+    healthPath = '',
+    http2,
+    shield,
+  } = rules.origins?.[keyOf(rules, origin)] ?? {}
+  return {
+    host: `${host}`,
+    fallbacks: [fallbacks].flat().join(' '),
+    healthPath: `${healthPath}`,
+    http2: http2 === true,
+    shield: Boolean(shield),
+    httpsOnly: rules.httpsOnly === true,
+  }
+}
+
+/** Only the fields that differ are written, and all other rules stay. A changed file loses its comments. */
+export function withFields(text: string, origin: string, fields: OriginFields): string {
+  const before = readFields(text, origin)
+  const changed = (Object.keys(fields) as (keyof OriginFields)[]).filter(
+    name => fields[name] !== before[name],
+  )
+  if (changed.length === 0) return text
+  const rules = rulesIn(text)
+  const key = keyOf(rules, origin)
+  const entry = { ...rules.origins?.[key] }
+  for (const name of changed) {
+    const value = name === 'fallbacks' && fields[name] ? fields[name].split(/[\s,]+/) : fields[name]
+    if (name === 'httpsOnly') rules.httpsOnly = fields.httpsOnly
+    else entry[name] = value || undefined
+  }
+  return `${JSON.stringify({ ...rules, origins: { ...rules.origins, [key]: entry } }, null, 2)}\n`
+}
+
+/** Returns the lines between the common beginning and the common end, the removed ones first. */
+export function changedLines(before: string, after: string): string[] {
+  const [old, current] = [before.trimEnd().split(/\r?\n/), after.trimEnd().split(/\r?\n/)]
+  while (old.length > 0 && old[0] === current[0]) for (const lines of [old, current]) lines.shift()
+  while (old.length > 0 && old.at(-1) === current.at(-1)) for (const lines of [old, current]) lines.pop()
+  return [...old.map(line => `- ${line}`), ...current.map(line => `+ ${line}`)]
+}

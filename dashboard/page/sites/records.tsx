@@ -1,0 +1,313 @@
+// The DNS records of a domain. Each change shows its difference before it is saved, and can be undone.
+
+import { useState } from 'preact/hooks'
+import type { ResultOf } from '../../server/operations/all-operations.ts'
+import { Check, download, Field, type FormValues, Search } from '../controls/fields.tsx'
+import { Card, Table } from '../controls/layout.tsx'
+import { Difference } from '../controls/lists.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Empty, Problem, Warnings } from '../controls/states.tsx'
+import { agoText, timeText } from '../format-text.ts'
+import { readableData } from '../record-text.ts'
+import { useAction } from '../wallet/action.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
+import type { SiteProps } from './site-state.tsx'
+
+type DnsRecord = ResultOf<'dns.list'>['records'][number]
+type DnsChange = ResultOf<'dns.history'>['changes'][number]
+
+interface ZoneProps {
+  readonly domain: string
+}
+
+const examples: Readonly<Record<string, string>> = {
+  A: '192.0.2.1',
+  AAAA: '2001:db8::1',
+  CNAME: 'host.example.net',
+  ALIAS: 'host.example.net',
+  SITE: 'mysite',
+  MX: '10 mail.example.com',
+  TXT: 'v=spf1 mx -all',
+  CAA: '0 issue "letsencrypt.org"',
+  SRV: '0 5 5060 sip.example.com',
+  NS: 'ns1.example.net',
+  HTTPS: '1 . alpn=h2',
+  TLSA: '3 1 1 0b9f…',
+}
+const recordsShown = 200
+const linesShown = 12
+/** The edges make the SOA record, and the list of records leaves it out too. */
+const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
+
+export function Records({ site: { name, domains, actions }, below: [wanted] }: SiteProps) {
+  const domain = domains.find(one => one === wanted) ?? domains[0]
+  if (domain !== undefined) return <Zone key={domain} name={name} domain={domain} domains={domains} />
+  return (
+    <Card class="wide" title="DNS records">
+      <Empty title="Records belong to a domain">
+        {actions.includes('manage') && (
+          <a class="button main" href={`#sites/${name}/domains`}>
+            Add a domain
+          </a>
+        )}
+      </Empty>
+    </Card>
+  )
+}
+
+function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'name' | 'domains'>) {
+  const list = useOperation('dns.list', { domain })
+  const history = useOperation('dns.history', { domain })
+  const exporting = useAction()
+  const [exportWarnings, setExportWarnings] = useState<readonly string[]>([])
+  const reload = (): void => {
+    list.reload()
+    history.reload()
+  }
+  const save = async (): Promise<void> => {
+    const result = await exporting.perform('dns.export', { domain })
+    setExportWarnings(result?.warnings ?? [])
+    // Each character of the result stands for one byte.
+    if (result)
+      download(
+        `${domain}.zone`,
+        Uint8Array.from(result.zoneFile, character => character.charCodeAt(0)),
+      )
+  }
+  const tools = (
+    <>
+      {domains.length > 1 && (
+        <select
+          aria-label="Domain"
+          value={domain}
+          onChange={event => location.assign(`#sites/${name}/dns/${event.currentTarget.value}`)}
+        >
+          {domains.map(one => (
+            <option key={one}>{one}</option>
+          ))}
+        </select>
+      )}
+      <button type="button" onClick={save}>
+        Export
+      </button>
+      <RecordButton domain={domain} />
+    </>
+  )
+  return (
+    <OnChange reload={reload}>
+      <Card
+        class="wide"
+        title={`Records of ${domain}`}
+        note={`Unless they have address records, the domain and www lead to the site ${name}.`}
+        tools={tools}
+      >
+        <Problem text={exporting.problem} />
+        <Warnings texts={exportWarnings} />
+        <Read of={list} what="records">
+          {({ records }) =>
+            records.length === 0 ? (
+              <Empty title="The domain has no records of its own" />
+            ) : (
+              <RecordTable domain={domain} records={records} />
+            )
+          }
+        </Read>
+      </Card>
+      {history.result && history.result.changes.length > 0 && (
+        <Card class="wide" title="History">
+          <History domain={domain} changes={history.result.changes} />
+        </Card>
+      )}
+    </OnChange>
+  )
+}
+
+function RecordTable({ domain, records }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
+  const [search, setSearch] = useState('')
+  const found = records.filter(({ name, type, data }) =>
+    `${name} ${type} ${readableData(type, data)}`.toLowerCase().includes(search),
+  )
+  return (
+    <>
+      {(records.length > 10 || search !== '') && (
+        <div class="toolbar">
+          <Search label="Search records" search={setSearch} />
+        </div>
+      )}
+      <Table class="rows" heads={['Name', 'Type', 'Data', 'TTL:number', 'Actions']}>
+        {found.slice(0, recordsShown).map(record => {
+          const { name, type, data, ttlS, weight, check, isBackup, near } = record
+          const choices = [
+            weight !== undefined && `weight ${weight}`,
+            check,
+            isBackup && 'backup',
+            near && `near ${near}`,
+          ]
+          return (
+            <tr key={`${name} ${type} ${data}`}>
+              <td class="record-name">
+                <b>{name}</b>
+              </td>
+              <td>
+                <Badge tone="info">{type}</Badge>
+              </td>
+              <td class="hash">
+                {readableData(type, data)} <small>{choices.filter(Boolean).join(', ')}</small>
+              </td>
+              <td class="number soft">{ttlS} s</td>
+              <td class="actions">
+                <RecordButton domain={domain} record={record} />
+                <OperationButton
+                  needs="dns"
+                  label="Delete"
+                  class="small"
+                  title={`Delete ${name} ${type}`}
+                  isDangerous
+                  operation="dns.remove"
+                  input={() => ({ domain, name, type, data })}
+                  command={() => ({ command: 'domain dns remove', arguments: [domain, name, type, data] })}
+                  done="The record is deleted."
+                >
+                  <p>
+                    Resolvers may keep the record for {ttlS} more seconds.
+                    {type === 'MX' && ' Without an MX record, the domain may receive no mail.'}
+                  </p>
+                  <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
+                </OperationButton>
+              </td>
+            </tr>
+          )
+        })}
+      </Table>
+      {found.length > recordsShown && (
+        <p class="none">Search to see the other {found.length - recordsShown} records.</p>
+      )}
+    </>
+  )
+}
+
+function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRecord }) {
+  const input = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
+    domain,
+    name: name.trim(),
+    type,
+    data: data.trim(),
+    ttlS: ttl ? Number(ttl) : undefined,
+    weight: weight ? Number(weight) : undefined,
+    check: check || undefined,
+    near: near || undefined,
+    isBackup: backup !== undefined,
+    insteadOf: record?.data,
+  })
+  const command = (values: FormValues) => {
+    const { name, type, data, ttlS, weight, check, near, isBackup, insteadOf } = input(values)
+    const choice = { weight: weight?.toString(), check, near, backup: isBackup }
+    const options = { ttl: ttlS?.toString(), ...choice, 'instead-of': insteadOf }
+    return { command: 'domain dns add', arguments: [domain, name, type, data], options }
+  }
+  return (
+    <OperationButton
+      needs="dns"
+      label={record ? 'Edit' : 'Add a record'}
+      class={record ? 'small' : 'main'}
+      title={record ? `Edit ${record.name} ${record.type}` : `Add a record to ${domain}`}
+      confirm="Save"
+      operation="dns.add"
+      input={(values, shown) => ({ ...input(values), shown })}
+      review={(values, perform) => perform('dns.add', { ...input(values), dryRun: true })}
+      command={command}
+      done="The record is saved."
+    >
+      <RecordFields record={record} />
+    </OperationButton>
+  )
+}
+
+function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
+  const [type, setType] = useState(record?.type ?? 'A')
+  const types = record ? [record.type] : Object.keys(examples)
+  const hasChoice = record && (record.weight ?? record.check ?? record.isBackup ?? record.near) !== undefined
+  return (
+    <>
+      <div
+        class="fields"
+        onChange={({ currentTarget }) => setType(currentTarget.querySelector('select')!.value)}
+      >
+        <Field
+          label="Name"
+          name="name"
+          value={record?.name}
+          placeholder="www, or @"
+          readOnly={record !== undefined}
+          required
+        />
+        <Field label="Type" name="type" choices={types.map(one => [one, one])} />
+        <Field
+          label="TTL in seconds"
+          name="ttl"
+          type="number"
+          min={0}
+          value={record?.ttlS}
+          placeholder="300"
+        />
+      </div>
+      <Field
+        label="Data"
+        name="data"
+        value={record && readableData(record.type, record.data)}
+        placeholder={examples[type] ?? ''}
+        required
+      />
+      {['A', 'AAAA', 'ALIAS'].includes(type) && (
+        <details open={hasChoice === true}>
+          <summary>Choose among several servers</summary>
+          <div class="fields">
+            <Field label="Weight" name="weight" type="number" min={0} value={record?.weight} />
+            <Field label="Health check" name="check" value={record?.check} placeholder="http:80/health" />
+            <Field label="Nearest edge" name="near" value={record?.near} placeholder="203.0.113.7" />
+          </div>
+          <Check name="backup" label="Name it only while all others fail" isOn={record?.isBackup} />
+        </details>
+      )}
+    </>
+  )
+}
+
+function History({ domain, changes }: ZoneProps & { readonly changes: readonly DnsChange[] }) {
+  return (
+    <Table class="rows" heads={['When', 'Change', 'Actions']}>
+      {changes.map(({ id, at, by, note, difference }) => {
+        const lines = withoutSoa(difference)
+        return (
+          <tr key={id}>
+            <td class="day" title={timeText(at)}>
+              {agoText(at)} <small>{by}</small>
+            </td>
+            <td class="fills">
+              {lines.length === 0 ? note : <Difference lines={lines.slice(0, linesShown)} />}
+              {lines.length > linesShown && <small>and {lines.length - linesShown} more</small>}
+            </td>
+            <td class="actions">
+              {lines.length > 0 && (
+                <OperationButton
+                  needs="dns"
+                  label="Undo"
+                  class="small"
+                  title={`Undo the change ${id.slice(0, 8)}`}
+                  operation="dns.undo"
+                  input={(_, shown) => ({ domain, change: id, shown })}
+                  review={(_, perform) => perform('dns.undo', { domain, change: id, dryRun: true })}
+                  command={() => ({ command: 'domain dns undo', arguments: [domain, id.slice(0, 16)] })}
+                  done="The change is undone."
+                >
+                  <p>A new change takes this one back. Later changes stay.</p>
+                </OperationButton>
+              )}
+            </td>
+          </tr>
+        )
+      })}
+    </Table>
+  )
+}

@@ -1,0 +1,47 @@
+// Turns the form for a new rule into the input of its operation, and into its command. Fields are named as flags.
+
+import type { InputOf } from '../../server/operations/all-operations.ts'
+import type { CommandRequest } from '../controls/command-line.ts'
+
+type Values = Readonly<Record<string, string | undefined>>
+
+const hourMs = 3_600_000
+const fieldsWithoutFlag = ['action', 'value', 'password', 'html']
+const singleFields = ['note', 'service-path', 'sign-in', 'status', 'expires', 'copies', 'keep-path']
+
+function flagsOf(values: Values) {
+  return Object.entries(values).flatMap(([name, typed = '']): [string, string | string[]][] => {
+    const text = typed.trim()
+    if (text === '' || fieldsWithoutFlag.includes(name)) return []
+    // `/a/*, /b/*` would be one valid pattern, which protects neither folder.
+    const separator = name.endsWith('path') ? /,?\s*\n\s*|,?\s+(?=\/)/ : /\s*\n\s*/
+    return [[name, singleFields.includes(name) ? text : text.split(separator)]]
+  })
+}
+
+export function ruleInput(site: string, values: Values): InputOf<'rule.add'> {
+  const { action = '', value, password, html, status, expires, copies } = values
+  const camelCase = (name: string): string => name.replace(/-(.)/g, (_, first) => first.toUpperCase())
+  const options = {
+    ...Object.fromEntries(flagsOf(values).map(([name, given]) => [camelCase(name), given])),
+    ...(status && { status: Number(status) }),
+    ...(expires && { expires: Number.parseInt(expires, 10) * hourMs * (expires.endsWith('d') ? 24 : 1) }),
+    ...(copies && { copies: 1 }),
+    ...(values['keep-path'] && { keepPath: true }),
+  }
+  return { site, action, value: value?.trim(), options, password, html: html?.trim() || undefined }
+}
+
+export function ruleCommand(site: string, values: Values): CommandRequest {
+  const { action, value, html, options } = ruleInput(site, values)
+  return {
+    command: 'rule add',
+    arguments: [site, action, ...(value ? [value] : [])],
+    options: {
+      ...Object.fromEntries(flagsOf(values)),
+      'keep-path': options.keepPath,
+      copies: options.copies?.toString(),
+      page: html && 'maintenance.html',
+    },
+  }
+}

@@ -1,0 +1,148 @@
+// The rules of a site, those of its live `_proxy.json`, and who changed them.
+
+import { useEffect, useState } from 'preact/hooks'
+import type { RuleTexts } from '../../../client/rules/describe-rule.ts'
+import type { ListedRule, SiteRules } from '../../../client/rules/site-rules.ts'
+import { Card, Pager, Table } from '../controls/layout.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Empty, Warnings } from '../controls/states.tsx'
+import { agoText, countText, timeText } from '../format-text.ts'
+import { useRound } from '../use-polling.tsx'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
+import { AddRule } from './add-rule.tsx'
+import type { SiteProps } from './site-state.tsx'
+
+const changesShown = 10
+const dayMs = 86_400_000
+
+export function Rules({ site: { name } }: SiteProps) {
+  const reading = useOperation('rule.list', { site: name }, { signs: true, isKept: false })
+  const { fileRules = [], history = [] } = reading.result ?? {}
+  const empty = (
+    <Empty title="No rule is in force">
+      <p>Block visitors, ask for a password, limit a rate or show a maintenance page.</p>
+    </Empty>
+  )
+  return (
+    <>
+      <ReadCard
+        title="Rules"
+        note="They apply to all versions and previews. Publications and rollbacks leave them as they are."
+        tools={<AddRule name={name} />}
+        of={reading}
+        what="rules"
+      >
+        {({ rules, unanswered }) => (
+          <>
+            <Warnings texts={unanswered.map(edge => `${edge} did not answer, and may have other rules.`)} />
+            <Table
+              class="rows rules"
+              heads={['Rule', 'Added', 'Expires', 'Actions']}
+              empty={fileRules.length > 0 ? 'The site has only the rules of _proxy.json' : empty}
+            >
+              {rules.map(listed => (
+                <Row key={listed.id} name={name} listed={listed} />
+              ))}
+            </Table>
+          </>
+        )}
+      </ReadCard>
+      {fileRules.length > 0 && (
+        <Card
+          class="wide"
+          title="Rules of _proxy.json"
+          note="They belong to the live version. To change them, publish that file again."
+        >
+          <Table heads={['Rule']}>
+            {fileRules.map((texts, i) => (
+              <tr key={i}>
+                <td>
+                  <RuleText {...texts} />
+                </td>
+              </tr>
+            ))}
+          </Table>
+        </Card>
+      )}
+      {history.length > 0 && <History history={history} />}
+    </>
+  )
+}
+
+function RuleText({ effect, when }: RuleTexts) {
+  return (
+    <div class="source">
+      <b>{effect.replace(/^./, first => first.toUpperCase())}</b>: {when}
+    </div>
+  )
+}
+
+function Row({ name, listed }: { readonly name: string; readonly listed: ListedRule }) {
+  const { id, rule, at, by } = listed
+  return (
+    <tr>
+      <td>
+        <RuleText {...listed} />
+        <small class="source">
+          <code>{id}</code> <bdi>{rule.note}</bdi>
+        </small>
+      </td>
+      <td title={timeText(at)}>
+        {agoText(at)} <small class="source">{by}</small>
+      </td>
+      <td>
+        {rule.expiresAt === undefined ? (
+          <span class="soft optional">Never</span>
+        ) : (
+          <Expiry at={rule.expiresAt} />
+        )}
+      </td>
+      <td class="actions">
+        <OperationButton
+          needs="manage"
+          label="Remove"
+          title={`Remove the rule ${id}`}
+          isDangerous
+          operation="rule.remove"
+          input={() => ({ site: name, id })}
+          command={() => ({ command: 'rule remove', arguments: [name, id] })}
+          done={({ edges }) => `The rule has ended on ${countText(edges.length, 'edge')}.`}
+        >
+          <RuleText {...listed} />
+        </OperationButton>
+      </td>
+    </tr>
+  )
+}
+
+/** An open page must not go on showing protection that has ended. */
+function Expiry({ at }: { readonly at: number }) {
+  const [round, redraw] = useRound()
+  const leftMs = at - Date.now()
+  useEffect(() => {
+    const timer = leftMs > 0 ? window.setTimeout(redraw, Math.min(leftMs, dayMs)) : undefined
+    return () => clearTimeout(timer)
+  }, [round])
+  return leftMs > 0 ? <Badge tone="info">Until {timeText(at)}</Badge> : <Badge tone="warning">Expired</Badge>
+}
+
+function History({ history }: Pick<SiteRules, 'history'>) {
+  const [starts, turn] = useState<readonly number[]>([])
+  const start = starts.at(-1) ?? 0
+  const end = start + changesShown
+  return (
+    <Card class="wide" title="Changes">
+      <Table class="rows" heads={['Time', 'Change']}>
+        {history.slice(start, end).map(({ at, by, what }) => (
+          <tr key={`${at} ${what}`}>
+            <td class="soft time">{timeText(at)}</td>
+            <td class="source fills">
+              <b>{by}</b> {what}
+            </td>
+          </tr>
+        ))}
+      </Table>
+      <Pager starts={starts} next={end < history.length ? end : null} turn={turn} />
+    </Card>
+  )
+}

@@ -1,0 +1,182 @@
+// The pages below `#sites`: the list, a new site, and one site with its parts.
+
+import type { ListedSite } from '../../overviews/network-overview.ts'
+import { Icon } from '../controls/icon.tsx'
+import { Heading, SiteLink } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
+import { Empty, Loading, Retry } from '../controls/states.tsx'
+import { useAnswer, useRound } from '../use-polling.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
+import { Domains } from './domains.tsx'
+import { Logs } from './logs.tsx'
+import { NewSite } from './new-site.tsx'
+import { Origin } from './origin.tsx'
+import { Overview } from './overview.tsx'
+import { NewVersion } from './publish.tsx'
+import { Records } from './records.tsx'
+import { Rules } from './rules.tsx'
+import { Secrets } from './secrets.tsx'
+import { Services } from './services.tsx'
+import { Settings } from './settings.tsx'
+import { SiteList } from './site-list.tsx'
+import { isPublished, type SiteProps, SiteState, useServing } from './site-state.tsx'
+import { Traffic } from './traffic.tsx'
+import { Values } from './values.tsx'
+import { Versions } from './versions.tsx'
+
+/** No label of a site has an underscore. */
+const newSite = '_new'
+const repeatMs = 120_000
+
+const parts = {
+  overview: ['Overview', Overview],
+  versions: ['Versions', Versions],
+  traffic: ['Traffic', Traffic],
+  logs: ['Logs', Logs],
+  rules: ['Rules', Rules],
+  domains: ['Domains', Domains],
+  dns: ['DNS records', Records],
+  origin: ['Origin and cache', Origin],
+  secrets: ['Secrets and keys', Secrets],
+  values: ['Stored values', Values],
+  services: ['Apps and services', Services],
+  settings: ['Settings', Settings],
+  publish: ['Publish', NewVersion],
+} as const
+type PartName = keyof typeof parts
+
+/** A part is shown if the visitor may do this. All others show public data. */
+const partNeeds: Partial<Record<PartName, SiteAction>> = {
+  traffic: 'statistics',
+  logs: 'logs',
+  rules: 'logs',
+  secrets: 'secretNames',
+  values: 'values',
+  settings: 'publish',
+  publish: 'publish',
+}
+
+const partsOf = ({ actions }: ListedSite): PartName[] =>
+  (Object.keys(parts) as PartName[]).filter(
+    name => partNeeds[name] === undefined || actions.includes(partNeeds[name]),
+  )
+
+export function Sites({ route: [name, ...route] }: { readonly route: readonly string[] }) {
+  const isViewer = useVisitor().visitor!.rights?.role === 'viewer'
+  if (name === undefined) return <SiteList />
+  if (name === newSite) return isViewer ? <SiteList /> : <NewSite />
+  return <Site key={name} name={name} route={route} />
+}
+
+function Site({ name, route }: { readonly name: string; readonly route: readonly string[] }) {
+  const [part = 'overview', ...below] = route
+  const [round, reload] = useRound()
+  const { visitor, rightsRound } = useVisitor()
+  const query = new URLSearchParams({ owner: visitor!.address, name })
+  const { answer: site, problem } = useAnswer<ListedSite | null>(
+    '/own-site',
+    `${query}`,
+    round + rightsRound,
+    repeatMs,
+  )
+  if (site === undefined) return problem ? <Retry problem={problem} reload={reload} /> : <Loading />
+  if (site !== null) {
+    const known = partsOf(site).find(one => one === part) ?? 'overview'
+    return (
+      <OnChange reload={reload}>
+        <SiteRights value={site.actions}>
+          <SitePage site={site} part={known} below={below} round={round} />
+        </SiteRights>
+      </OnChange>
+    )
+  }
+  return (
+    <>
+      <Heading title={name} above={['Sites', '#sites']} />
+      <section>
+        <Empty title="This is not one of your sites">
+          <p>You have no right to it, or its name is not registered.</p>
+        </Empty>
+      </section>
+    </>
+  )
+}
+
+function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
+  const { site } = props
+  const [title, Part] = parts[part]
+  const note = (
+    <>
+      <SiteState site={site} /> {isPublished(site) && site.url && <SiteLink url={site.url} />}
+    </>
+  )
+  return (
+    <>
+      <Heading title={site.name} part={title} above={['Sites', '#sites']} note={note}>
+        {part !== 'publish' && site.actions.includes('publish') && (
+          <a class="button" href={`#sites/${site.name}/publish`}>
+            <Icon name="publish" /> <span class="label">Publish a folder</span>
+          </a>
+        )}
+      </Heading>
+      <div class="sided">
+        <nav aria-label="Parts of the site">
+          {partsOf(site)
+            .filter(name => name !== 'publish')
+            .map(name => (
+              <a
+                key={name}
+                href={`#sites/${site.name}/${name}`}
+                aria-current={name === part ? 'page' : undefined}
+                ref={name === part ? reveal : null}
+              >
+                <Icon name={name} /> {parts[name][0]}
+              </a>
+            ))}
+        </nav>
+        <div class="grid">
+          <RefusedNotice site={site} />
+          <BrokenNotice site={site} />
+          <Part key={part} {...props} />
+        </div>
+      </div>
+    </>
+  )
+}
+
+function RefusedNotice({ site }: Pick<SiteProps, 'site'>) {
+  const addresses = useServing(site)?.deniedAt ?? []
+  if (addresses.length === 0) return null
+  return (
+    <div class="notice problem banner wide" role="status">
+      <p>The site is on the deny list of {addresses.join(', ')}. Only the operator can change that.</p>
+    </div>
+  )
+}
+
+function BrokenNotice({ site }: Pick<SiteProps, 'site'>) {
+  const addresses = useServing(site)?.brokenAt ?? []
+  if (addresses.length === 0) return null
+  return (
+    <div class="notice problem banner wide" role="status">
+      <p>Visitors get server errors at {addresses.join(', ')}.</p>
+      <div class="buttons">
+        {site.actions.includes('logs') && (
+          <a class="button" href={`#sites/${site.name}/logs`}>
+            Read the logs
+          </a>
+        )}
+        <a class="button" href={`#sites/${site.name}/versions`}>
+          Earlier versions
+        </a>
+      </div>
+    </div>
+  )
+}
+
+/** On a phone the parts are one row, which scrolls sideways. */
+function reveal(link: HTMLElement | null): void {
+  const row = link?.parentElement
+  if (link && row) row.scrollLeft = link.offsetLeft - (row.clientWidth - link.offsetWidth) / 2
+}

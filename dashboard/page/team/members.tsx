@@ -1,0 +1,233 @@
+// The members and the open invitations of a private network. Administrators change them with their own key. Until a
+// network of release 0.3.0 converts, only the operator of the sequencer does.
+
+import type { ListedMember, MemberRole } from '../../../client/team/members.ts'
+import type { TeamList } from '../../../client/team/team-requests.ts'
+import { Copyable, Field } from '../controls/fields.tsx'
+import { Card, Heading, Table } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge } from '../controls/states.tsx'
+import { accountText, countText, timeText } from '../format-text.ts'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
+import { outcomeOf, textIf } from './outcome.tsx'
+import { RemoveMember } from './remove-member.tsx'
+import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.tsx'
+
+interface Powers {
+  readonly canChange: boolean
+  /** It is undefined unless the key of the sequencer signs. */
+  readonly server: string | undefined
+}
+
+type ListProps = TeamList & Powers
+
+const people = ['publisher', 'viewer', 'administrator'] as const
+
+export function Members() {
+  const list = useOperation('member.list', {})
+  const { servers, rights } = useVisitor().visitor!
+  const { isTeam = true, members, sequencer } = list.result ?? {}
+  const address = members?.find(({ account }) => account === sequencer)?.address
+  const server = isTeam ? undefined : servers.find(one => one === address)
+  const powers = { server, canChange: rights?.role === 'administrator' || server !== undefined }
+  const note = isTeam ? (
+    'The team owns all sites and domains. Administrators invite and remove its members.'
+  ) : (
+    <>
+      Only <code>sudo inxt dashboard</code> on {address} invites and removes members, until{' '}
+      <code>inxt network convert</code> has run there.
+    </>
+  )
+  return (
+    <OnChange reload={list.reload}>
+      <Heading title="Members" note={note}>
+        {powers.canChange && <Invite server={server} />}
+      </Heading>
+      <Read of={list} what="members">
+        {found => (
+          <div class="grid">
+            <Card class="wide" title="People and servers">
+              <MemberTable {...found} {...powers} />
+            </Card>
+            <Card class="wide" title="Open invitations">
+              <Invitations {...found} {...powers} />
+            </Card>
+          </div>
+        )}
+      </Read>
+    </OnChange>
+  )
+}
+
+function Invite({ server }: Pick<Powers, 'server'>) {
+  const isTeam = server === undefined
+  return (
+    <OperationButton
+      label="Invite"
+      class="main"
+      title="Make an invitation"
+      confirm="Make the invitation"
+      operation={isTeam ? 'member.invite' : 'sequencer.invite'}
+      input={values => ({
+        role: values['role'] as MemberRole,
+        sites: siteOption(values),
+        hours: Number(values['hours']),
+        uses: Number(values['uses']),
+        ...(!isTeam && { server }),
+      })}
+      command={values => ({
+        command: 'network invite',
+        arguments: [values['role'] ?? ''],
+        options: {
+          hours: values['hours'],
+          uses: values['uses'],
+          ...(isTeam && { site: siteOption(values) }),
+        },
+        ...(!isTeam && { server }),
+      })}
+      done={({ invitation, role }) => (
+        <>
+          <p>
+            Keep it secret. It is not shown again. The guest{' '}
+            {role !== 'edge' && 'enters it on a dashboard, or '}runs{' '}
+            <code>{role === 'edge' ? 'sudo inxt edge' : 'inxt network'} join INVITATION</code>.
+          </p>
+          <Copyable text={invitation} />
+        </>
+      )}
+    >
+      <RoleFields roles={isTeam ? [...people, 'edge'] : ['publisher', 'edge']} hasSites={isTeam} />
+      <div class="fields">
+        <Field label="Valid for hours" name="hours" type="number" min={1} value={24} required />
+        <Field label="Number of guests" name="uses" type="number" min={1} value={1} required />
+      </div>
+    </OperationButton>
+  )
+}
+
+function ChangeRole({ member }: { readonly member: ListedMember }) {
+  const { account, name, domains = [] } = member
+  return (
+    <OperationButton
+      label="Change role"
+      class="small"
+      title={`Change the role of ${name}`}
+      confirm="Save"
+      operation="member.setRole"
+      input={values => ({
+        member: account,
+        role: values['role'] as (typeof people)[number],
+        sites: siteOption(values),
+      })}
+      command={values => ({
+        command: 'network role',
+        arguments: [account, values['role'] ?? ''],
+        options: { site: siteOption(values) },
+      })}
+      done={change =>
+        outcomeOf(
+          `The role of ${name} is saved.`,
+          change,
+          textIf(change.endedInvitations, list => `These invitations have ended: ${list}.`),
+        )
+      }
+    >
+      <RoleFields roles={people} present={member} hasSites />
+      <p class="soft">
+        It counts at once, also for the keys that {name} made.
+        {member.role === 'administrator' && ' With a lower role, their open invitations end.'}
+        {domains.length > 0 && ` The separate right to ${domains.join(', ')} ends.`}
+      </p>
+    </OperationButton>
+  )
+}
+
+function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProps) {
+  const own = useVisitor().visitor!.address
+  return (
+    <Table class="rows" heads={['Name', 'Role', ...(isTeam ? ['Sites'] : []), 'Key:optional', 'Actions']}>
+      {members.map(member => {
+        const { account, name, role, address, isAnswering } = member
+        return (
+          <tr key={account}>
+            <td class="breaks">
+              <b>
+                <bdi>{name}</bdi>
+              </b>{' '}
+              {account === own && <span class="soft">(you)</span>}
+              {role === 'edge' && (
+                <small>
+                  {address ? <a href={`#network/${address}`}>{address}</a> : 'not started'}
+                  {isAnswering === false && ' (no answer)'}
+                </small>
+              )}
+            </td>
+            <td>
+              <Badge tone={role === 'edge' || role === 'administrator' ? 'info' : 'plain'}>
+                {account === sequencer ? 'Edge, sequencer' : capitalized(role)}
+              </Badge>
+            </td>
+            {isTeam && <td class="breaks">{sitesText(member)}</td>}
+            <td class="hash optional" title={account}>
+              {accountText(account)}
+            </td>
+            <td class="actions">
+              {canChange && isTeam && role !== 'edge' && <ChangeRole member={member} />}
+              {canChange && account !== sequencer && (
+                <RemoveMember member={member} members={members} server={server} />
+              )}
+            </td>
+          </tr>
+        )
+      })}
+    </Table>
+  )
+}
+
+function Invitations({ invitations, canChange, server }: ListProps) {
+  return (
+    <Table
+      class="rows"
+      heads={['Invitation', 'Role', 'Valid until', 'Left:number', 'Actions']}
+      empty="No invitation is open"
+    >
+      {invitations.map(({ id, role, sites, by, expiresAt, usesLeft }) => (
+        <tr key={id}>
+          <td>
+            <code>{id}</code> <small>{by && `by ${by}`}</small>
+          </td>
+          <td class="breaks">
+            {capitalized(role)} <small>{sitesText({ sites })}</small>
+          </td>
+          <td>{timeText(expiresAt)}</td>
+          <td class="number">{countText(usesLeft, 'use')}</td>
+          <td class="actions">
+            {canChange && (
+              <OperationButton
+                label="Revoke"
+                class="small"
+                title={`Revoke ${id}`}
+                isDangerous
+                operation={server === undefined ? 'member.revokeInvitation' : 'sequencer.revokeInvitation'}
+                input={() => ({ id, ...(server !== undefined && { server }) })}
+                command={() => ({
+                  command: 'network revoke',
+                  arguments: [id],
+                  ...(server !== undefined && { server }),
+                })}
+                done="The invitation is revoked."
+              >
+                <p>
+                  Nobody can join as {role} with it any more, so {countText(usesLeft, 'use')}{' '}
+                  {usesLeft === 1 ? 'is' : 'are'} lost. Those who have used it stay members.
+                </p>
+              </OperationButton>
+            )}
+          </td>
+        </tr>
+      ))}
+    </Table>
+  )
+}

@@ -1,0 +1,84 @@
+// A role and its sites: in words, and as the fields of a form.
+
+import { useState } from 'preact/hooks'
+import type { ListedMember, MemberRole } from '../../../client/team/members.ts'
+import { Field, type FormValues } from '../controls/fields.tsx'
+
+type Reach = Pick<ListedMember, 'sites'> & Partial<Pick<ListedMember, 'domains'>>
+
+const roleHints: Readonly<Record<MemberRole, string>> = {
+  publisher: 'Publishes, and changes secrets, values, domains and keys.',
+  viewer: 'Sees previews, logs and traffic, and changes nothing.',
+  administrator: 'Changes every site and domain, and invites and removes members.',
+  edge: 'A server. It has the rights of an administrator, and gets the secrets of all sites.',
+}
+
+export const capitalized = (word: string): string => word[0]!.toUpperCase() + word.slice(1)
+
+export const wordsIn = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
+
+export function sitesText({ sites, domains = [] }: Reach): string {
+  if (sites === undefined) return ''
+  return [...(sites === 'all' ? ['All sites'] : sites), ...domains].join(', ') || 'No site yet'
+}
+
+/** Returns "an administrator" or "a publisher of shop, blog". */
+export function roleText({ role, sites }: Pick<ListedMember, 'role' | 'sites'>): string {
+  return role === 'administrator' ? `an ${role}` : `a ${role} of ${sitesText({ sites }).toLowerCase()}`
+}
+
+/** Without `--site`, a role covers all sites. So a list without a name becomes one that the command refuses. */
+export function siteOption({ reach, sites }: FormValues): string[] {
+  if (reach !== 'named') return []
+  return wordsIn(sites).length > 0 ? wordsIn(sites) : [sites ?? '']
+}
+
+const valueIn = ({ target }: Event): string => (target as HTMLSelectElement).value
+
+export function SiteFields({
+  sites = 'all',
+  isOnlyNamed,
+}: Partial<Reach> & { readonly isOnlyNamed?: boolean }) {
+  const [isNamed, setNamed] = useState(sites !== 'all')
+  const choices = [
+    ['all', 'All present and future sites'],
+    ['named', 'Only some sites'],
+  ] as const
+  return (
+    <>
+      <div hidden={isOnlyNamed} onInput={event => setNamed(valueIn(event) === 'named')}>
+        <Field label="For" name="reach" choices={choices} value={isNamed ? 'named' : 'all'} />
+      </div>
+      {isNamed && (
+        <Field
+          label="Sites"
+          name="sites"
+          value={sites === 'all' ? '' : sites.join(', ')}
+          placeholder="shop, blog"
+          hint="Their domains are included."
+          required
+        />
+      )}
+    </>
+  )
+}
+
+interface RoleFieldsProps {
+  readonly roles: readonly MemberRole[]
+  readonly present?: ListedMember
+  /** A network of release 0.3.0 has no rights to single sites. */
+  readonly hasSites: boolean
+}
+
+export function RoleFields({ roles, present, hasSites }: RoleFieldsProps) {
+  const [role, setRole] = useState(present?.role ?? roles[0]!)
+  const choices = roles.map(one => [one, capitalized(one)] as const)
+  return (
+    <>
+      <div onInput={event => setRole(valueIn(event) as MemberRole)}>
+        <Field label="Role" name="role" choices={choices} value={role} hint={roleHints[role]} />
+      </div>
+      {hasSites && (role === 'publisher' || role === 'viewer') && <SiteFields sites={present?.sites} />}
+    </>
+  )
+}

@@ -1,0 +1,225 @@
+// The ways to sign in, and the account in the header of the page.
+
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import type { LocalWallet } from '../../overviews/network-overview.ts'
+import { PlainDialog } from '../controls/dialog.tsx'
+import { Copyable, download, Field, submitting } from '../controls/fields.tsx'
+import { Loading, Problem } from '../controls/states.tsx'
+import { accountText } from '../format-text.ts'
+import { useNetwork } from '../network/network-state.tsx'
+import { useTitle } from '../route.tsx'
+import { roleText } from '../team/role-fields.tsx'
+import { useAnswer } from '../use-polling.tsx'
+import { walletError } from './browser-wallets.ts'
+import { forgetMemberKey, openMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
+import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
+
+type Attempt = (signIn: () => Promise<void>) => void
+
+/** Shows its content to a visitor who has signed in, and the ways to sign in to any other. */
+export function SignedIn({ children }: { readonly children: ComponentChildren }) {
+  const { visitor, isResuming } = useVisitor()
+  if (visitor !== undefined) return <>{children}</>
+  return isResuming ? <Loading /> : <SignInPage />
+}
+
+function SignInPage() {
+  const { suffix } = useNetwork()
+  useTitle('Sign in')
+  return (
+    <section class="welcome stack">
+      <img src="/icon.svg" alt="" width="48" height="48" />
+      <h1>Sign in to .{suffix}</h1>
+      <p class="soft">Publish sites, follow their traffic, and edit their domains.</p>
+      <SignInChoices />
+    </section>
+  )
+}
+
+function SignInChoices() {
+  const { isPrivate } = useNetwork()
+  const [problem, setProblem] = useState('')
+  const [isBusy, setBusy] = useState(false)
+  const attempt: Attempt = async signIn => {
+    setBusy(true)
+    setProblem('')
+    await signIn().catch(error => setProblem(walletError(error).message))
+    setBusy(false)
+  }
+  return (
+    <>
+      <fieldset class="stack wallets" disabled={isBusy}>
+        {isPrivate ? <MemberChoices attempt={attempt} /> : <WalletChoices attempt={attempt} />}
+      </fieldset>
+      {isBusy && <Loading text="Signing in…" />}
+      <Problem text={problem} />
+    </>
+  )
+}
+
+function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
+  const { wallets, signIn, signInWith } = useVisitor()
+  const { answer: local } = useAnswer<LocalWallet | null>('/local-wallet', '', 0, 60_000)
+  return (
+    <>
+      {wallets.map(wallet => (
+        <button key={wallet.info.uuid} type="button" onClick={() => attempt(() => signIn(wallet))}>
+          <img src={wallet.info.icon} alt="" width="22" height="22" />
+          {wallet.info.name}
+        </button>
+      ))}
+      {local && (
+        <form
+          class="stack"
+          onSubmit={submitting(({ passphrase = '' }) => attempt(() => signInWith('local', { passphrase })))}
+        >
+          {local.isEncrypted && (
+            <Field
+              label={`Passphrase of ${accountText(local.address)}`}
+              name="passphrase"
+              type="password"
+              required
+            />
+          )}
+          <button type="submit" class="main">
+            {local.isEncrypted
+              ? 'Use the wallet of this computer'
+              : `Use the test account ${accountText(local.address)}`}
+          </button>
+        </form>
+      )}
+      <small>
+        {wallets.length === 0
+          ? 'This browser has no wallet. You can install one as an extension.'
+          : 'The wallet signs a text. This sends no transaction and costs nothing.'}
+      </small>
+    </>
+  )
+}
+
+function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
+  const { suffix } = useNetwork()
+  const { signInWith } = useVisitor()
+  const known = readMemberKey(suffix)
+  const useFile = async (file: File): Promise<void> => {
+    const key = parseMemberKey(await file.slice(0, 4096).text())
+    if (key === undefined) throw new Error(`${file.name} is not the key of a member.`)
+    await signInWith('file', key)
+  }
+  return (
+    <>
+      {signInCode !== null && (
+        <button type="button" onClick={() => attempt(() => signInWith('local', { passphrase: signInCode }))}>
+          Use the key of this computer
+        </button>
+      )}
+      {known && (
+        <button type="button" class="main" onClick={() => attempt(() => signInWith('member', known))}>
+          Use the key of this browser
+        </button>
+      )}
+      <form
+        class="stack"
+        onSubmit={submitting(values =>
+          attempt(() => signInWith('member', { ...values, ...openMemberKey(suffix) })),
+        )}
+      >
+        <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />
+        <Field label="Your name" name="name" hint="The other members see it." required />
+        <button type="submit" class={known ? '' : 'main'}>
+          Join
+        </button>
+      </form>
+      <small>
+        Are you a member already? Open the address that <code>inxt dashboard</code> prints, or{' '}
+        <label class="file">
+          choose your key file
+          <input
+            type="file"
+            onChange={({ currentTarget: { files } }) => files?.[0] && attempt(() => useFile(files[0]!))}
+          />
+        </label>
+        .
+      </small>
+    </>
+  )
+}
+
+export function VisitorAccount() {
+  const { visitor, signOut } = useVisitor()
+  const nameOf = useAccountName()
+  const [opened, open] = useState<'account' | 'sign-in'>()
+  const close = (): void => open(undefined)
+  if (visitor === undefined)
+    return (
+      <div class="account">
+        <button type="button" onClick={() => open('sign-in')}>
+          Sign in
+        </button>
+        {opened === 'sign-in' && (
+          <PlainDialog title="Sign in" closeLabel="Cancel" onClose={close}>
+            <SignInChoices />
+          </PlainDialog>
+        )}
+      </div>
+    )
+  return (
+    <div class="account">
+      <button type="button" class="name" title={visitor.address} onClick={() => open('account')}>
+        {nameOf(visitor.address)}
+      </button>
+      <button
+        type="button"
+        onClick={() => {
+          close()
+          signOut()
+        }}
+      >
+        Sign out
+      </button>
+      {opened === 'account' && (
+        <PlainDialog title="Your account" onClose={close}>
+          {visitor.rights && <p>You are {roleText(visitor.rights)}.</p>}
+          <Copyable text={visitor.address} />
+          <MemberKeyNotice canForget />
+        </PlainDialog>
+      )}
+    </div>
+  )
+}
+
+/** Reminds a member who joined on this page that the browser has the only copy of the key. */
+export function MemberKeyNotice({ canForget = false }: { readonly canForget?: boolean }) {
+  const { suffix } = useNetwork()
+  const { signOut } = useVisitor()
+  const key = signedInWith() === 'member' ? readMemberKey(suffix) : undefined
+  const savedItem = `inxt-saved-${key?.privateKey.slice(-4)}`
+  const [isSaved, setSaved] = useState(localStorage.getItem(savedItem) !== null)
+  if (key === undefined || (isSaved && !canForget)) return null
+  const save = (): void => {
+    download(`${suffix}.key.json`, `${JSON.stringify(key)}\n`)
+    localStorage.setItem(savedItem, '')
+    setSaved(true)
+  }
+  const forget = (): void => {
+    forgetMemberKey(suffix)
+    signOut()
+  }
+  return (
+    <div class="notice banner">
+      <p>
+        This browser keeps the key with which you sign in. With a copy, you can sign in elsewhere and use
+        commands (<code>--wallet FILE</code>). Keep the copy secret.
+      </p>
+      <button type="button" onClick={save}>
+        Download the key
+      </button>
+      {canForget && isSaved && (
+        <button type="button" class="danger" onClick={forget}>
+          Remove it from this browser
+        </button>
+      )}
+    </div>
+  )
+}

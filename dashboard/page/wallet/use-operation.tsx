@@ -1,0 +1,125 @@
+// Reads something by an operation, and shows its result or the reason why there is none.
+//
+// A wallet in the browser asks its owner about each signature. So an operation that signs waits for a click there, and
+// its result is kept until the page is loaded again.
+
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { Card, type CardProps } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
+import { Empty, Loading, Retry, Warnings } from '../controls/states.tsx'
+import { useRound } from '../use-polling.tsx'
+import { type ActionError, hasBrowserWallet, useVisitor } from './visitor.tsx'
+
+export interface Reading<Result> {
+  readonly result: Result | undefined
+  readonly error: ActionError | undefined
+  readonly warnings: readonly string[]
+  /** The operation waits for the visitor's consent to sign. */
+  readonly isLocked: boolean
+  readonly reload: () => void
+}
+
+interface Outcome {
+  readonly key: string
+  readonly result?: unknown
+  readonly error?: ActionError
+  readonly warnings: readonly string[]
+}
+
+const results = new Map<string, unknown>()
+
+interface ReadOptions {
+  readonly signs?: boolean
+  /** A result that a form edits must not be kept, because the form would begin with an earlier one. */
+  readonly isKept?: boolean
+}
+
+/** Without an input, nothing is read. */
+export function useOperation<Name extends OperationName>(
+  name: Name,
+  input: InputOf<Name> | undefined,
+  { signs = false, isKept = true }: ReadOptions = {},
+): Reading<ResultOf<Name>> {
+  const request = input && { name, input }
+  const { act, visitor } = useVisitor()
+  const key = `${visitor?.address} ${JSON.stringify(request)}`
+  const [round, reload] = useRound()
+  const [outcome, setOutcome] = useState<Outcome>()
+  const isWanted = !(signs && hasBrowserWallet()) || round > 0
+  useEffect(() => {
+    if (request === undefined || !isWanted) return undefined
+    const left = new AbortController()
+    const warnings: string[] = []
+    act('operation', request, { signal: left.signal, onWarning: text => void warnings.push(text) }).then(
+      result => {
+        if (isKept) results.set(key, result)
+        setOutcome({ key, result, warnings })
+      },
+      error => left.signal.aborted || setOutcome({ key, error, warnings }),
+    )
+    return () => left.abort()
+  }, [key, round])
+  const own = outcome?.key === key ? outcome : undefined
+  const result = (own === undefined ? results.get(key) : own.result) as ResultOf<Name> | undefined
+  return {
+    result,
+    error: own?.error,
+    warnings: own?.warnings ?? [],
+    isLocked: request !== undefined && !isWanted && result === undefined,
+    reload,
+  }
+}
+
+export function Locked({ what, unlock }: { readonly what: string; readonly unlock: () => void }) {
+  return (
+    <Empty title={`Only you can see the ${what}`}>
+      <p>Your wallet signs the request. This costs nothing.</p>
+      <button type="button" class="main" onClick={unlock}>
+        Show the {what}
+      </button>
+    </Empty>
+  )
+}
+
+interface ReadProps<Result> {
+  readonly of: Reading<Result>
+  /** It names the result, in lower case. */
+  readonly what: string
+  readonly children: (result: Result) => ComponentChildren
+}
+
+export function Read<Result>({
+  of: { result, error, warnings, isLocked, reload },
+  what,
+  children,
+}: ReadProps<Result>) {
+  if (isLocked) return <Locked what={what} unlock={reload} />
+  if (error !== undefined) return <Retry problem={error.message} reload={reload} />
+  if (result === undefined) return <Loading text={`Reading the ${what}…`} />
+  return (
+    <>
+      <Warnings texts={warnings} />
+      {children(result)}
+    </>
+  )
+}
+
+/** The operation runs again after a button in the card has changed something. */
+export function ReadCard<Result>({
+  of,
+  what,
+  children,
+  ...card
+}: ReadProps<Result> & Omit<CardProps, 'children'>) {
+  return (
+    <OnChange reload={of.reload}>
+      <Card class="wide" {...card}>
+        <Read of={of} what={what}>
+          {children}
+        </Read>
+      </Card>
+    </OnChange>
+  )
+}

@@ -1,0 +1,99 @@
+// The HTTP interface of the dashboard, on loopback. Other routes than these need a sign-in (visitor-api.ts).
+//
+//   GET /                          the page; its other files have their names
+//   GET /network                   the edges in short
+//   GET /why?name=&client=         which edges DNS names for a client
+//   GET /site?name=                the versions of a site, and who stores the live one
+//   GET /sites?owner=              the sites that an account has a right to
+//   GET /site-page?owner=&search=&first=  a page of them; /own-site?owner=&name= returns one
+//   GET /publications?names=       when each of these sites was last published
+//   GET /domain?name=&owner=       what is missing until a domain shows a site
+//   GET /account?address=          balance and bills of an owner; without an address that of the wallet
+//   GET /spending.csv?address=     the bills for a spreadsheet
+//   GET /earnings?edge=            what an edge collected
+//   GET /receipts?day=&site=&service=&address=  what is behind one row of either; or `edge` in place of `address`
+
+import { utf8 } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
+import { spendingCsv } from '../overviews/payment-sums.ts'
+import type { Network } from '../../client/network-profile.ts'
+import type { Dashboard } from '../../daemon/admin/admin.ts'
+import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
+import { errorJson, faultJson, json } from '../../edge/json-response.ts'
+import {
+  bytesResponse,
+  fieldValue,
+  type Handler,
+  type IngressRequest,
+  type IngressResponse,
+} from '../../edge/semantics/message.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
+import { NetworkAnswers } from './network-api.ts'
+import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
+import { PaymentAnswers } from './payments-api.ts'
+import { VisitorRoutes } from './visitor-api.ts'
+
+export type { Dashboard }
+
+export function createDashboard(
+  findNetwork: () => Promise<Network>,
+  options: DashboardOptions,
+  files: PageFiles,
+): Dashboard {
+  const network = new NetworkAnswers(findNetwork, options)
+  const payments = new PaymentAnswers(options)
+  const visitor = new VisitorRoutes(findNetwork, options, () => payments.forget())
+
+  type Read = (
+    parameters: Readonly<Record<string, string>>,
+    now: number,
+    request: IngressRequest,
+  ) => Promise<unknown>
+  const reads: Readonly<Record<string, Read>> = {
+    '/network': (_, now) => network.edges(now),
+    '/why': parameters => network.why(parameters),
+    '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.readerOf(request)),
+    '/sites': ({ owner = '' }) => network.sitesOf(owner),
+    '/site-page': ({ owner = '', search = '', first = '' }) => network.sitePage(owner, search, first),
+    '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),
+    '/publications': ({ names }) => network.publications(names?.split(',') ?? []),
+    '/domain': ({ name = '', owner = '' }) => network.domain(name, owner),
+    '/account': ({ address }) => payments.account(address),
+    '/earnings': ({ edge = '' }) => payments.earnings(edge),
+    '/receipts': parameters => payments.receipts(parameters),
+  }
+
+  const handle = async (request: IngressRequest): Promise<IngressResponse> => {
+    const { method, target, receivedAt: now } = request
+    const url = new URL(target, 'http://localhost')
+    const { pathname } = url
+    const parameters = Object.fromEntries(url.searchParams)
+    if (method === 'GET' || method === 'HEAD') {
+      const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
+      if (file !== undefined) return file
+      if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now, request))
+      if (pathname === '/spending.csv') {
+        const { spending } = await payments.account(parameters['address'])
+        const type = ['Content-Type', 'text/csv; charset=utf-8'] as const
+        return bytesResponse(200, [type, ...fileFields], utf8(spendingCsv(spending)))
+      }
+    }
+    return visitor.answer(request, url)
+  }
+
+  const handler: Handler = async request => {
+    const response = isFromOtherPage(request.fields)
+      ? errorJson(403, {
+          what: 'only the page of the dashboard may ask',
+          meaning: 'The request was not carried out.',
+          hint: 'Open the address that `inxt dashboard` prints.',
+        })
+      : await handle(request).catch(error => {
+          if (isFault(error)) return faultJson(error)
+          throw error
+        })
+    if (response.sizeBytes === undefined) return response
+    return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
+  }
+  return { handler, [Symbol.asyncDispose]: () => visitor[Symbol.asyncDispose]() }
+}

@@ -1,0 +1,47 @@
+// The dashboard on the admin interface of an edge. It is loaded for the first request, because wallets and contracts
+// take memory that edges without a visitor do not need.
+
+import type { Settings } from '../../config/all-settings.ts'
+import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
+import type { Dashboard } from './dashboard-api.ts'
+
+/** Faults as `readPageFiles` and `createDashboard`. */
+export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Dashboard {
+  const { data, config, preset, set } = edge
+  const self = {
+    number: 1,
+    address: settings['edge.address'],
+    dnsPort: settings['dns.port'],
+    pid: 0,
+    httpPort: settings['http.port'],
+    httpsPort: settings['http.tlsPort'],
+    overlayPort: 0,
+  }
+  const options = {
+    ...edgeAccount(data, settings),
+    knownEdges: [self],
+    roots: settings['domains.roots'],
+    servers: [
+      { address: self.address, options: { data, preset, set, ...(config !== undefined && { config }) } },
+    ],
+  }
+  const open = async (): Promise<Dashboard> => {
+    const [{ findEdges }, { createDashboard }, { readPageFiles }] = await Promise.all([
+      import('../../cli/open-chain.ts'),
+      import('./dashboard-api.ts'),
+      import('./page-files.ts'),
+    ])
+    return createDashboard(() => findEdges(options), options, await readPageFiles())
+  }
+  let opened: Promise<Dashboard> | undefined
+  return {
+    async handler(request) {
+      opened ??= open()
+      opened.catch(() => (opened = undefined))
+      return (await opened).handler(request)
+    },
+    async [Symbol.asyncDispose]() {
+      await (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]()
+    },
+  }
+}

@@ -1,0 +1,123 @@
+// The answer to a request that takes long: one line of JSON for each step, for each request to the browser's wallet,
+// and for the result or the error at the end.
+
+import { randomUUID } from 'node:crypto'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { ActionEvent, WalletAnswer } from '../overviews/action-events.ts'
+import type { ProgressEvent } from '../../client/progress.ts'
+import type { IngressResponse } from '../../edge/semantics/message.ts'
+import { WalletError } from '../../registry-contract/io/wallet/external-wallet.ts'
+
+/** An action reports to the page that started it, and asks the wallet there. */
+export interface Page {
+  /** It aborts when the page has left, or its visitor has signed out. */
+  readonly signal: AbortSignal
+  readonly emit: (event: ActionEvent) => void
+  readonly onProgress: (event: ProgressEvent) => void
+  /** Asks the wallet in the browser. Rejects with a WalletError. */
+  readonly askWallet: (method: string, params: readonly unknown[]) => Promise<unknown>
+}
+
+interface Waiting {
+  readonly address: string
+  resolve(value: unknown): void
+  reject(error: Error): void
+}
+
+/** EIP-1193: disconnected. */
+const closed = (): WalletError => new WalletError(4900, 'The page was closed.')
+
+const stopped = (): Fault => new Fault('net/limited', 'The page has stopped reading.')
+
+const runningMax = 32
+/** A page that leaves this many events unread has left. */
+const unreadMax = 20_000
+
+export class PageRequests {
+  #running = 0
+  readonly #waiting = new Map<string, Waiting>()
+
+  /** Passes on what the wallet of this account answered. Answers to ended actions are ignored. */
+  answer({ id, result, error }: WalletAnswer, address: string): void {
+    const waiting = this.#waiting.get(id)
+    if (waiting === undefined || waiting.address !== address) return
+    this.#waiting.delete(id)
+    if (error === undefined) waiting.resolve(result)
+    else waiting.reject(new WalletError(Number(error.code), String(error.message).slice(0, 300)))
+  }
+
+  /**
+   * Runs an action for this account; its events are the body. After `left` aborts, the wallet no longer answers, and
+   * the body ends. Fault net/limited.
+   */
+  respond(address: string, left: AbortSignal, run: (page: Page) => Promise<unknown>): IngressResponse {
+    if (this.#running >= runningMax)
+      throw new Fault('net/limited', `${runningMax} actions are running already.`)
+    const own = new Set<string>()
+    const cancelled = new AbortController()
+    const signal = AbortSignal.any([left, cancelled.signal])
+    let isOpen = true
+    const start = (controller: ReadableStreamDefaultController<Uint8Array>): void => {
+      const emit = (event: ActionEvent): void => {
+        if (controller.desiredSize! < -unreadMax) cancelled.abort()
+        if (!signal.aborted) controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
+      }
+      const askWallet = async (method: string, params: readonly unknown[]): Promise<unknown> => {
+        if (signal.aborted) throw closed()
+        const id = randomUUID()
+        const { promise, resolve, reject } = Promise.withResolvers<unknown>()
+        this.#waiting.set(id, { address, resolve, reject })
+        own.add(id)
+        emit({ wallet: { id, method, params } })
+        return promise
+      }
+      const end = (event: ActionEvent): void => {
+        if (!isOpen) return
+        isOpen = false
+        controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
+        controller.close()
+      }
+      // The action may take long to notice.
+      signal.addEventListener('abort', () => end(errorEvent(isFault(left.reason) ? left.reason : stopped())))
+      this.#running++
+      void resultOf(run({ signal, emit, onProgress: progress => emit({ progress }), askWallet })).then(
+        event => {
+          this.#running--
+          end(event)
+          cancelled.abort()
+        },
+      )
+    }
+    const rejectAll = (): void => {
+      for (const id of own) {
+        this.#waiting.get(id)?.reject(closed())
+        this.#waiting.delete(id)
+      }
+    }
+    signal.addEventListener('abort', rejectAll, { once: true })
+    const cancel = (): void => {
+      isOpen = false
+      cancelled.abort()
+    }
+    const fields = [
+      ['Content-Type', 'application/x-ndjson'],
+      ['Cache-Control', 'no-store'],
+    ] as const
+    return { status: 200, fields, body: new ReadableStream({ start, cancel }), sizeBytes: undefined }
+  }
+}
+
+async function resultOf(running: Promise<unknown>): Promise<ActionEvent> {
+  try {
+    return { result: (await running) ?? null }
+  } catch (error) {
+    return errorEvent(error)
+  }
+}
+
+function errorEvent(error: unknown): ActionEvent {
+  if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
+  const [what, meaning, hint] = error.responseLines()
+  return { error: { code: error.code, what, meaning, hint } }
+}

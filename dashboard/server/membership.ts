@@ -1,0 +1,34 @@
+// The members of a private network, as the dashboard needs them for each request.
+
+import type { TeamRights } from '../overviews/network-overview.ts'
+import { addressesOf } from '../../client/network-profile.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { findNetwork, type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
+
+/** Accounts are in lower case. */
+export interface Membership {
+  readonly members: readonly string[]
+  readonly removed?: readonly string[]
+  /** Only a team has them. */
+  readonly rights?: ReadonlyMap<string, TeamRights>
+}
+
+/** Returns undefined for an open network. Faults as `openChainFor`. */
+export async function readMembership(options: NetworkOptions): Promise<Membership | undefined> {
+  if ((await addressesOf(await findNetwork(options))).builtIn === undefined) return undefined
+  await using chain = await openChainFor(options)
+  const team = await readTeam(chain.rpc, chain.addresses)
+  const removed = team?.people.members().flatMap(({ account, isRemoved }) => (isRemoved ? account : [])) ?? []
+  const roster = team?.rosterOf()
+  if (roster === undefined) {
+    const list = await new Members(chain.reader, chain.addresses).list()
+    return { members: list.map(({ account }) => account), removed }
+  }
+  const keysOf = Map.groupBy([...roster.keys(), ...roster.deployKeys()], ({ sponsor }) => sponsor)
+  const rights = new Map<string, TeamRights>()
+  for (const { account, role, sites, isRemoved } of roster.members())
+    if (!isRemoved)
+      rights.set(account, { role, sites, keys: keysOf.get(account)?.map(key => key.account) ?? [] })
+  return { members: [...rights.keys()], removed, rights }
+}

@@ -1,0 +1,83 @@
+// A row of the table of operations (decision 47), and the inputs that rows share.
+
+import * as v from 'valibot'
+import type { Infer } from '../../../base/schema.ts'
+import type { SignedRequest } from '../../../client/signed-request.ts'
+import type { AccountOptions } from '../../../cli/open-chain.ts'
+import type { EdgeOptions } from '../../../cli/read-edge-settings.ts'
+
+export interface OperationContext {
+  /** Has the network of the dashboard, the visitor's signer, and callbacks that reach the page. */
+  readonly request: Required<Omit<SignedRequest, 'passphrase' | 'onEarlier'>>
+  /** The same network and signer, for checks that also read the settings of this machine's edge. */
+  readonly commandOptions: AccountOptions
+  /** Sends lines of a log to the page. */
+  readonly onLines: (lines: readonly object[]) => void
+  /** Aborts when the page has left. */
+  readonly signal: AbortSignal
+}
+
+export interface ServerContext extends OperationContext {
+  /** Names the data folder and the settings of the edge at `input.server`. */
+  readonly server: EdgeOptions
+}
+
+type Fields = v.ObjectEntries
+type Input<Given extends Fields> = v.StrictObjectSchema<Given, undefined>
+
+export interface Operation<Given extends Fields = Fields, Result = unknown> {
+  readonly input: Input<Given>
+  /**
+   * Usually edges and contracts decide what the visitor's signature allows. An operation that uses keys or files of
+   * this machine needs more: the `owner` of `input.site`, the `local` user who has the machine's wallet file, or the
+   * `operator` of the edge at `input.server`.
+   */
+  readonly needs?: 'owner' | 'local' | 'operator'
+  run(input: Infer<Input<Given>>, context: ServerContext): Promise<Result>
+}
+
+type AsJson<T> = T extends bigint | Uint8Array | ((...all: never[]) => unknown)
+  ? never
+  : T extends object
+    ? { readonly [Key in keyof T]: AsJson<T[Key]> }
+    : T
+
+/** The table does not compile with a result that JSON would change. */
+type Checked<Given extends Fields, Result> = [Result] extends [AsJson<Result>]
+  ? Operation<Given, Result>
+  : 'the result must be JSON'
+
+/** No input may be taken for a file, a wallet or an endpoint of this machine. */
+export function operation<Given extends Fields, Result>(row: {
+  readonly input: Given
+  readonly needs?: 'local' | ('site' extends keyof Given ? 'owner' : never)
+  run(input: Infer<Input<Given>>, context: OperationContext): Promise<Result>
+}): Checked<Given, Result> {
+  return { ...row, input: v.strictObject(row.input) } as Checked<Given, Result>
+}
+
+export const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
+
+const server = text(64)
+
+/** An operation on an edge of this machine. Its input also has `server`, the address of that edge. */
+export function serverOperation<Given extends Fields, Result>(row: {
+  readonly input: Given
+  run(input: Infer<Input<Given>>, context: ServerContext): Promise<Result>
+}) {
+  const input = v.strictObject({ ...row.input, server })
+  return { ...row, input, needs: 'operator' } as unknown as Checked<Given & { server: typeof server }, Result>
+}
+
+export const site = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/))
+
+export const whole = (min: number, max: number) =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
+
+export const listOf = <Item extends v.GenericSchema>(item: Item, lengthMax = 500) =>
+  v.pipe(v.array(item), v.maxLength(lengthMax))
+
+export const flag = v.optional(v.boolean(), false)
+
+/** The digest of the plan that the visitor has seen (client/shown-plan.ts). */
+export const shown = text(64)

@@ -1,0 +1,61 @@
+// Operations on the rules of a site, and the search for requests that leads to a rule.
+
+import * as v from 'valibot'
+import { searchLimits } from '../../../base/api/request-log.ts'
+import { ruleLimits } from '../../../base/api/rules.ts'
+import { readRequests } from '../../../client/requests/read-requests.ts'
+import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
+import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
+import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
+import { flag, listOf, operation, site, text, whole } from './operation.ts'
+
+/** The operations check the exact limits, and name them. */
+const word = v.optional(text(65_535))
+const words = v.optional(v.pipe(listOf(text(65_535), ruleLimits.addressesMax), v.minLength(1)))
+const number = v.optional(whole(1, 1e12))
+
+/** The options of `inxt rule add`, without those that name files. */
+const options = v.strictObject({
+  ...v.entriesFromList(['host', 'path', 'method', 'address', 'country', 'userAgent', 'header'], words),
+  ...v.entriesFromList(
+    ['exceptHost', 'exceptPath', 'exceptAddress', 'exceptCountry', 'skip', 'copyHeader'],
+    words,
+  ),
+  ...v.entriesFromList(['servicePath', 'signIn', 'note'], word),
+  ...v.entriesFromList(['status', 'expires', 'copies'], number),
+  keepPath: v.optional(v.boolean()),
+})
+
+export const ruleOperations = {
+  'rule.list': operation({
+    input: { site },
+    run: (input, { request }) => listRules({ ...input, ...request }),
+  }),
+  'rule.add': operation({
+    input: { site, action: text(20), value: word, options, password: word, html: word },
+    async run({ action, value, options, html, ...input }, { request }) {
+      const typed = await typedRule(action, value, options as Parameters<typeof typedRule>[2])
+      const rule = { ...typed, ...(html !== undefined && { page: html }) }
+      return addRule({ ...input, ...request, rule, copies: options.copies })
+    },
+  }),
+  'rule.remove': operation({
+    input: { site, id: text(20) },
+    run: (input, { request }) => removeRule({ ...input, ...request }),
+  }),
+  'site.readRequests': operation({
+    input: {
+      site,
+      ...v.entriesFromList(['id', 'client', 'status', 'path'], word),
+      sinceMs: number,
+      limit: whole(1, searchLimits.linesMax),
+      fullAddresses: flag,
+    },
+    async run(input, { request }) {
+      const past = await readRequests({ ...input, ...request })
+      const top = (kind: TopKind) =>
+        past.top[kind].map(entry => ({ ...entry, suggestion: suggestionFor(kind, entry.value) }))
+      return { ...past, top: { clients: top('clients'), agents: top('agents'), paths: top('paths') } }
+    },
+  }),
+}

@@ -1,0 +1,141 @@
+// Operations on a site: its traffic, logs and health, its versions, its name, and its origin.
+
+import * as v from 'valibot'
+import { checkSite } from '../../../client/checks/check-site.ts'
+import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
+import { handOver } from '../../../client/names/hand-over.ts'
+import {
+  makePurgeKey,
+  purgeKeyDaysMax,
+  purgeSite,
+  revokePurgeKeys,
+} from '../../../client/proxy/purge-site.ts'
+import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
+import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
+import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
+import { digestOf, requireShown } from '../../../client/shown-plan.ts'
+import { followLogs, followRequests } from '../../../client/site-logs.ts'
+import { readStatistics, statisticsDaysMax } from '../../../client/site-statistics.ts'
+import { openForChecks } from '../../../cli/viewpoint.ts'
+import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
+
+const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))
+const url = text(8192)
+const purged = v.optional(listOf(url), [])
+
+async function transfer(
+  request: OperationContext['request'] & {
+    readonly site: string
+    readonly to: string
+    readonly handsOver: boolean
+  },
+) {
+  const offer = request.handsOver ? await handOver(request) : undefined
+  let hasWarned = false
+  try {
+    const changed = await transferName({
+      ...request,
+      onWarning(text) {
+        hasWarned = true
+        request.onWarning(text)
+      },
+      // The name that the visitor has typed is consent to what the dialog says, and not to a later warning.
+      ask: async question => !(hasWarned || question.weakens) || request.ask(question),
+    })
+    return { offer, ...changed }
+  } catch (error) {
+    if (offer !== undefined)
+      request.onWarning(
+        `The offer of the data to ${offer.to} stays, and applies to a later transfer. ` +
+          `To withdraw it: inxt name hand-over ${offer.name} none`,
+      )
+    throw error
+  }
+}
+
+export const siteOperations = {
+  'site.statistics': operation({
+    input: { sites: listOf(site), days: whole(1, statisticsDaysMax), details: flag },
+    run: (input, { request }) => readStatistics({ ...input, ...request }),
+  }),
+  'site.followOutput': operation({
+    input: { site },
+    run: (input, { request, signal, onLines }) => followLogs({ ...input, ...request, signal, onLines }),
+  }),
+  'site.followRequests': operation({
+    input: { site },
+    run: (input, { request, signal, onLines }) => followRequests({ ...input, ...request, signal, onLines }),
+  }),
+  'site.check': operation({
+    input: { site },
+    async run(input, { commandOptions }) {
+      await using stack = new AsyncDisposableStack()
+      return await checkSite(await openForChecks(commandOptions, stack), input.site)
+    },
+  }),
+
+  'version.diff': operation({
+    input: { before: cid, after: cid },
+    run: (input, { request }) => diffVersions({ ...input, ...request }),
+  }),
+  'version.promote': operation({
+    input: { site, version: cid },
+    run: (input, { request }) => promote({ ...input, ...request }),
+  }),
+  'version.rollback': operation({
+    input: { site, version: cid },
+    run: (input, { request }) => rollback({ ...input, ...request }),
+  }),
+  'previewLink.revoke': operation({
+    input: { site },
+    run: (input, { request }) => revokePreviewLinks({ ...input, ...request }),
+  }),
+
+  'site.unpublish': operation({
+    input: { site },
+    run: (input, { request }) => unpublish({ ...input, ...request }),
+  }),
+  'name.renew': operation({
+    input: { site, years: whole(1, 1000) },
+    run: (input, { request }) => renewName({ ...input, ...request }),
+  }),
+  'name.transfer': operation({
+    input: { site, to: text(100), handsOver: flag },
+    run: (input, { request }) => transfer({ ...input, ...request }),
+  }),
+
+  'origin.connect': operation({
+    input: { site, origin: url, host: v.optional(text(300)), replace: flag },
+    run: ({ origin, host, ...input }, { request }) =>
+      proxySite({ ...input, ...request, settings: { origin, host } }),
+  }),
+  'origin.read': operation({
+    input: { site },
+    async run(input, { request }) {
+      const settings = await readOrigin({ ...input, ...request })
+      return { ...settings, digest: digestOf(settings) }
+    },
+  }),
+  'origin.change': operation({
+    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)), shown },
+    run: (input, { request }) =>
+      changeOrigin({
+        ...input,
+        ...request,
+        onBefore: settings =>
+          requireShown(input.shown, settings, 'The settings have changed since the review.'),
+      }),
+  }),
+  'origin.purge': operation({
+    input: { site, urls: purged, prefixes: purged, tags: purged, all: flag },
+    run: (input, { request }) => purgeSite({ ...input, ...request }),
+  }),
+  'purgeKey.create': operation({
+    input: { site, days: whole(1, purgeKeyDaysMax) },
+    run: (input, { request }) => makePurgeKey({ ...input, ...request }),
+  }),
+  'purgeKey.revoke': operation({
+    input: { site },
+    run: (input, { request }) => revokePurgeKeys({ ...input, ...request }),
+  }),
+}

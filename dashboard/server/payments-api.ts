@@ -1,0 +1,73 @@
+// Answers of the dashboard about accounts and earnings.
+
+import { LRUCache } from 'lru-cache'
+import { PaymentOverviews } from '../overviews/payment-overviews.ts'
+import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/payment-sums.ts'
+import { newestTime } from '../../client/payments/owner-account.ts'
+import { listEdges } from '../../client/registry-from-edges.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
+import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
+
+/** Methods throw the Faults of `PaymentOverviews`. */
+export class PaymentAnswers {
+  readonly #options: AccountOptions
+  /** An answer reads the events of the chain, so several pages share it. */
+  readonly #answers = new LRUCache<string, Promise<unknown>>({ max: 20, ttl: 5000 })
+
+  constructor(options: AccountOptions) {
+    this.#options = options
+  }
+
+  /** The default address is that of the wallet. */
+  account(address = ''): Promise<AccountOverview> {
+    return this.#shared(`account ${address}`, async (chain, nowS) => {
+      const payer = address ? requireAddress(address, 'an address') : await walletAddress(chain)
+      return overviewsOn(chain).account(payer.toLowerCase(), nowS)
+    })
+  }
+
+  earnings(edge: string): Promise<EarningsOverview> {
+    return this.#shared(`edge ${edge}`, (chain, nowS) => overviewsOn(chain).earnings(edge, nowS))
+  }
+
+  receipts({ day = '', site = '', service = '', address, edge }: NodeJS.Dict<string>): Promise<Receipt[]> {
+    const payer = address ? requireAddress(address.toLowerCase(), 'an address') : undefined
+    const request = { day, site, service, payer, edge: edge || undefined }
+    return this.#shared(JSON.stringify(request), (chain, nowS) => overviewsOn(chain).receipts(request, nowS))
+  }
+
+  /** Call this after a payment, so that the next answer shows it. */
+  forget(): void {
+    this.#answers.clear()
+  }
+
+  #shared<T>(key: string, read: (chain: OpenChain, nowS: number) => Promise<T>): Promise<T> {
+    const readNow = async (): Promise<T> => {
+      await using chain = await openChainFor(this.#options)
+      return await read(chain, await newestTime(chain))
+    }
+    let answer = this.#answers.get(key) as Promise<T> | undefined
+    if (answer === undefined) this.#answers.set(key, (answer = readNow()))
+    return answer
+  }
+}
+
+function overviewsOn(chain: OpenChain): PaymentOverviews {
+  const { rpc, addresses } = chain
+  return new PaymentOverviews({
+    rpc,
+    addresses,
+    registeredEdges: () => listEdges(chain),
+    bills: filter => billsOn(chain, filter),
+    vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await listEdges(chain))),
+  })
+}
+
+/** A devnet's wallet is not encrypted and has no address in its file. */
+async function walletAddress(chain: OpenChain): Promise<string> {
+  return (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
+}

@@ -1,0 +1,238 @@
+// Signing in with a wallet (EIP-4361): the wallet signs a text with a number that is used once, and gets a token.
+//
+// The server writes the text and remembers it, so nothing of the signed text has to be parsed. A token is sent in a
+// header and not as a cookie: browsers send the cookies of a loopback address to all of its ports.
+//
+// A private network admits only its members, and each request checks that again, also while it runs. An open one
+// admits every account.
+
+import { randomBytes } from 'node:crypto'
+import { getAddress } from 'ethers/address'
+import { LRUCache } from 'lru-cache'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import type { TeamRights } from '../overviews/network-overview.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { requireAddress } from '../../client/wallet/parse-address.ts'
+import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
+import type { Membership } from './membership.ts'
+
+/** A visitor has this long to confirm the request in the wallet. */
+const promptMs = 10 * 60_000
+const sessionMs = 12 * 3_600_000
+/** This limits prompts and visitors each. A new one replaces the one that was not used for longest. */
+const countMax = 100
+const invitationHint = 'Ask an administrator for an invitation.'
+/** Requests that come often, such as those of an upload, share the list of members for this long. */
+export const sharedMs = 1000
+/** A request that runs is checked this often. With `sharedMs`, it ends within 5 s of a removal. */
+const watchMs = 2000
+
+export interface Visitor {
+  /** The address is in lower case. */
+  readonly address: string
+  /** All times in this file are in ms since the epoch. */
+  readonly expiresAt: number
+  /** Opens the key that the visitor has unlocked; undefined for a wallet in the browser. */
+  readonly openWallet?: OpenWallet | undefined
+  /** The key is the wallet file of this machine. */
+  readonly isLocal?: boolean | undefined
+  /** It aborts when the sign-in ends, and ends the logs that the visitor follows. */
+  readonly signedOut: AbortController
+}
+
+interface Admission extends Pick<Visitor, 'address' | 'expiresAt'> {
+  readonly token: string
+}
+
+interface Prompt extends Pick<Visitor, 'address' | 'expiresAt'> {
+  /** These are the host and port of the page that asked. */
+  readonly host: string
+  readonly text: string
+}
+
+export interface SignInRequest {
+  readonly address: string
+  readonly host: string
+  readonly chainId: number
+  readonly suffix: string
+  readonly now: number
+}
+
+export interface SignInAnswer {
+  readonly nonce: string
+  readonly signature: string
+  readonly host: string
+  readonly now: number
+}
+
+/** It is undefined for an open network. */
+type Members = Membership | undefined
+
+export interface Watch extends Disposable {
+  /** Its reason is a Fault. */
+  readonly signal: AbortSignal
+}
+
+export class SignIn {
+  readonly #readMembers: () => Promise<Members>
+  #known: { readonly at: number; readonly members: Members } | undefined
+  readonly #prompts = new LRUCache<string, Prompt>({ max: countMax })
+  /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
+  readonly #visitors = new LRUCache<string, Visitor>({
+    max: countMax,
+    ttl: sessionMs,
+    ttlAutopurge: true,
+    dispose: ({ signedOut }) => signedOut.abort(),
+  })
+
+  constructor(readMembers: () => Promise<Members>) {
+    this.#readMembers = readMembers
+  }
+
+  /** Returns the text that the wallet must sign. Fault `input/invalid` for anything but an address. */
+  prompt({ address: typed, host, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
+    const address = requireAddress(typed, 'an address')
+    const nonce = randomBytes(16).toString('hex')
+    const expiresAt = now + promptMs
+    const text = [
+      `${host} wants you to sign in with your Ethereum account:`,
+      getAddress(address),
+      '',
+      `Sign in to the dashboard of .${suffix}. This sends no transaction and costs nothing.`,
+      '',
+      `URI: http://${host}`,
+      'Version: 1',
+      `Chain ID: ${chainId}`,
+      `Nonce: ${nonce}`,
+      `Issued At: ${new Date(now).toISOString()}`,
+      `Expiration Time: ${new Date(expiresAt).toISOString()}`,
+    ].join('\n')
+    this.#prompts.set(nonce, { address, host, text, expiresAt })
+    return { nonce, text }
+  }
+
+  /**
+   * `callView` asks an account that is a contract. Faults: `wallet/refused` for a wrong, late or repeated answer,
+   * `access/denied` for a stranger.
+   */
+  async confirm({ nonce, signature, host, now }: SignInAnswer, callView: CallView): Promise<Admission> {
+    const prompt = this.#prompts.get(nonce)
+    this.#prompts.delete(nonce)
+    if (prompt === undefined || prompt.host !== host || now > prompt.expiresAt)
+      throw refused('This request to sign in is not known, or it has expired.')
+    if (!(await isSignedBy(prompt.address, prompt.text, signature, callView)))
+      throw refused(`The signature is not that of ${prompt.address}.`)
+    if (!(await this.#isMember(prompt.address, now, 0)))
+      throw new Fault('access/denied', `${prompt.address} is no member of this network.`, {
+        hint: invitationHint,
+      })
+    return this.admit({ address: prompt.address }, now)
+  }
+
+  /** The key of this machine may also be a deploy key, so only a removed member is refused. Fault access/denied. */
+  async requireNotRemoved(address: string, now: number): Promise<void> {
+    const members = await this.#members(now, 0).catch(withoutFault)
+    if (members?.removed?.includes(address))
+      throw new Fault('access/denied', 'The key of this computer was removed from the network.', {
+        hint: invitationHint,
+      })
+  }
+
+  /** Returns a token for a visitor who has proved to have the account. */
+  admit({ address, openWallet, isLocal }: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
+    const token = randomBytes(32).toString('hex')
+    const expiresAt = now + sessionMs
+    this.#visitors.set(token, { address, openWallet, isLocal, expiresAt, signedOut: new AbortController() })
+    return { address, expiresAt, token }
+  }
+
+  /** Returns the sender of a request with this `Authorization` field. Fault `wallet/refused` for a bad token. */
+  visitorOf(authorization: string | undefined, now: number): Visitor {
+    const visitor = this.#visitors.get(tokenIn(authorization))
+    if (visitor !== undefined && now <= visitor.expiresAt) return visitor
+    throw refused('You are not signed in, or the sign-in has expired.')
+  }
+
+  /**
+   * Like `visitorOf`, but signs a removed member out. The key of this machine waits for no check here, so that an
+   * operator can examine an edge whose chain does not answer. Faults of the chain.
+   */
+  async memberOf(authorization: string | undefined, now: number, ageMaxMs = 0): Promise<Visitor> {
+    const visitor = this.visitorOf(authorization, now)
+    const { isLocal, address } = visitor
+    if (
+      isLocal
+        ? !this.#known?.members?.removed?.includes(address)
+        : await this.#isMember(address, now, ageMaxMs)
+    )
+      return visitor
+    this.signOut(authorization)
+    throw new Fault('wallet/refused', 'You are no member of this network any more.', {
+      meaning: 'The request was not carried out.',
+      hint: invitationHint,
+    })
+  }
+
+  /** Returns null outside a team. Faults as `memberOf`, whose check includes the key of this machine here. */
+  async rightsOf(authorization: string | undefined, now: number, ageMaxMs = 0): Promise<TeamRights | null> {
+    this.visitorOf(authorization, now)
+    const members = await this.#members(now, ageMaxMs)
+    const { address } = await this.memberOf(authorization, now, sharedMs)
+    return members?.rights?.get(address) ?? null
+  }
+
+  /**
+   * Checks a request while it runs. The signal aborts when the sign-in ends, or when `check` throws access/denied. A
+   * silent chain ends nothing, because the edges check each signature themselves.
+   */
+  watch(authorization: string | undefined, check?: (rights: TeamRights | null) => void): Watch {
+    const { signedOut } = this.visitorOf(authorization, Date.now())
+    const ended = new AbortController()
+    const end = (): void => ended.abort(refused('The sign-in has ended.'))
+    signedOut.signal.addEventListener('abort', end)
+    let isAsking = false
+    const timer = setInterval(async () => {
+      if (isAsking) return
+      isAsking = true
+      try {
+        const rights = await this.rightsOf(authorization, Date.now(), sharedMs)
+        check?.(rights)
+      } catch (error) {
+        if (!isFault(error) || error.code === 'access/denied') ended.abort(error)
+      }
+      isAsking = false
+    }, watchMs)
+    return {
+      signal: ended.signal,
+      [Symbol.dispose]() {
+        clearInterval(timer)
+        signedOut.signal.removeEventListener('abort', end)
+      },
+    }
+  }
+
+  signOut(authorization: string | undefined): void {
+    this.#visitors.delete(tokenIn(authorization))
+  }
+
+  /** A list that is younger than `ageMaxMs` can admit, but only a new one refuses. */
+  async #isMember(address: string, now: number, ageMaxMs: number): Promise<boolean> {
+    const isIn = (found: Members): boolean => found?.members.includes(address) ?? true
+    return isIn(await this.#members(now, ageMaxMs)) || (ageMaxMs > 0 && isIn(await this.#members(now, 0)))
+  }
+
+  async #members(now: number, ageMaxMs: number): Promise<Members> {
+    if (this.#known && Math.abs(now - this.#known.at) < ageMaxMs) return this.#known.members
+    const members = await this.#readMembers()
+    this.#known = { at: now, members }
+    return members
+  }
+}
+
+function tokenIn(authorization = ''): string {
+  return /^Bearer ([0-9a-f]{64})$/.exec(authorization)?.[1] ?? ''
+}
+
+function refused(what: string): Fault {
+  return new Fault('wallet/refused', what, { hint: 'Sign in again.' })
+}

@@ -1,0 +1,223 @@
+// Requests of a visitor who signs in: who they are, the folder that they want to publish, what it costs, and actions
+// with their wallet.
+
+import { Readable } from 'node:stream'
+import { utf8 } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { WalletAnswer } from '../overviews/action-events.ts'
+import type { PlanOverview, TeamRights, VisitorOverview } from '../overviews/network-overview.ts'
+import type { Network } from '../../client/network-profile.ts'
+import { planPublication } from '../../client/publish/dry-run.ts'
+import { deniedByTeam } from '../../client/rights.ts'
+import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { ignoreFile } from '../../content/io/excluded-files.ts'
+import { json } from '../../edge/json-response.ts'
+import { collectJson } from '../../edge/semantics/body.ts'
+import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
+import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
+import { policyFile } from '../../resolver/selection/edge-policy.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { siteLabel } from '../../cli/project.ts'
+import type { Fields } from './action-context.ts'
+import type { DashboardOptions } from './dashboard-options.ts'
+import { PageRequests } from './event-stream.ts'
+import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
+import { openMemberKey } from './member-key.ts'
+import { readMembership } from './membership.ts'
+import { ownEdges, serversOf } from './own-servers.ts'
+import { SignIn, sharedMs, type Visitor } from './sign-in.ts'
+import { ReceivedFolders } from './uploaded-folders.ts'
+import { actions } from './wallet-actions.ts'
+
+const jsonBytesMax = 100_000
+/** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
+const actionBytesMax = 8 * 1024 * 1024
+const changesShown = 200
+
+/** A request that only reads cannot ask the wallet in a browser, and so reads as a stranger. */
+const noWallet: OpenWallet = () => Promise.reject(new Fault('wallet/refused', 'no key has signed in'))
+
+function requireUploader(rights: TeamRights | null): void {
+  if (rights?.role === 'viewer') throw deniedByTeam('a viewer may not publish')
+}
+
+export class VisitorRoutes implements AsyncDisposable {
+  readonly #findNetwork: () => Promise<Network>
+  readonly #options: DashboardOptions
+  readonly #signIn: SignIn
+  readonly #folders = new ReceivedFolders()
+  readonly #requests = new PageRequests()
+  readonly #onAction: () => void
+  #isUnlocking = false
+
+  /** `onAction` is called after each action. */
+  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
+    this.#findNetwork = findNetwork
+    this.#options = options
+    this.#signIn = new SignIn(() => readMembership(options))
+    this.#onAction = onAction
+  }
+
+  /** Returns the key with which a request reads what a team keeps private. */
+  async readerOf({ fields, receivedAt }: IngressRequest): Promise<OpenWallet> {
+    const visitor = await this.#signIn
+      .memberOf(fieldValue(fields, 'authorization'), receivedAt)
+      .catch(withoutFault)
+    return visitor?.openWallet ?? noWallet
+  }
+
+  /** Faults as the actions, and `wallet/refused` without a sign-in. */
+  async answer(request: IngressRequest, { pathname, searchParams }: URL): Promise<IngressResponse> {
+    const { method, fields, receivedAt: now, body } = request
+    const host = fieldValue(fields, 'host') ?? ''
+    const authorization = fieldValue(fields, 'authorization')
+    const signedIn = (ageMaxMs = 0): Promise<Visitor> => this.#signIn.memberOf(authorization, now, ageMaxMs)
+    const rights = (ageMaxMs = 0) => this.#signIn.rightsOf(authorization, now, ageMaxMs)
+    const sent = async (bytesMax = jsonBytesMax): Promise<Fields> => {
+      const value = await collectJson(body, bytesMax)
+      return typeof value === 'object' && value !== null ? (value as Fields) : {}
+    }
+    switch (`${method} ${pathname}`) {
+      case 'POST /sign-in/text': {
+        await using chain = await openChainFor(this.#options)
+        const { chainId, suffix } = chain.addresses
+        const { address } = await sent()
+        return json(200, this.#signIn.prompt({ address: `${address}`, host, chainId, suffix, now }))
+      }
+      case 'POST /sign-in': {
+        const { nonce, signature } = await sent()
+        await using chain = await openChainFor(this.#options)
+        const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now }
+        return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
+      }
+      case 'GET /local-wallet':
+        return json(200, await findLocalWallet(this.#options))
+      case 'POST /sign-in/local': {
+        const { passphrase = '' } = await sent()
+        const unlocked = await this.#unlock(`${passphrase}`)
+        await this.#signIn.requireNotRemoved(unlocked.address, now)
+        return json(200, this.#signIn.admit({ ...unlocked, isLocal: true }, now))
+      }
+      case 'POST /sign-in/member':
+        return json(200, this.#signIn.admit(await openMemberKey(this.#options, await sent()), now))
+      case 'GET /visitor':
+        return json(200, await this.#visitor(await signedIn(), await rights(sharedMs)))
+      case 'GET /rights':
+        return json(200, await rights(sharedMs))
+      case 'POST /sign-out':
+        this.#signIn.visitorOf(authorization, now)
+        return json(200, this.#signIn.signOut(authorization))
+      case 'POST /folder':
+        requireUploader(await rights())
+        return json(200, { id: await this.#folders.begin((await signedIn(sharedMs)).address) })
+      case 'PUT /folder': {
+        const { folder: id, path = '' } = Object.fromEntries(searchParams)
+        requireUploader(await rights(sharedMs))
+        const { address } = await signedIn(sharedMs)
+        using watch = this.#signIn.watch(authorization, requireUploader)
+        return json(200, await this.#folders.add({ account: address, id }, path, body, watch.signal))
+      }
+      case 'POST /wallet': {
+        const { address } = await signedIn()
+        return json(200, this.#requests.answer((await sent()) as unknown as WalletAnswer, address))
+      }
+      case 'POST /plan':
+        return json(200, await this.#plan(await signedIn(), await sent()))
+    }
+    const name = pathname.replace(/^\/do\//, '')
+    if (method !== 'POST' || !Object.hasOwn(actions, name))
+      throw new Fault('input/invalid', `there is nothing at ${pathname}`)
+    const visitor = await signedIn()
+    const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
+    const context = { network, options: this.#options, visitor, folders: this.#folders }
+    const watch = this.#signIn.watch(authorization)
+    try {
+      return this.#requests.respond(
+        visitor.address,
+        AbortSignal.any([request.signal, watch.signal]),
+        async page => {
+          using _ = watch
+          return await actions[name]!({ ...context, page }, given).finally(this.#onAction)
+        },
+      )
+    } catch (error) {
+      watch[Symbol.dispose]()
+      throw error
+    }
+  }
+
+  /** Each check takes 128 MiB and half a second, so there is one at a time. */
+  async #unlock(passphrase: string): Promise<UnlockedWallet> {
+    if (this.#isUnlocking) throw new Fault('net/limited', 'Another passphrase is being checked.')
+    this.#isUnlocking = true
+    try {
+      return await unlockWallet(this.#options, passphrase)
+    } finally {
+      this.#isUnlocking = false
+    }
+  }
+
+  async #visitor(visitor: Visitor, rights: TeamRights | null): Promise<VisitorOverview> {
+    const { address, isLocal = false } = visitor
+    await using chain = await openChainFor(this.#options)
+    const { addresses, reader } = chain
+    const [edges, { eth, inxt }, servers, members, team] = await Promise.all([
+      ownEdges(chain, address),
+      chain.balancesOf(address),
+      serversOf(visitor, this.#options),
+      addresses.builtIn ? new Members(reader, addresses).list() : [],
+      readTeam(chain.rpc, addresses),
+    ])
+    const people = team?.people
+    const known = people ? [...people.members(), ...people.keys(), ...people.deployKeys()] : []
+    return {
+      address,
+      ethWei: `${eth}`,
+      inxtWei: `${inxt}`,
+      edges: edges.flatMap(({ addresses: [first] }) => first ?? []),
+      servers: servers.map(server => server.address),
+      isLocal,
+      members: Object.fromEntries(members.map(({ account, name }) => [account, name])),
+      names: Object.fromEntries(known.map(({ account }) => [account, nameOf(people, account)])),
+      rights,
+    }
+  }
+
+  async #plan(
+    { address: account, isLocal, openWallet = noWallet }: Visitor,
+    { name: typed, folder: id, edgeRules, isEncrypted, makePublic: isPublic }: Fields,
+  ): Promise<PlanOverview> {
+    const name = await siteLabel(typeof typed === 'string' ? typed : '')
+    if (typeof edgeRules === 'string' && edgeRules !== '')
+      await this.#folders.add({ account, id }, policyFile, Readable.from([utf8(edgeRules)]))
+    // The plan is for the plain files, also if they will be encrypted.
+    const makePublic = isEncrypted === true || isPublic === true
+    const request = { network: await this.#findNetwork(), name, makePublic, openWallet }
+    const plan = await this.#folders.use({ account, id, isLocal }, sent =>
+      planPublication({ ...request, ...sent }, true, account),
+    )
+    const { files, bytes, ownership, changes, gasWei, rentWei, skipped, foldersWithoutIndex, ruleNotes } =
+      plan
+    return {
+      name,
+      files,
+      bytes,
+      ownership,
+      ...(plan.refusal !== undefined && { refusal: plan.refusal }),
+      gasWei: `${gasWei}`,
+      rentWei: `${rentWei}`,
+      changes: changes.slice(0, changesShown),
+      changed: changes.length,
+      skipped: skipped.flatMap(({ path }) => (path === ignoreFile ? [] : path)).slice(0, changesShown),
+      foldersWithoutIndex,
+      ruleNotes,
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#folders[Symbol.asyncDispose]()
+  }
+}

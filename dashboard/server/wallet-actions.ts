@@ -1,0 +1,187 @@
+// What the page does with the wallet of its visitor: run an operation, publish the folder that it has sent, pay, claim.
+// The work is done here, by the same functions as the commands; the wallet in the browser only signs.
+//
+// `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
+
+import { messageLengthMax } from '../../base/api/publisher.ts'
+import { requireForeign } from '../../client/domains/domain-lookup.ts'
+import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
+import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
+import { rememberPreview } from '../../client/io/preview-list.ts'
+import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
+import { createSteps, type OnProgress } from '../../client/progress.ts'
+import { requireVersion } from '../../client/publish/find-version.ts'
+import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
+import { previewFolder } from '../../client/publish/preview.ts'
+import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
+import type { SessionOptions } from '../../client/publish/publication-session.ts'
+import { publishFolder } from '../../client/publish/publish.ts'
+import { siteStatistics } from '../../client/site-statistics.ts'
+import {
+  claimCall,
+  claimOf,
+  requireDomain,
+} from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { localUrls } from '../../cli/commands/publication-options.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { siteLabel } from '../../cli/project.ts'
+import { printWarning } from '../../cli/terminal.ts'
+import { type ActionContext, type Fields, walletOf } from './action-context.ts'
+import { confirmShownCost, dialogWith } from './page-dialog.ts'
+import { PaymentActions } from './payment-actions.ts'
+import { runOperation } from './run-operation.ts'
+import { siteKeyName } from './site-key-name.ts'
+
+type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
+
+const statisticsDays = 30
+
+export const actions: Readonly<Record<string, Action>> = {
+  operation: runOperation,
+
+  publish: (context, fields) =>
+    withFolder(context, fields, async (request, key) => {
+      const { root, urls, edges, files, bytes } = await publishFolder(request)
+      return { root, urls: openable(context, readerLinks(urls, key)), files, bytes, edges: edges.length }
+    }),
+
+  preview: (context, fields) =>
+    withFolder(context, fields, async (request, key) => {
+      const { urls, cid, expiresAt, ...preview } = await previewFolder(request)
+      const { suffix } = context.network
+      await rememberPreview({ suffix, name: preview.name, cid, publishedAt: Date.now() })
+      const links = key === undefined ? [preview.url] : readerLinks(urls, key)
+      return { url: openable(context, links)[0], cid, expiresAt }
+    }),
+
+  /** The version is an earlier one or a preview. */
+  async 'make-live'(context, { name, version }) {
+    const request = {
+      ...sessionOf(context),
+      name: await siteLabel(textOf(name)),
+      root: requireVersion(textOf(version)),
+      skipTrial: true,
+    }
+    const { root, urls } = await switchVersion(request)
+    return { root, urls: openable(context, urls) }
+  },
+
+  async statistics(context, { name }) {
+    const { network, page } = context
+    await using chain = await openChainFor(context.options, walletOf(context))
+    const site = await siteLabel(textOf(name))
+    await using channel = await PrivateEdges.open(chain)
+    const way = await channel.wayTo(network.edges, printWarning)
+    const request = { ...way, wallet: await chain.openWallet(), name: site }
+    return await createSteps(page.onProgress).step('the edges report the requests of the site', () =>
+      siteStatistics({ ...request, days: statisticsDays, now: Date.now() }),
+    )
+  },
+
+  deposit: (context, { amount }) =>
+    changeAccount(context, account => account.deposit(requireAmount(textOf(amount)))),
+
+  'set-daily-max': (context, { amount }) =>
+    changeAccount(context, account => account.setRules(requireAmount(textOf(amount)))),
+
+  /** Without an amount, takes the withdrawal that is due, or announces one of everything. */
+  withdraw: (context, { amount }) =>
+    changeAccount(context, account => account.withdraw(amount ? requireAmount(textOf(amount)) : undefined)),
+
+  'allow-edges': context => changeAccount(context, account => account.allow({})),
+
+  'drop-edge': (context, { edge }) => changeAccount(context, account => account.drop([textOf(edge)])),
+
+  'accept-name': (context, { name }) =>
+    changeAccount(context, async account => account.accept([await siteLabel(textOf(name))])),
+
+  'review-account': context => withPayments(context, payments => payments.review()),
+
+  'show-earnings': (context, { edge }) =>
+    withPayments(context, payments => payments.earnings(textOf(edge), false)),
+
+  'claim-earnings': (context, { edge }) =>
+    withPayments(context, payments => payments.earnings(textOf(edge), true)),
+
+  async 'claim-domain'(context, { domain: typed, name }) {
+    const domain = requireDomain(textOf(typed))
+    const label = await siteLabel(textOf(name))
+    requireForeign(domain, context.network.suffix)
+    await using chain = await openChainFor(context.options, walletOf(context))
+    const call = claimCall(chain.addresses, claimOf(chain.addresses, domain, context.visitor.address, label))
+    const wallet = await chain.openWallet()
+    await createSteps(context.page.onProgress).step(`claim ${domain} for ${label}`, () => wallet.send(call))
+    return { domain }
+  },
+}
+
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
+
+async function withPayments(
+  context: ActionContext,
+  run: (payments: PaymentActions) => Promise<unknown>,
+): Promise<unknown> {
+  await using chain = await openChainFor(context.options, walletOf(context))
+  return await run(new PaymentActions(chain, await chain.openWallet(), createSteps(context.page.onProgress)))
+}
+
+function changeAccount(context: ActionContext, plan: AccountPlan): Promise<unknown> {
+  return withPayments(context, payments => payments.change(plan))
+}
+
+/** The first address is the one that opens in the visitor's browser. */
+function openable({ network }: ActionContext, urls: readonly string[]): string[] {
+  return [...localUrls(urls, network), ...urls]
+}
+
+type FolderAction = (request: FolderRequest, key: SiteKey | undefined) => Promise<unknown>
+
+/** Runs an action on the folder that the page has sent, or on an encrypted copy of it. */
+async function withFolder(
+  context: ActionContext,
+  { name: typed, folder: id, isEncrypted, makePublic, skipTrial, message, shownCost }: Fields,
+  run: FolderAction,
+): Promise<unknown> {
+  const name = await siteLabel(textOf(typed))
+  const note = textOf(message)
+    .replace(/\p{Cc}+/gu, ' ')
+    .trim()
+    .slice(0, messageLengthMax)
+  const { address: account, isLocal } = context.visitor
+  return context.folders.use({ account, id, isLocal }, async sent => {
+    const onProgress: OnProgress = event =>
+      context.page.onProgress({ ...event, title: event.title.replace(sent.folder, 'the files') })
+    const request = {
+      ...sessionOf(context, shownCost),
+      onProgress,
+      name,
+      ...sent,
+      makePublic: makePublic === true,
+      skipTrial: skipTrial === true,
+      ...(note !== '' && { source: { message: note } }),
+    }
+    if (isEncrypted !== true) return run(request, undefined)
+    const key = await siteKeyOf(context, name)
+    return withEncryptedFolder(request, key, encrypted => run(encrypted, key))
+  })
+}
+
+/** Whoever has the wallet file of this machine shares the keys of its commands. */
+async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey> {
+  const { network, options, visitor } = context
+  if (visitor.isLocal) return readSiteKey(`${name}.${network.suffix}`, undefined)
+  await using chain = await openChainFor(options, walletOf(context))
+  return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)
+}
+
+function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions {
+  return {
+    network: context.network,
+    onProgress: context.page.onProgress,
+    openWallet: walletOf(context),
+    confirm: confirmShownCost(context.page, shownCost),
+    // Callers of earlier releases send no cost, and would never answer.
+    ...(shownCost !== undefined && { ask: dialogWith(context.page).ask }),
+  }
+}
