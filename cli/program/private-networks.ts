@@ -175,10 +175,11 @@ function addTeamCommands(network: Command): void {
     .action(async options => (await members()).networkMembers(options))
 
   example(administering(network.command('role')), 'inxt network role ada publisher --site shop --site blog')
-    .description('replace the role and the sites of a member')
+    .description('change the role or the sites of a member')
     .argument(...member)
     .addArgument(new Argument('<role>', 'the new role').choices(roles))
-    .option(...sites)
+    .option(...repeatable('--site <name>', 'limit the member to this site (default: the present sites)'))
+    .addOption(new Option('--all-sites', 'give the member all present and future sites').conflicts('site'))
     .action(async (typed, role, options) => (await members()).networkRole(typed, role, options))
 
   example(administering(network.command('assign')), 'inxt network assign mysite ada@laptop')

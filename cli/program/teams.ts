@@ -43,11 +43,12 @@ export function addTeams(program: Command): void {
     .action(async (to, code, name, options) => (await teams()).teamAdd(to, code, name, options))
 
   example(spending(team.command('role')), 'inxt team role mysite bob publisher --site mysite')
-    .description('change the role and the sites of a member')
+    .description('change the role or the sites of a member')
     .argument('<team>', teamWords)
     .argument(...memberWords)
     .addArgument(new Argument('<role>', roles.join(', ')).choices(roles))
-    .option(...siteOption)
+    .option(...repeatable('--site <name>', 'limit the member to this site (default: the present sites)'))
+    .addOption(new Option('--all-sites', 'give the member all present and future sites').conflicts('site'))
     .action(async (of, member, role, options) => (await teams()).teamRole(of, member, role, options))
 
   example(spending(team.command('remove')), 'inxt team remove mysite bob')

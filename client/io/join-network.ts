@@ -14,6 +14,7 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { freeName, isTaken, nameTaken } from '../../registry-contract/names/member-names.ts'
 import type { TeamMember } from '../../registry-contract/names/roster.ts'
 import { formatKeyName } from '../keys/key-names.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -27,6 +28,12 @@ export interface Membership {
   /** It is undefined unless the network is a team. */
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
   readonly ghost?: Ghost | undefined
+}
+
+interface WantedName {
+  readonly chosen: string | undefined
+  /** Default name, which gets a number if it is taken. */
+  readonly usual: string
 }
 
 /** The edge that a server had before it was reinstalled. */
@@ -98,7 +105,7 @@ export class InvitingNetwork implements AsyncDisposable {
    * have the place `own` replaces the edge that is registered there. Faults: access/denied, chain/unreachable, and
    * those of the file.
    */
-  async join(keyFile: string, role: Role, name: string, own?: Place): Promise<Membership> {
+  async join(keyFile: string, role: Role, wanted: WantedName, own?: Place): Promise<Membership> {
     const { privateKey, address: account } = await openKeyFile(keyFile)
     const wallet = await createWallet({
       rpc: this.#rpc,
@@ -111,6 +118,9 @@ export class InvitingNetwork implements AsyncDisposable {
     const ghostKey = own === undefined || known?.peerKey !== undefined ? undefined : await this.#keyAt(own)
     const earlier = before.find(({ peerKey }) => peerKey !== undefined && peerKey === ghostKey)
     const keys = earlier === undefined ? [] : await this.#keysOf(earlier.account)
+    const others = before.filter(member => member !== earlier)
+    const name = wanted.chosen ?? freeName(wanted.usual, others)
+    if (known === undefined && isTaken(name, others)) throw nameTaken(name)
     if (known === undefined) await members.join(wallet, this.#invitation, role, name, ghostKey)
     const rights = (await readTeam(this.#rpc, this.addresses))?.rosterOf()?.member(account)
     const membership = { account, name: known?.name ?? name, isNew: known === undefined, rights }

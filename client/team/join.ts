@@ -8,7 +8,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 
 export interface JoinRequest {
   readonly invitation: string
-  /** The name of the new member. The default is USER@HOST. */
+  /** The name of the new member. The default is USER@HOST, with a number if that is taken. */
   readonly member?: string | undefined
   /** The name for `openNetwork`. The default is the suffix. */
   readonly name?: string | undefined
@@ -36,9 +36,8 @@ export async function joinNetwork(request: JoinRequest): Promise<JoinedNetwork> 
   const { suffix } = addresses
   const name = requireNetworkName(request.name ?? suffix)
   const keyFile = memberKeyFile(addresses)
-  const member =
-    request.member ?? `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
-  const membership = await network.join(keyFile, 'publisher', member)
+  const usual = `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
+  const membership = await network.join(keyFile, 'publisher', { chosen: request.member, usual })
   await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
   return { name, suffix, keyFile, edges, membership, invitedAs: invitation.role }
 }

@@ -87,7 +87,7 @@ export function findMember(members: readonly ListedMember[], typed: string): Lis
     })
   }
   throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
-    meaning: 'Names and addresses need not be unique.',
+    meaning: 'Members who joined with release 0.4.0 or earlier may share a name, and edges may share an address.',
     hint: `Name one of their keys instead: ${found.map(keyAndTime).join(', ')}`,
   })
 }

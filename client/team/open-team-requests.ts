@@ -27,6 +27,7 @@ import {
   type TeamAccess,
 } from './change-open-team.ts'
 import { findTeam, teamsOf } from './open-teams.ts'
+import type { RoleRequest } from './team-requests.ts'
 
 export interface TeamRequest extends SignedRequest {
   /** The address of the team, or one of its sites. */
@@ -81,15 +82,15 @@ export async function addToTeam(
   return await change(request, access => ({ what, ...planAddition(access, code, name, grant) }))
 }
 
-/** Replaces the role and the sites of a member. Faults as `addToTeam`. */
-export async function setOpenTeamRole(
-  request: GrantRequest & { readonly member: string },
-): Promise<ChangedTeam> {
-  const { role } = request
-  refuseEmpty('sites', request.sites, 'all sites')
-  const grant = await grantOf(role, request.sites)
+/** Changes the role or the sites of a member. Faults as `addToTeam`. */
+export async function setOpenTeamRole(request: TeamRequest & RoleRequest): Promise<ChangedTeam> {
+  const { role, sites } = request
+  const named = sites === 'all' ? undefined : sites
+  refuseEmpty('sites', named, 'the present sites')
+  const wanted = await grantOf(role, named)
   return await change(request, access => {
     const member = findMember(access.team, request.member)
+    const grant = sites === undefined && role !== 'administrator' ? { role, sites: member.sites } : wanted
     const what = `make ${member.name} ${role} of ${sitesText(grant)}`
     return { what, account: member.account, call: roleCall(access, member, grant) }
   })

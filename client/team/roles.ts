@@ -2,13 +2,13 @@
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Reach } from '../../registry-contract/names/roster.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import {
   findMember,
   type ListedMember,
-  listMembers,
   type MemberRole,
   requireAdministrator,
   requireRoles,
@@ -41,25 +41,32 @@ export function sitesFor(role: MemberRole, labels: readonly string[]): Sites {
   })
 }
 
-/** Replaces the role and the sites of a member. Faults: access/denied, input/invalid, and those of the chain. */
+/**
+ * Changes the role of a member. Without `sites`, a publisher or viewer keeps the present ones. Faults: access/denied,
+ * input/invalid, and those of the chain.
+ */
 export async function setRole(
   chain: TeamChain,
   wallet: Wallet,
-  wanted: { readonly member: string; readonly role: TeamRole; readonly sites: readonly string[] },
+  wanted: { readonly member: string; readonly role: TeamRole; readonly sites?: Sites | undefined },
 ): Promise<RoleChange> {
   const { role } = wanted
-  const sites = sitesFor(role, wanted.sites)
   const list = await requireAdministrator(chain, wallet.address)
   requireRoles(list)
   const before = findMember(list.members, wanted.member)
   const { account } = before
+  const kept = role === 'administrator' ? 'all' : before.sites!
+  const listed = wanted.sites ?? kept
+  const unchanged = { before, after: before, endedInvitations: [], block: undefined }
+  if (before.role === role && wanted.sites === undefined) return unchanged
+  const sites = listed === 'all' || listed.length === 0 ? listed : sitesFor(role, listed)
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
   if (before.role === role && textOf(before.sites) === textOf(sites) && before.domains?.length === 0)
-    return { before, after: before, endedInvitations: [], block: undefined }
+    return unchanged
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
-  const left = new Set((await listMembers(chain)).invitations.map(({ id }) => id))
-  const endedInvitations = list.invitations.flatMap(({ id, by }) =>
-    by === before.name && !left.has(id) ? id : [],
+  const roster = (await readTeam(chain.rpc, chain.addresses))?.people
+  const endedInvitations = list.invitations.flatMap(({ id, key }) =>
+    role !== 'administrator' && roster?.invitation(key)?.by === account ? id : [],
   )
   return { before, after: { ...before, role, sites, domains: [] }, endedInvitations, block: blockNumber }
 }

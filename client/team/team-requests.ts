@@ -19,8 +19,8 @@ export interface RoleRequest extends SignedRequest {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
-  /** If omitted, the role is for all sites. An empty list is refused. */
-  readonly sites?: readonly string[] | undefined
+  /** If omitted, a publisher or viewer keeps the present sites. An empty list is refused. */
+  readonly sites?: readonly string[] | 'all' | undefined
 }
 
 export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
@@ -72,10 +72,11 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
   return withWallet(request, (chain, wallet) => invitations.revokeInvitation(chain, wallet, request.id))
 }
 
-/** Replaces the role and the sites of a member. Faults: access/denied, input/invalid, chain/*. */
+/** Changes the role or the sites of a member. Faults: access/denied, input/invalid, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
-  refuseEmpty('sites', request.sites, 'all sites')
-  const sites = await Promise.all((request.sites ?? []).map(labelOf))
+  const { sites: typed } = request
+  if (typed !== 'all') refuseEmpty('sites', typed, 'the present sites')
+  const sites = typed === undefined || typed === 'all' ? typed : await Promise.all(typed.map(labelOf))
   return withWallet(request, async (chain, wallet) => {
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
     if (block === undefined) return { ...change, isChanged: false }

@@ -13,6 +13,7 @@ import { teamEdgeMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { freeName } from '../../registry-contract/names/member-names.ts'
 import { liveZoneFiles } from '../live-publisher.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -29,6 +30,7 @@ describe('the administration of a private network', () => {
   let network: TestNetwork
   let edge: TestEdge
   let chain: OpenChain
+  let firstBea: Wallet
   let [server, ada, ben] = [] as unknown as [Wallet, Wallet, Wallet]
   const names = (wallet: Wallet) => new NameTransactions({ wallet, addresses: network.addresses })
   const member = async (name: string) => findMember((await listMembers(chain)).members, name)
@@ -58,6 +60,9 @@ describe('the administration of a private network', () => {
     chain = { rpc: edge.rpc, reader: server, addresses: network.addresses, edges: [] } as unknown as OpenChain
     ada = await admit(server, 'ada', { role: 'publisher' })
     ben = await admit(server, 'ben', { role: 'publisher' })
+    // Before a conversion the sequencer accepts namesakes, as release 0.4.0 always did.
+    firstBea = await admit(server, 'bea', { role: 'publisher' })
+    await admit(server, 'bea', { role: 'publisher' })
     await names(ben).register('shop', { contenthash: content('a') })
   })
   after(() => network[Symbol.asyncDispose]())
@@ -68,7 +73,7 @@ describe('the administration of a private network', () => {
     await assert.rejects(planConversion(chain, server.address, ['eve']), /there is no member "eve"/)
     await assert.rejects(invite(chain, server, { role: 'viewer' }), /no roles yet/)
     await assert.rejects(invite(chain, server, { role: 'publisher', sites: ['shop'] }), /no roles yet/)
-    await assert.rejects(setRole(chain, server, { member: 'ada', role: 'viewer', sites: [] }), /no roles yet/)
+    await assert.rejects(setRole(chain, server, { member: 'ada', role: 'viewer' }), /no roles yet/)
     assert.deepEqual(await rightsOf('ben'), ['publisher', undefined])
     await server.send(teamCall({ kind: 'founded', administrators: [ada.address] }))
     assert.deepEqual(await rightsOf('ben'), ['publisher', ['shop']])
@@ -94,7 +99,7 @@ describe('the administration of a private network', () => {
     const demotion = { member: 'dora', role: 'publisher', sites: ['blog'] } as const
     assert.deepEqual((await setRole(chain, ada, demotion)).endedInvitations, [id])
     assert.equal((await setRole(chain, ada, demotion)).block, undefined)
-    await setRole(chain, ada, { member: 'dora', role: 'administrator', sites: [] })
+    await setRole(chain, ada, { member: 'dora', role: 'administrator' })
     await assert.rejects(join('mallory', invitation), /the invitation has ended, because dora/)
     const forEdges = await invite(chain, dora, { role: 'edge', edgeDefaults: noEdgeDefaults })
     await removeMember(chain, ada, await planRemoval(chain, await member('dora')))
@@ -235,9 +240,36 @@ describe('the administration of a private network', () => {
     assert.deepEqual(roots, [cidOf(content('1'))])
   })
 
-  test('two members with one name differ by the time at which they joined', async () => {
-    const { address } = await admit(ada, 'bea', { role: 'viewer' })
-    await admit(ada, 'bea', { role: 'viewer' })
+  test('a change of role keeps the sites, unless others are asked for', async () => {
+    await setRole(chain, ada, { member: 'vera', role: 'publisher' })
+    assert.deepEqual(await rightsOf('vera'), ['publisher', ['shop']])
+    await setRole(chain, ada, { member: 'vera', role: 'viewer', sites: 'all' })
+    assert.deepEqual(await rightsOf('vera'), ['viewer', 'all'])
+    await setRole(chain, ada, { member: firstBea.address, role: 'viewer' })
+    assert.deepEqual(await rightsOf(firstBea.address), ['viewer', []])
+    assert.equal((await setRole(chain, ada, { member: 'gus', role: 'publisher' })).block, undefined)
+  })
+
+  test('nobody joins under the name of a member, and the history marks names that could mislead', async () => {
+    const { invitation } = await invite(chain, ada, { role: 'viewer', uses: 3 })
+    for (const name of ['ada', 'ADA', ' a da', 'a\u200dda', '\uff41da'])
+      await assert.rejects(join(name, invitation), { message: /already has the name/, hint: /--as/ })
+    const guest = await edge.wallet(newPrivateKey())
+    const withFirstInvitation = network.members(guest).join(guest, network.invitations.publisher, 'publisher', 'ada')
+    await assert.rejects(withFirstInvitation, /already has the name/)
+    // The first ben was removed. The last name begins with a Cyrillic letter.
+    for (const name of ['ben', 'the key ci', '\u0430da']) {
+      const { address } = await join(name, invitation)
+      const { changes } = await readHistory(chain, { limit: 1 })
+      assert.equal(changes[0]!.by, `${name} (${address.slice(0, 14)})`)
+    }
+    assert.equal(freeName('ada', [{ name: 'Ada' }, { name: 'ada-2' }]), 'ada-3')
+  })
+
+  test('two members with one name differ by their keys and the time at which they joined', async () => {
+    const { address } = firstBea
+    const { changes } = await readHistory(chain, { subject: address, limit: 10 })
+    assert.equal(changes.at(-1)!.by, `bea (${address.slice(0, 14)})`)
     assert.ok(Math.abs((await member(address)).joinedAt! - Date.now()) < 600_000)
     const hint = new RegExp(`${address} \\(joined [-\\d]{10} [:\\d]{8} UTC\\), 0x\\w+ \\(joined `)
     await assert.rejects(member('bea'), { message: 'bea names 2 members', hint })

@@ -6,6 +6,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { changeRefusal } from '../names/change-refusal.ts'
+import { isTaken, nameTaken } from '../names/member-names.ts'
 import { type Action, hintForEnded, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
@@ -102,12 +103,20 @@ function admitToMembers(request: Request): string | undefined {
 }
 
 function admitGuest({ admission, roster, call, values }: Request): undefined {
-  if (numberAt(values, 0) === roles.indexOf('edge') && !call.data.endsWith(teamEdgeMark))
+  const isEdge = numberAt(values, 0) === roles.indexOf('edge')
+  if (isEdge && !call.data.endsWith(teamEdgeMark))
     throw denied('this network has roles and keys, which an edge of release 0.3.0 cannot verify', {
       hint: 'Install the version of the other edges on this server, and run the command again.',
     })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
-  if (!invitation?.isEnded) return undefined
+  // The contract refuses a stranger, who must not learn which names exist.
+  if (invitation === undefined) return undefined
+  if (!invitation.isEnded) {
+    const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)
+    // A reinstalled server joins before its former edge is removed, and release 0.4.0 repeats host names.
+    if (!isEdge && isTaken(textAt(values, 1), others)) throw nameTaken(textAt(values, 1))
+    return undefined
+  }
   const maker = nameOf(roster, invitation.by)
   const what = `the invitation has ended, because ${maker} was removed or lost the role of administrator`
   throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })

@@ -118,10 +118,11 @@ export function belongTogether(
   return first.owner === second.owner || awaitsTurn(first, second) || awaitsTurn(second, first)
 }
 
-/** Returns "ada" for a member, "the key ci" for a key, and else the address. */
+/** Returns "ada" for a member, "ada (0x1f2e3d4c5b6a)" for one with a namesake, "the key ci" for a key, or the address. */
 export function nameOf(roster: Roster | undefined, account: string): string {
   const [member, key] = [roster?.member(account), roster?.key(account)]
-  if (member?.name) return printableText(member.name)
+  if (member?.name)
+    return printableText(member.name) + (roster!.isAmbiguous(member.name) ? ` (${account.slice(0, 14)})` : '')
   if (key !== undefined) return `the key ${key.name}`
   const deployKey = roster?.deployKeys().findLast(one => one.account === account)
   return deployKey === undefined ? account : `the deploy key of ${deployKey.label}`

@@ -2,6 +2,7 @@
 //
 // The chain has checked the author of each event. Nobody is forgotten, so that old changes keep their author's name.
 
+import { foldName, isMisleading } from './member-names.ts'
 import type { KeyScope, Sites, TeamChange, TeamRole } from './team-change.ts'
 
 /** Accounts are 0x and lower-case hexadecimal digits. `at` is the time of the block, in ms since the epoch. */
@@ -29,7 +30,7 @@ export interface Reach {
 
 export interface TeamMember extends Reach {
   readonly account: string
-  /** The member chose it, so it may be empty, unprintable or another member's name too. */
+  /** Chosen by the member, so possibly empty or unprintable. `nameOf` tells namesakes apart. */
   readonly name: string
   readonly role: TeamRole
   /** An edge is always an administrator, because it holds all secrets and can take over the chain. */
@@ -67,6 +68,8 @@ export class Roster {
   /** The keys are a label and an account. */
   readonly #deployKeys = new Map<string, DeployKey>()
   readonly #invitations = new Map<string, TeamInvitation>()
+  /** Accounts that have ever had a name, by its folded form. */
+  readonly #namesakes = new Map<string, Set<string>>()
   readonly #history: RosterEvent[] = []
   #founding: Extract<TeamChange, { kind: 'founded' }> | undefined
 
@@ -86,6 +89,11 @@ export class Roster {
 
   member(account: string): TeamMember | undefined {
     return this.#members.get(account)
+  }
+
+  /** Whether a name alone does not identify one member. Removed members count, because the history names them. */
+  isAmbiguous(name: string): boolean {
+    return (this.#namesakes.get(foldName(name))?.size ?? 0) > 1 || isMisleading(name)
   }
 
   key(account: string): TeamKey | undefined {
@@ -169,6 +177,8 @@ export class Roster {
   }: Extract<RosterEvent, { kind: 'joined' }>): void {
     const { role = 'publisher', sites = this.#usualSites() } = this.#invitations.get(invitation) ?? {}
     this.#members.set(account, { account, name, isEdge, isRemoved: false, role, sites, domains: [] })
+    const folded = foldName(name)
+    this.#namesakes.set(folded, (this.#namesakes.get(folded) ?? new Set<string>()).add(account))
     this.#setRole(account, isEdge ? 'administrator' : role, sites)
   }
 

@@ -28,7 +28,7 @@ export const teamActions: Steps = {
       const { member, administrator } = drawPair(soak) ?? {}
       if (member === undefined || administrator === undefined) return impossible
       const rights = drawRights(soak)
-      const words = `network role ${member.name} ${rightsWords(rights)}`
+      const words = `network role ${member.name} ${rightsWords(rights)}${rights.sites === 'all' ? ' --all-sites' : ''}`
       return changeRights(soak, member, () => soak.as(administrator, words), { ...rights, state: 'active' })
     },
   },

@@ -50,14 +50,14 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
 export async function networkRole(
   member: string,
   role: TeamRole,
-  options: AdministrationOptions & { site: string[] },
+  options: AdministrationOptions & { site: string[]; allSites?: boolean },
 ): Promise<void> {
   const sites = await Promise.all(options.site.map(siteLabel))
   const change = await setRole({
     ...(await administrator(options)).request,
     member,
     role,
-    sites: omitEmpty(sites),
+    sites: options.allSites ? 'all' : omitEmpty(sites),
   })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, unconfirmedEdges = [] } = change

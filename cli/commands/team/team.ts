@@ -68,14 +68,14 @@ export async function teamRole(
   team: string,
   typed: string,
   role: TeamRole,
-  options: GrantOptions,
+  options: GrantOptions & { readonly allSites?: boolean },
 ): Promise<void> {
   const request = {
     ...(await chainRequestFor(options)),
     team,
     member: typed,
     role,
-    sites: omitEmpty(options.site),
+    sites: options.allSites ? ('all' as const) : omitEmpty(options.site),
   }
   printChange(await setOpenTeamRole(request), options)
 }

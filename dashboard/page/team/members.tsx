@@ -120,11 +120,12 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         member: account,
         role: values['role'] as (typeof people)[number],
         sites: siteOption(values),
+        allSites: values['reach'] === 'all',
       })}
       command={values => ({
         command: 'network role',
         arguments: [account, values['role'] ?? ''],
-        options: { site: siteOption(values) },
+        options: { site: siteOption(values), 'all-sites': values['reach'] === 'all' },
       })}
       done={change =>
         outcomeOf(

@@ -76,8 +76,9 @@ export const memberOperations = {
     run: (input, { request }) => listChanges({ ...input, ...request }),
   }),
   'member.setRole': operation({
-    input: { member: name, role: v.picklist(roles), sites },
-    run: (input, { request }) => setRole({ ...input, ...request }),
+    input: { member: name, role: v.picklist(roles), sites, allSites: flag },
+    run: ({ allSites, ...input }, { request }) =>
+      setRole({ ...input, ...request, sites: allSites ? 'all' : input.sites }),
   }),
   'member.invite': operation({
     input: invitation,
