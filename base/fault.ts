@@ -90,6 +90,11 @@ export const faultCodes = {
     'Check that the endpoint is running and that its address is correct. `inxt status` shows which one is used.',
   ],
   'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
+  'chain/disputed': [
+    'A removed server may still run, and pass itself off as the network. Nothing was changed.',
+    'Ask an administrator which server is right, and run `inxt network add` with its edge:// URL. ' +
+      'Remove the other one from the parent zone. A build server needs a new key.',
+  ],
   'chain/mismatch': [
     'This folder belongs to another chain.',
     'Choose the matching chain with --rpc, or use an empty data folder.',

@@ -6,7 +6,7 @@
 
 import { Fault, isFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
-import { currentNetwork, openDevnet, openNetwork } from '../client/io/network-list.ts'
+import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
 import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
 import type { OpenChain, OpenWallet, Patience } from '../client/wallet/chain-access.ts'
@@ -77,15 +77,16 @@ async function findProfile(options: NetworkOptions & Pick<AccountOptions, 'walle
   )
 }
 
-async function chooseProfile({ network, data }: NetworkOptions, key: KeyToken | undefined): Promise<Network> {
-  if (network !== undefined) return openNetwork(network)
+async function chooseProfile({ network, data, rpc }: NetworkOptions, key: KeyToken | undefined): Promise<Network> {
+  const openNamed = rpc === undefined ? openNetwork : readProfile
+  if (network !== undefined) return openNamed(network)
   if (data !== undefined) return readNetwork(data)
   const given = fromEnvironment(networkVariable)
-  if (given) return openNetwork(given)
+  if (given) return openNamed(given)
   const project = await readProject()
-  const openUsual = async (): Promise<Network> => {
+  const openUsual = async (open = openNamed): Promise<Network> => {
     const name = project.network ?? (await currentNetwork())
-    return name === undefined ? openDevnet(devnetFolder) : openNetwork(name)
+    return name === undefined ? openDevnet(devnetFolder) : open(name)
   }
   const found = await (key === undefined
     ? openUsual()

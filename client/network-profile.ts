@@ -9,7 +9,7 @@ import { Fault, isFault } from '../base/fault.ts'
 import type { Modes } from '../base/io/file.ts'
 import { readOptionalText, writeWhole } from '../base/io/file.ts'
 import type { Infer } from '../base/schema.ts'
-import { parse, wholeNumber } from '../base/schema.ts'
+import { hex, parse, wholeNumber } from '../base/schema.ts'
 import { hasKey } from '../base/text/endpoint-url.ts'
 import { parseJsonText } from '../base/text/json-with-comments.ts'
 import { type Addresses, parseAddresses } from '../registry-contract/deployment/contract-addresses.ts'
@@ -46,7 +46,11 @@ export interface Network {
   readonly localhostPort?: number
   /** This URL gives away INXT and ETH of a test network. */
   readonly faucet?: string
+  /** Block of a private network after the last removal of an edge that this machine has seen. */
+  readonly block?: Infer<typeof knownBlock> | undefined
 }
+
+export const knownBlock = v.object({ number: wholeNumber, hash: hex(32) })
 
 /** A devnet writes this file into its data folder. */
 export const profileName = 'network.json'
@@ -62,11 +66,11 @@ export function profileOf(network: PublicNetwork): object {
   return { version: 1, suffix: addresses.suffix, rpc, addresses, edges: ports, ...(faucet && { faucet }) }
 }
 
-export type OwnNetwork = PublicNetwork & Pick<Network, 'walletFile'>
+export type OwnNetwork = PublicNetwork & Pick<Network, 'walletFile' | 'block'>
 
 /** Returns a profile for this machine, which may name a wallet. */
-export function ownProfileText({ walletFile, ...network }: OwnNetwork): string {
-  return `${JSON.stringify({ ...profileOf(network), ...(walletFile !== '' && { walletFile }) }, null, 2)}\n`
+export function ownProfileText({ walletFile, block, ...network }: OwnNetwork): string {
+  return `${JSON.stringify({ ...profileOf(network), ...(walletFile !== '' && { walletFile }), block }, null, 2)}\n`
 }
 
 export function writeProfile(file: string, network: PublicNetwork, modes: Modes = {}): Promise<void> {
@@ -114,6 +118,7 @@ const profile = v.object({
   chainPid: v.optional(wholeNumber, 0),
   localhostPort: v.optional(port),
   faucet: v.optional(v.string(), ''),
+  block: v.optional(knownBlock),
 })
 
 /** `source` names the origin of the text in errors. Fault state/broken. */

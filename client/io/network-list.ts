@@ -3,11 +3,10 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
-import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   addressesOf,
@@ -22,7 +21,6 @@ import {
 /** A domain publishes the profile of its network at this path (RFC 8615). */
 const wellKnownPath = '/.well-known/inxt-network.json'
 const fetchMs = 20_000
-const refreshMs = 5000
 /** The devnet in the folder `.inxt`, which needs no profile. */
 export const devnetName = 'devnet'
 
@@ -149,30 +147,8 @@ export function memberKeyFile({ suffix, chainId }: Pick<Addresses, 'suffix' | 'c
   return join(settingsFolder(), 'members', `${suffix}-${chainId}.json`)
 }
 
-/** The servers of a private network change over the years, so each use saves the present ones. */
-async function withPresentEdges(name: string, network: Network, addresses: Addresses): Promise<Network> {
-  const askMoved = async (): Promise<string | undefined> => {
-    const { findEdges } = await import('../../registry-contract/built-in/io/find-edges.ts')
-    const moved = await findEdges({ suffix: addresses.suffix, known: parseEdgeUrls(network.rpc) })
-    return moved.length === 0 ? undefined : presentUrls(edgeUrls(moved))
-  }
-  const present = { ...network, rpc: (await presentUrls(network.rpc)) ?? (await askMoved()) ?? network.rpc }
-  if (present.rpc !== network.rpc) await saveNetwork(name, { ...present, addresses }).catch(withoutFault)
-  return present
-}
-
-/** Returns undefined if none of these edges answers. */
-async function presentUrls(urls: string): Promise<string | undefined> {
-  const { EdgeRpc } = await import('../../registry-contract/built-in/io/edge-rpc.ts')
-  const edges = new EdgeRpc(urls)
-  const cancel = realClock.after(refreshMs, () => void edges.close())
-  return edges
-    .call('eth_chainId', [])
-    .then(() => edges.url, withoutFault)
-    .finally(cancel)
-}
-
 async function readSource(source: string): Promise<Network> {
+  if (isEdgeUrls(source)) return (await import('./follow-network.ts')).profileFromEdges(source)
   if (/^https?:\/\//i.test(source)) return parseProfile(await download(source), source)
   const found = await findLocal(source)
   if (found !== undefined) return found
@@ -221,8 +197,22 @@ async function download(url: string): Promise<string> {
   }
 }
 
-/** An added network, a profile or a devnet's folder. Faults: config/unreadable, state/broken. */
+/** As `readProfile`, with the present edges of a private network, which an added one saves. Fault chain/disputed. */
 export async function openNetwork(nameOrPath: string): Promise<Network> {
+  const saved = await readProfile(nameOrPath)
+  const { addresses } = saved
+  if (addresses?.builtIn === undefined || !isEdgeUrls(saved.rpc)) return saved
+  const present = await (await import('./follow-network.ts')).followNetwork(saved, addresses)
+  const hasChanged = present.rpc !== saved.rpc || present.block !== saved.block
+  if (hasChanged && (await listNetworks()).includes(nameOrPath)) {
+    const walletFile = saved.walletFile === memberKeyFile(addresses) ? '' : saved.walletFile
+    await saveNetwork(nameOrPath, { ...present, addresses, walletFile }).catch(withoutFault)
+  }
+  return present
+}
+
+/** An added network, a profile or a devnet's folder. Faults: config/unreadable, state/broken. */
+export async function readProfile(nameOrPath: string): Promise<Network> {
   if (typeof nameOrPath !== 'string')
     throw new Fault('input/invalid', 'openNetwork needs the name of a network, or the path of its profile', {
       hint: '`inxt network list` shows the names.',
@@ -230,10 +220,8 @@ export async function openNetwork(nameOrPath: string): Promise<Network> {
   const isName = /^[a-z0-9][a-z0-9.-]*$/.test(nameOrPath)
   const added = isName ? await findLocal(profileFile(nameOrPath)) : undefined
   const found = added ?? (await findLocal(nameOrPath))
-  if (found?.addresses?.builtIn !== undefined) {
-    const present = added === undefined ? found : await withPresentEdges(nameOrPath, found, found.addresses)
-    return { ...present, walletFile: found.walletFile || memberKeyFile(found.addresses) }
-  }
+  if (found?.addresses?.builtIn !== undefined)
+    return { ...found, walletFile: found.walletFile || memberKeyFile(found.addresses) }
   if (found !== undefined) return found
   const names = await listNetworks()
   throw new Fault('config/unreadable', `there is no network ${nameOrPath}`, {

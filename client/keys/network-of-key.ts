@@ -1,46 +1,53 @@
 // Finds the network of a key's token, so that a build server needs no profile.
 
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
-import { parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
+import { addressList } from '../../registry-contract/built-in/split.ts'
 import type { KeyToken } from '../../registry-contract/signed/key-token.ts'
-import { listNetworks, openNetwork, profileAt } from '../io/network-list.ts'
+import { followNetwork, profileFromEdges } from '../io/follow-network.ts'
+import { listNetworks, openNetwork, profileAt, readProfile } from '../io/network-list.ts'
 import type { Network } from '../network-profile.ts'
-import { edgesInRegistry } from '../registry-from-edges.ts'
 
 /** A command asks for its network several times. */
 const found = new Map<string, Network>()
 
 /**
- * Tries the profiles of this machine, the edges in the token, and then the profile at the suffix, which outlasts those
- * edges. `openUsual` opens the network of commands without a key. Fault net/unreachable.
+ * Tries the profiles of this machine, the edges in the token and in DNS, and then the profile at the suffix, which
+ * outlasts those edges. `openUsual` opens the network of commands without a key, with the function that it is given.
+ * Faults: net/unreachable, chain/disputed.
  */
-export async function networkOfKey(key: KeyToken, openUsual: () => Promise<Network>): Promise<Network> {
+export async function networkOfKey(
+  key: KeyToken,
+  openUsual: (open: typeof openNetwork) => Promise<Network>,
+): Promise<Network> {
   const { suffix, account } = key
   const names = (await listNetworks()).sort((a, b) => Number(b === suffix) - Number(a === suffix))
-  const added = names.map(name => () => openNetwork(name))
-  for (const open of [openUsual, ...added]) {
-    const network = await open().catch(withoutFault)
-    if (network?.suffix === suffix) return network
-  }
+  const added = names.map(name => (open: typeof openNetwork) => open(name))
+  for (const source of [openUsual, ...added])
+    if ((await source(readProfile).catch(withoutFault))?.suffix === suffix) return source(openNetwork)
   const network = found.get(account) ?? (await askNetwork(key))
   found.set(account, network)
   return network
 }
 
 async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
-  const sources = [
-    ...(edges.length > 0 ? [() => askEdges(edgeUrls(edges))] : []),
-    ...(suffix.includes('.') ? [() => profileAt(suffix)] : []),
-  ]
+  const askEdges = async (): Promise<Network> => {
+    const urls = await followEdges({ suffix, known: edges })
+    if (urls !== undefined) return { ...(await profileFromEdges(urls)), rpc: urls }
+    throw new Fault('chain/unreachable', `No edge of the network answers (${addressList(edges)}).`)
+  }
+  const askSuffix = async (): Promise<Network> => {
+    const network = await profileAt(suffix)
+    return network.addresses?.builtIn ? followNetwork(network, network.addresses) : network
+  }
+  const sources = [...(edges.length > 0 ? [askEdges] : []), ...(suffix.includes('.') ? [askSuffix] : [])]
   const problems: string[] = []
   for (const ask of sources) {
     try {
       // A profile from elsewhere must not name files of this machine.
       return { ...(await ask()), addressesFile: '', walletFile: '' }
     } catch (error) {
-      if (!isFault(error)) throw error
+      if (!isFault(error) || error.code === 'chain/disputed') throw error
       problems.push(error.message)
     }
   }
@@ -52,25 +59,4 @@ async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
       hint: 'Check that the edges run. If all were replaced, make a new key, or use `inxt network add` first.',
     },
   )
-}
-
-async function askEdges(urls: string): Promise<Network> {
-  const rpc = new EdgeRpc(urls)
-  try {
-    const addresses = parseAddresses(await rpc.call('inxt_addresses', []), 'the answer of the edge')
-    const edges = await edgesInRegistry({ rpc, addresses, edges: [] })
-    const { suffix } = addresses
-    return {
-      version: 1,
-      suffix,
-      rpc: rpc.url,
-      addresses,
-      addressesFile: '',
-      walletFile: '',
-      edges,
-      chainPid: 0,
-    }
-  } finally {
-    await rpc.close()
-  }
 }

@@ -4,7 +4,6 @@ import { Fault } from '../../base/fault.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
-import { openNetwork } from '../io/network-list.ts'
 import { withRegisteredEdges } from '../registry-from-edges.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import { networkOfKey } from './network-of-key.ts'
@@ -22,7 +21,7 @@ export async function openKey(token: string): Promise<SignedRequest> {
     })
   const { privateKey, suffix } = key
   return {
-    network: await withRegisteredEdges(await networkOfKey(key, () => openNetwork(suffix))),
+    network: await withRegisteredEdges(await networkOfKey(key, open => open(suffix))),
     openWallet: (rpc, chainId) =>
       createWallet({ rpc, chainId, key: { privateKey }, sentFolder: sentFolderFor(chainId) }),
   }

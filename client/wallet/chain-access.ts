@@ -6,6 +6,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { followAgain } from '../../registry-contract/built-in/io/follow-edges.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createRpcs, type Rpc, type RpcOptions } from '../../registry-contract/io/json-rpc.ts'
@@ -59,7 +60,7 @@ export interface OpenChain extends AsyncDisposable {
 export async function openChain(options: ChainOptions): Promise<OpenChain> {
   const { addresses, walletFile, passphrase, onEarlier } = options
   const { chainId } = addresses
-  const endpoints = openEndpoints(options.rpc, options.patience)
+  const endpoints = openEndpoints(await followAgain(addresses, options.rpc), options.patience)
   const close = async (): Promise<void> => {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }

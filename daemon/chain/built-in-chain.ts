@@ -20,6 +20,7 @@ import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { selector } from '../../registry-contract/built-in/call-data.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { listedEdgesMax } from '../../registry-contract/built-in/edge-views.ts'
 import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
 import type { Comparison } from '../../registry-contract/built-in/io/compare-copies.ts'
 import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
@@ -57,8 +58,6 @@ const sendParams = v.tuple([
   ),
   v.optional(v.literal('forwarded')),
 ])
-/** Clients learn of this many edges. */
-const listedMax = 16
 /** This many requests of clients may wait for the ledger. */
 const waitingMax = 512
 /** A client network may keep the ledger busy for this many ms. */
@@ -160,7 +159,7 @@ export class BuiltIn implements Rpc {
   get publicUrls(): string {
     const { edges } = this.#parts.copy.confirmed
     const own = edges.filter(({ peerKey }) => peerKey === this.#self)
-    return edgeUrls(distinctPeers([...own, ...edges]).slice(0, listedMax))
+    return edgeUrls(distinctPeers([...own, ...edges]).slice(0, listedEdgesMax))
   }
 
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {

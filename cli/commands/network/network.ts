@@ -9,7 +9,7 @@ import {
   currentNetwork,
   devnetName,
   listNetworks,
-  openNetwork,
+  readProfile,
   useNetwork,
 } from '../../../client/io/network-list.ts'
 import { addressesOf, profileOf } from '../../../client/network-profile.ts'
@@ -41,7 +41,7 @@ export async function networkAdd(
 export async function networkList(options: { json: boolean }): Promise<void> {
   const current = await currentNetwork()
   const names = await listNetworks()
-  const networks = await Promise.all(names.map(openNetwork))
+  const networks = await Promise.all(names.map(readProfile))
   const rows = networks.map(({ suffix, rpc }, i) => ({
     name: names[i]!,
     suffix,

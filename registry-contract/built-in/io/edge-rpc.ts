@@ -43,7 +43,7 @@ export async function askEdge(
 }
 
 /** An edge refuses a request above its limit before it reads it, so a transaction can be repeated too. */
-async function askPatiently(...request: Parameters<typeof askEdge>): Promise<EdgeAnswer> {
+export async function askPatiently(...request: Parameters<typeof askEdge>): Promise<EdgeAnswer> {
   const { signal } = request[3]
   for (let tries = 1; ; tries++) {
     try {

@@ -1,4 +1,4 @@
-// Finds edges of a private network through DNS, when none answers at a known address.
+// Finds edges of a private network through DNS.
 //
 // DNS only gives addresses. An edge counts if it has a known key, or if a chain with the known blocks names it.
 
@@ -31,21 +31,25 @@ const placesMax = 8
 const answerMs = 5000
 const proofMs = 180_000
 
-function addressesOf(name: string): Promise<string[]> {
-  return new Resolver({ timeout: 2000, tries: 2 }).resolve4(name).catch(() => [])
+function addressesOf(name: string, signal?: AbortSignal): Promise<string[]> {
+  const resolver = new Resolver({ timeout: 2000, tries: 2 })
+  signal?.addEventListener('abort', () => resolver.cancel(), { once: true })
+  return resolver.resolve4(name).catch(() => [])
+}
+
+/** Returns the addresses of the suffix, with the ports of the known edges. */
+export async function placesInDns({ suffix, known, lookUp }: Search, signal?: AbortSignal): Promise<Place[]> {
+  const isLocal = lookUp === undefined && known.every(({ address }) => address.startsWith('127.'))
+  if (isLocal || !suffix.includes('.')) return []
+  const ports = [...new Set(known.map(({ httpPort }) => httpPort))]
+  const named = await (lookUp?.(suffix) ?? addressesOf(suffix, signal))
+  return named.flatMap(address => ports.map(httpPort => ({ address, httpPort }))).slice(0, placesMax)
 }
 
 /** Returns candidates, whose answers the caller still checks by their keys. The list is empty if there is none. */
-export async function findEdges({
-  suffix,
-  known,
-  genesis,
-  newest,
-  lookUp = addressesOf,
-}: Search): Promise<ChainPeer[]> {
-  const ports = [...new Set(known.map(({ httpPort }) => httpPort))]
-  const named = suffix.includes('.') ? await lookUp(suffix) : []
-  const places = named.flatMap(address => ports.map(httpPort => ({ address, httpPort }))).slice(0, placesMax)
+export async function findEdges(search: Search): Promise<ChainPeer[]> {
+  const { known, genesis, newest } = search
+  const places = await placesInDns(search)
   const found = (await Promise.all(places.map(place => greet(place).catch(withoutFault)))).flatMap(
     one => one ?? [],
   )
@@ -62,9 +66,9 @@ export async function findEdges({
 }
 
 /** Returns what a server says of itself. An edge lists itself first. */
-async function greet(place: Place): Promise<{ peer: ChainPeer; addresses: Addresses }> {
+export async function greet(place: Place, signal?: AbortSignal): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
-  const { result, edges } = await callEdge(place, chainApi.rpc, { body, timeoutMs: answerMs })
+  const { result, edges } = await callEdge(place, chainApi.rpc, { body, timeoutMs: answerMs, ...(signal && { signal }) })
   const peer = { ...place, peerKey: parseEdgeUrls(edges)[0]!.peerKey }
   return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
 }

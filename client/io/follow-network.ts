@@ -1,0 +1,49 @@
+// Brings the profile of a private network up to date, because its servers move, join and are removed over the years.
+
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
+import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
+import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
+import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { knownBlock, type Network } from '../network-profile.ts'
+
+/** Returns the network unchanged if no edge answers. Fault chain/disputed. */
+export async function followNetwork(network: Network, { suffix, chainId, builtIn }: Addresses): Promise<Network> {
+  const known = parseEdgeUrls(network.rpc)
+  const askSuccessors = async (): Promise<string | undefined> => {
+    // Without that block, the chain of a removed server would pass too.
+    if (network.block === undefined) return undefined
+    const found = await findEdges({ suffix, known, genesis: builtIn!.genesis, newest: network.block })
+    return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found })
+  }
+  const rpc = (await followEdges({ suffix, chainId, known })) ?? (await askSuccessors())
+  if (rpc === undefined) return network
+  const present = parseEdgeUrls(rpc)
+  const gone = known.filter(({ peerKey }) => !present.some(edge => edge.peerKey === peerKey))
+  const edges = network.edges.filter(({ address }) => !gone.some(edge => edge.address === address))
+  const block = (gone.length === 0 && network.block) || (await newestBlock(edgeUrls(present.slice(0, 1))))
+  return { ...network, rpc, edges, block }
+}
+
+async function newestBlock(url: string): Promise<Network['block']> {
+  const header = await new EdgeRpc(url).call('eth_getBlockByNumber', ['latest', false]).catch(withoutFault)
+  const { number, hash } = (header ?? {}) as Record<string, unknown>
+  const block = { number: typeof number === 'string' && Number(number), hash }
+  return v.is(knownBlock, block) ? (block as Network['block']) : undefined
+}
+
+/** Returns the profile that the first answering edge gives. Faults: input/invalid, chain/unreachable. */
+export async function profileFromEdges(urls: string): Promise<Network> {
+  const { edgesInRegistry } = await import('../registry-from-edges.ts')
+  const rpc = new EdgeRpc(urls)
+  try {
+    const addresses = parseAddresses(await rpc.call('inxt_addresses', []), 'the answer of the edge')
+    const edges = await edgesInRegistry({ rpc, addresses, edges: [] })
+    const { suffix } = addresses
+    return { version: 1, suffix, rpc: rpc.url, addresses, addressesFile: '', walletFile: '', edges, chainPid: 0 }
+  } finally {
+    await rpc.close()
+  }
+}
