@@ -28,6 +28,7 @@ const entryPoints = [
   'client/inxt.ts',
   'content/io/block-writer-thread.ts',
   'daemon/dns/thread/main.ts',
+  'dashboard/server/team-main.ts',
   'resolver/zone/io/zone-reader-worker.ts',
   'daemon/readers/reader-thread.ts',
   'edge/sites/io/compression-worker.ts',

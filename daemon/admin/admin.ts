@@ -11,6 +11,7 @@
 //
 // All other paths are those of the dashboard, which accepts requests of its own pages.
 
+import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
@@ -31,6 +32,8 @@ import type { Metrics } from './prometheus-metrics.ts'
 
 /** Its disposal deletes the folders that visitors have sent. */
 export interface Dashboard extends AsyncDisposable {
+  /** Answers at https://SUFFIX/. */
+  readonly forTeam?: StreamHandler
   readonly handler: Handler
 }
 

@@ -19,6 +19,9 @@ export interface WalletAnswer {
 /** The page answers this method itself, with true or false. Its parameter is a `Question`. */
 export const consentMethod = 'inxt_consent'
 
+/** The page signs the parameter, a digest, with the member's key. */
+export const signMethod = 'inxt_signDigest'
+
 /** `lines` are those of a log. The last event is a result or an error. */
 export type ActionEvent =
   | { readonly progress: ProgressEvent }

@@ -1,6 +1,6 @@
 // What the dashboard shows of a network: the reports of its edges in short, and the versions of a site.
 
-import { edgeApi } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
@@ -98,8 +98,9 @@ export interface PlanOverview
   readonly skipped: readonly string[]
 }
 
-export async function networkOverview(network: Network): Promise<NetworkOverview> {
-  const reports = await Promise.all((await edgeReports(network)).map(withDeniedLabels))
+export async function networkOverview(network: Network, shown = (status: EdgeStatus) => status): Promise<NetworkOverview> {
+  const found = (await edgeReports(network)).map(one => ({ ...one, status: one.status && shown(one.status) }))
+  const reports = await Promise.all(found.map(withDeniedLabels))
   return summarizeEdges(network.suffix, reports, network.addresses?.builtIn !== undefined)
 }
 

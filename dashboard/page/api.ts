@@ -1,37 +1,67 @@
-// Questions of the page to its own server (cli/dashboard/dashboard-api.ts), or to the network if it has none.
+// Requests of the page to its own server (server/dashboard-api.ts), or to the network if it has none.
 
-import { askNetwork, isSite } from './network-source.ts'
+import { homeEdgeField } from '../../base/api/dashboard.ts'
+import { addressOf, signText } from './key-signatures.ts'
+import { askNetwork, isSite, isTeamAddress } from './network-source.ts'
+import { keepSession, type Pass, readSession } from './wallet/session.ts'
 
-const tokenKey = 'inxt-token'
+/** `code` is that of docs/reference/errors.md. */
+export type ActionError = Error & { readonly code?: string | undefined }
 
-/** The token of the visitor who signed in. It ends with the tab. */
-export const token = {
-  read: (): string | null => sessionStorage.getItem(tokenKey),
-  store: (value: string): void => sessionStorage.setItem(tokenKey, value),
-  remove: (): void => sessionStorage.removeItem(tokenKey),
-}
-
-export const endedText = isSite
-  ? 'No edge answers this page. Check your connection.'
-  : 'The program that serves this page has ended. Start it again.'
+export const endedText =
+  isSite || isTeamAddress
+    ? 'No edge answers this page. Check your connection.'
+    : 'The program that serves this page has ended. Start it again.'
 
 /** `fetch` rejects with a TypeError if no server answers. */
 function explain(error: unknown): never {
   throw error instanceof TypeError ? new Error(endedText) : error
 }
 
-/** Rejects with the code and two lines of the server's error: what happened, and what to try. */
-export async function request(path: string, init: RequestInit = {}): Promise<Response> {
-  const headers = new Headers(init.headers)
-  const known = token.read()
-  if (known !== null) headers.set('Authorization', `Bearer ${known}`)
-  const response = await fetch(path, { ...init, headers }).catch(explain)
+async function requestWith({ token, home }: Pass, path: string, init: RequestInit): Promise<Response> {
+  const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(home && { [homeEdgeField]: home }) }
+  const credentials = isTeamAddress ? 'omit' : 'same-origin'
+  const response = await fetch(path, { ...init, headers, credentials }).catch(explain)
   if (response.ok) return response
   const sent = await response
     .json()
     .catch(() => ({ what: `The server answers with status ${response.status}.` }))
   const { code, what, hint } = sent as { code?: string; what?: string; hint?: string }
   throw Object.assign(new Error([what, hint].filter(Boolean).join('\n')), { code })
+}
+
+export const posting = (fields: object): RequestInit => ({ method: 'POST', body: JSON.stringify(fields) })
+
+/** Signs in with a signature. With an invitation, a key that is no member yet gets a pass for joining. */
+export async function proveKey(key: string, invitation?: string): Promise<Pass & { readonly isRemoved?: boolean }> {
+  const prompt = await requestWith({}, '/sign-in/text', posting({ address: addressOf(key) }))
+  const home = prompt.headers.get(homeEdgeField) ?? undefined
+  const { nonce, text } = await prompt.json()
+  const answer = { nonce, signature: signText(key, text), invitation, hasPageKey: true }
+  return { ...(await (await requestWith({ home }, '/sign-in', posting(answer))).json()), home }
+}
+
+let renewal: Promise<void> | undefined
+
+async function renew(key: string): Promise<void> {
+  const pass = await proveKey(key).catch((error: ActionError) => {
+    if (error.code !== 'access/denied') throw new Error(error.message)
+  })
+  if (readSession().key === key) keepSession(pass ? { ...readSession(), ...pass } : {})
+}
+
+/** Rejects with an ActionError. A member's sign-in is renewed if its server has restarted or is gone. */
+export async function request(path: string, init: RequestInit = {}): Promise<Response> {
+  const used = readSession()
+  try {
+    return await requestWith(used, path, init)
+  } catch (error) {
+    if ((error as ActionError).code !== 'wallet/refused' || used.key === undefined) throw error
+    if (readSession().token === used.token)
+      await (renewal ??= renew(used.key).finally(() => (renewal = undefined)))
+    if (readSession().key !== used.key) throw error
+    return requestWith(readSession(), path, init)
+  }
 }
 
 export async function ask<Answer>(
@@ -44,5 +74,5 @@ export async function ask<Answer>(
 }
 
 export async function send<Answer>(path: string, fields: object = {}): Promise<Answer> {
-  return (await (await request(path, { method: 'POST', body: JSON.stringify(fields) })).json()) as Answer
+  return (await (await request(path, posting(fields))).json()) as Answer
 }

@@ -8,7 +8,7 @@ import { suffixText } from './format-text.ts'
 import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
-import { isSite } from './network-source.ts'
+import { isSite, isTeamAddress } from './network-source.ts'
 import { Earnings } from './payments/earnings.tsx'
 import { Spending } from './payments/spending.tsx'
 import { useRoute } from './route.tsx'
@@ -16,7 +16,7 @@ import { Sites } from './sites/sites.tsx'
 import { History } from './team/history.tsx'
 import { Keys } from './team/keys.tsx'
 import { Members } from './team/members.tsx'
-import { SignedIn, VisitorAccount } from './wallet/sign-in.tsx'
+import { SignedIn, SignInPage, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
 const titles = {
@@ -60,10 +60,12 @@ function NetworkStatus({ network: { edges, suffix } }: { readonly network: Netwo
 
 function Dashboard() {
   const [wanted, ...below] = useRoute()
-  const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000)
   const visitor = useVisitorState()
+  const isOutside = isTeamAddress && visitor.visitor === undefined
+  const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000, !isOutside)
   const pages = pagesOf(network)
   const page = pages.find(name => name === wanted) ?? pages[0]!
+  if (isOutside) return (<VisitorContext value={visitor}><main>{visitor.isResuming ? <Loading /> : <SignInPage />}</main></VisitorContext>)
   return (
     <NetworkContext value={network}>
       <VisitorContext value={visitor}>
@@ -94,4 +96,4 @@ function Dashboard() {
 
 render(<Dashboard />, document.body)
 // The page opens without its server, and then says so.
-navigator.serviceWorker?.register('/offline.js').catch(() => {})
+if (!isTeamAddress) navigator.serviceWorker?.register('/offline.js').catch(() => {})

@@ -1,5 +1,5 @@
 // Where the page gets its answers if it is a site of the network and has no server of its own: from edges, and from an
-// endpoint of the chain or the browser's wallet (client/dashboard/public-network.ts).
+// endpoint of the chain or the browser's wallet (overviews/public-network.ts).
 
 import { publicPath } from '../../base/api/edge.ts'
 import { type PageResponse, PublicNetwork } from '../overviews/public-network.ts'
@@ -11,6 +11,9 @@ const profilePath = document.querySelector<HTMLMetaElement>('meta[name="inxt-net
 
 /** Whether this page is a site of the network. */
 export const isSite = profilePath !== undefined
+
+/** Whether this page is at https://SUFFIX/. Dashboards on loopback have no TLS. */
+export const isTeamAddress = !isSite && location.protocol === 'https:'
 
 const timeoutMs = 5000
 

@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { ask } from './api.ts'
 import { afterFailure, type ShownAnswer } from './shown-answer.ts'
+import { runAction } from './wallet/run-action.ts'
 
 /**
  * Returns undefined while there is no question. `query` is the query of the URL. A new `round` asks again at once,
@@ -23,7 +24,9 @@ export function useAnswer<Answer>(
     const question = `${path}?${query}`
     const repeat = async (): Promise<void> => {
       try {
-        const answer = await ask<Answer>(path, Object.fromEntries(new URLSearchParams(query)))
+        const fields = Object.fromEntries(new URLSearchParams(query))
+        const action = /^\/do\/(.+)/.exec(path)?.[1]
+        const answer = await (action ? runAction<Answer>(action, fields) : ask<Answer>(path, fields))
         if (!isOver) setShown({ question, answer, problem: '' })
       } catch (error) {
         if (!isOver) setShown(before => afterFailure(before, question, (error as Error).message))

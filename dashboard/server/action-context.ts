@@ -6,6 +6,7 @@ import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { createExternalWallet } from '../../registry-contract/io/wallet/external-wallet.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import type { Page } from './event-stream.ts'
+import { walletInPage } from './page-key.ts'
 import type { Visitor } from './sign-in.ts'
 import type { ReceivedFolders } from './uploaded-folders.ts'
 
@@ -19,12 +20,18 @@ export interface ActionContext {
 
 export type Fields = Readonly<Record<string, unknown>>
 
+/** Returns the visitor's key if it signs without a prompt. */
+export function keyOf({ visitor, page }: Pick<ActionContext, 'visitor' | 'page'>): OpenWallet | undefined {
+  return visitor.hasPageKey ? walletInPage(visitor.address, page) : visitor.openWallet
+}
+
 /** Returns the key that the visitor has unlocked, or else the wallet in the browser. */
-export function walletOf({ network, visitor: { address, openWallet }, page }: ActionContext): OpenWallet {
+export function walletOf({ network, visitor, page }: ActionContext): OpenWallet {
+  const openWallet = keyOf({ visitor, page })
   if (openWallet !== undefined) return openWallet
   // The visitor may be a stranger.
   const [url = ''] = publicEndpoints(network.rpc).split(',')
   const chain = { name: `INXT .${network.suffix}`, url: url.trim() }
   return async (rpc, chainId) =>
-    createExternalWallet({ rpc, chainId, address, chain, request: page.askWallet })
+    createExternalWallet({ rpc, chainId, address: visitor.address, chain, request: page.askWallet })
 }

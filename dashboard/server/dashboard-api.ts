@@ -1,4 +1,4 @@
-// The HTTP interface of the dashboard, on loopback. Other routes than these need a sign-in (visitor-api.ts).
+// The HTTP interface of the dashboard. On loopback, these routes need no sign-in; visitor-api.ts has the others.
 //
 //   GET /                          the page; its other files have their names
 //   GET /network                   the edges in short
@@ -14,7 +14,7 @@
 //   GET /receipts?day=&site=&service=&address=  what is behind one row of either; or `edge` in place of `address`
 
 import { utf8 } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { spendingCsv } from '../overviews/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { Dashboard } from '../../daemon/admin/admin.ts'
@@ -35,6 +35,10 @@ import { VisitorRoutes } from './visitor-api.ts'
 
 export type { Dashboard }
 
+const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
+/** Routes that use the wallet of this machine, take a private key, or concern payments. */
+const localPaths = ['/local-wallet', '/sign-in/local', '/sign-in/member', '/account', '/spending.csv', '/earnings', '/receipts']
+
 export function createDashboard(
   findNetwork: () => Promise<Network>,
   options: DashboardOptions,
@@ -42,7 +46,7 @@ export function createDashboard(
 ): Dashboard {
   const network = new NetworkAnswers(findNetwork, options)
   const payments = new PaymentAnswers(options)
-  const visitor = new VisitorRoutes(findNetwork, options, () => payments.forget())
+  const visitor = new VisitorRoutes(findNetwork, options, network, () => payments.forget())
 
   type Read = (
     parameters: Readonly<Record<string, string>>,
@@ -68,6 +72,11 @@ export function createDashboard(
     const url = new URL(target, 'http://localhost')
     const { pathname } = url
     const parameters = Object.fromEntries(url.searchParams)
+    if (options.isTeamAddress && !signInPaths.includes(pathname)) {
+      await visitor.requireMember(request)
+      if (localPaths.includes(pathname))
+        throw new Fault('access/denied', `${pathname} is not served at the address of a team.`)
+    }
     if (method === 'GET' || method === 'HEAD') {
       const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
@@ -82,7 +91,8 @@ export function createDashboard(
   }
 
   const handler: Handler = async request => {
-    const response = isFromOtherPage(request.fields)
+    // At the address of a team, the edge has checked the origin.
+    const response = !options.isTeamAddress && isFromOtherPage(request.fields)
       ? errorJson(403, {
           what: 'only the page of the dashboard may ask',
           meaning: 'The request was not carried out.',

@@ -15,4 +15,6 @@ export interface DashboardOptions extends AccountOptions {
   /** Domains are looked up from these root servers. The default is the public ones. */
   readonly roots?: string | undefined
   readonly servers?: readonly OwnServer[]
+  /** Set at https://SUFFIX/, where everything needs a member, and nobody acts as this machine. */
+  readonly isTeamAddress?: boolean
 }

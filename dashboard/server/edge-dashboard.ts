@@ -1,9 +1,10 @@
-// The dashboard on the admin interface of an edge. It is loaded for the first request, because wallets and contracts
-// take memory that edges without a visitor do not need.
+// The dashboards of an edge, on its admin interface and at the suffix. Both load on demand, because wallets and
+// contracts take memory that edges without a visitor do not need.
 
 import type { Settings } from '../../config/all-settings.ts'
 import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
 import type { Dashboard } from './dashboard-api.ts'
+import { TeamProcess } from './team-process.ts'
 
 /** Faults as `readPageFiles` and `createDashboard`. */
 export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Dashboard {
@@ -34,13 +35,16 @@ export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: 
     return createDashboard(() => findEdges(options), options, await readPageFiles())
   }
   let opened: Promise<Dashboard> | undefined
+  const team = new TeamProcess({ ...options, servers: [], isTeamAddress: true })
   return {
+    forTeam: request => team.answer(request),
     async handler(request) {
       opened ??= open()
       opened.catch(() => (opened = undefined))
       return (await opened).handler(request)
     },
     async [Symbol.asyncDispose]() {
+      team.stop()
       await (await opened?.catch(() => undefined))?.[Symbol.asyncDispose]()
     },
   }

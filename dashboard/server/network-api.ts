@@ -1,5 +1,6 @@
-// Answers of the dashboard about edges, sites and domains, which need no sign-in. Only previews depend on the visitor.
+// Answers of the dashboard about edges, sites and domains. Only previews depend on the visitor.
 
+import { publicStatus } from '../../daemon/health/public-status.ts'
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -49,8 +50,10 @@ export class NetworkAnswers {
   }
 
   edges(now: number): Promise<NetworkOverview> {
+    // An edge tells its own machine the names and paths behind its problems.
+    const shown = this.#options.isTeamAddress ? publicStatus : undefined
     if (this.#asked === undefined || now - this.#asked.at > keptMs)
-      this.#asked = { at: now, overview: this.#findNetwork().then(networkOverview) }
+      this.#asked = { at: now, overview: this.#findNetwork().then(network => networkOverview(network, shown)) }
     return this.#asked.overview
   }
 

@@ -1,7 +1,8 @@
 // Signing in with a wallet (EIP-4361): the wallet signs a text with a number that is used once, and gets a token.
 //
 // The server writes the text and remembers it, so nothing of the signed text has to be parsed. A token is sent in a
-// header and not as a cookie: browsers send the cookies of a loopback address to all of its ports.
+// header and not as a cookie: browsers send the cookies of a loopback address to all of its ports, and sites can set
+// those of their suffix.
 //
 // A private network admits only its members, and each request checks that again, also while it runs. An open one
 // admits every account.
@@ -36,12 +37,16 @@ export interface Visitor {
   readonly openWallet?: OpenWallet | undefined
   /** The key is the wallet file of this machine. */
   readonly isLocal?: boolean | undefined
+  /** The page has the member's key, and signs without a prompt. */
+  readonly hasPageKey?: boolean | undefined
   /** It aborts when the sign-in ends, and ends the logs that the visitor follows. */
   readonly signedOut: AbortController
 }
 
 interface Admission extends Pick<Visitor, 'address' | 'expiresAt'> {
   readonly token: string
+  /** The guest's key was a member once, and may have been removed because it leaked. */
+  readonly isRemoved?: boolean
 }
 
 interface Prompt extends Pick<Visitor, 'address' | 'expiresAt'> {
@@ -53,6 +58,7 @@ interface Prompt extends Pick<Visitor, 'address' | 'expiresAt'> {
 export interface SignInRequest {
   readonly address: string
   readonly host: string
+  readonly isSecure?: boolean | undefined
   readonly chainId: number
   readonly suffix: string
   readonly now: number
@@ -61,6 +67,9 @@ export interface SignInRequest {
 export interface SignInAnswer {
   readonly nonce: string
   readonly signature: string
+  readonly hasPageKey?: boolean
+  /** Checks the invitation of a stranger, whose token then serves only for joining. */
+  readonly requireInvited?: (() => Promise<unknown>) | undefined
   readonly host: string
   readonly now: number
 }
@@ -90,7 +99,7 @@ export class SignIn {
   }
 
   /** Returns the text that the wallet must sign. Fault `input/invalid` for anything but an address. */
-  prompt({ address: typed, host, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
+  prompt({ address: typed, host, isSecure, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
     const address = requireAddress(typed, 'an address')
     const nonce = randomBytes(16).toString('hex')
     const expiresAt = now + promptMs
@@ -100,7 +109,7 @@ export class SignIn {
       '',
       `Sign in to the dashboard of .${suffix}. This sends no transaction and costs nothing.`,
       '',
-      `URI: http://${host}`,
+      `URI: ${isSecure ? 'https' : 'http'}://${host}`,
       'Version: 1',
       `Chain ID: ${chainId}`,
       `Nonce: ${nonce}`,
@@ -115,18 +124,22 @@ export class SignIn {
    * `callView` asks an account that is a contract. Faults: `wallet/refused` for a wrong, late or repeated answer,
    * `access/denied` for a stranger.
    */
-  async confirm({ nonce, signature, host, now }: SignInAnswer, callView: CallView): Promise<Admission> {
+  async confirm({ nonce, signature, host, now, hasPageKey, requireInvited }: SignInAnswer, callView: CallView): Promise<Admission> {
     const prompt = this.#prompts.get(nonce)
     this.#prompts.delete(nonce)
     if (prompt === undefined || prompt.host !== host || now > prompt.expiresAt)
       throw refused('This request to sign in is not known, or it has expired.')
     if (!(await isSignedBy(prompt.address, prompt.text, signature, callView)))
       throw refused(`The signature is not that of ${prompt.address}.`)
-    if (!(await this.#isMember(prompt.address, now, 0)))
+    const visitor = { address: prompt.address, hasPageKey }
+    if (await this.#isMember(prompt.address, now, 0)) return this.admit(visitor, now)
+    if (requireInvited === undefined)
       throw new Fault('access/denied', `${prompt.address} is no member of this network.`, {
         hint: invitationHint,
       })
-    return this.admit({ address: prompt.address }, now)
+    await requireInvited()
+    const isRemoved = this.#known?.members?.removed?.includes(prompt.address) === true
+    return { ...this.admit(visitor, now), isRemoved }
   }
 
   /** The key of this machine may also be a deploy key, so only a removed member is refused. Fault access/denied. */
@@ -139,11 +152,11 @@ export class SignIn {
   }
 
   /** Returns a token for a visitor who has proved to have the account. */
-  admit({ address, openWallet, isLocal }: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
+  admit(visitor: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
     const token = randomBytes(32).toString('hex')
     const expiresAt = now + sessionMs
-    this.#visitors.set(token, { address, openWallet, isLocal, expiresAt, signedOut: new AbortController() })
-    return { address, expiresAt, token }
+    this.#visitors.set(token, { ...visitor, expiresAt, signedOut: new AbortController() })
+    return { address: visitor.address, expiresAt, token }
   }
 
   /** Returns the sender of a request with this `Authorization` field. Fault `wallet/refused` for a bad token. */

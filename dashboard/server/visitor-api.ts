@@ -6,7 +6,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { WalletAnswer } from '../overviews/action-events.ts'
 import type { PlanOverview, TeamRights, VisitorOverview } from '../overviews/network-overview.ts'
-import type { Network } from '../../client/network-profile.ts'
+import { addressesOf, type Network } from '../../client/network-profile.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { deniedByTeam } from '../../client/rights.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
@@ -19,18 +19,19 @@ import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
+import { findNetwork, openChainFor } from '../../cli/open-chain.ts'
 import { siteLabel } from '../../cli/project.ts'
-import type { Fields } from './action-context.ts'
+import { type Fields, keyOf } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
 import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
-import { openMemberKey } from './member-key.ts'
+import { joinAsGuest, openMemberKey, requireInvitation } from './member-key.ts'
 import { readMembership } from './membership.ts'
+import type { NetworkAnswers } from './network-api.ts'
 import { ownEdges, serversOf } from './own-servers.ts'
 import { SignIn, sharedMs, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
-import { actions } from './wallet-actions.ts'
+import { type Action, actions } from './wallet-actions.ts'
 
 const jsonBytesMax = 100_000
 /** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
@@ -51,14 +52,26 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #folders = new ReceivedFolders()
   readonly #requests = new PageRequests()
   readonly #onAction: () => void
+  readonly #actions: Readonly<Record<string, Action>>
   #isUnlocking = false
 
   /** `onAction` is called after each action. */
-  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, onAction: () => void) {
+  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, network: NetworkAnswers, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
     this.#signIn = new SignIn(() => readMembership(options))
     this.#onAction = onAction
+    // A key in the page signs only during an action, so these two reads are actions too.
+    this.#actions = {
+      ...actions,
+      site: (context, { name }) => network.site(`${name}`, keyOf(context) ?? noWallet),
+      plan: (context, fields) => this.#plan({ ...context.visitor, openWallet: keyOf(context) }, fields),
+    }
+  }
+
+  /** Faults: wallet/refused, chain/*. */
+  async requireMember({ fields, receivedAt }: IngressRequest): Promise<void> {
+    await this.#signIn.memberOf(fieldValue(fields, 'authorization'), receivedAt, sharedMs)
   }
 
   /** Returns the key with which a request reads what a team keeps private. */
@@ -82,16 +95,22 @@ export class VisitorRoutes implements AsyncDisposable {
     }
     switch (`${method} ${pathname}`) {
       case 'POST /sign-in/text': {
-        await using chain = await openChainFor(this.#options)
-        const { chainId, suffix } = chain.addresses
+        const { chainId, suffix } = await addressesOf(await findNetwork(this.#options))
         const { address } = await sent()
-        return json(200, this.#signIn.prompt({ address: `${address}`, host, chainId, suffix, now }))
+        const isSecure = this.#options.isTeamAddress
+        return json(200, this.#signIn.prompt({ address: `${address}`, host, isSecure, chainId, suffix, now }))
       }
       case 'POST /sign-in': {
-        const { nonce, signature } = await sent()
+        const { nonce, signature, invitation, hasPageKey } = await sent()
         await using chain = await openChainFor(this.#options)
-        const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now }
+        const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now, hasPageKey: hasPageKey === true, requireInvited: typeof invitation === 'string' ? () => requireInvitation(chain, invitation) : undefined }
         return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
+      }
+      case 'POST /do/join': {
+        const [visitor, guest] = [this.#signIn.visitorOf(authorization, now), await sent()]
+        return this.#requests.respond(visitor.address, request.signal, page =>
+          joinAsGuest(this.#options, keyOf({ visitor, page }) ?? noWallet, guest),
+        )
       }
       case 'GET /local-wallet':
         return json(200, await findLocalWallet(this.#options))
@@ -121,14 +140,15 @@ export class VisitorRoutes implements AsyncDisposable {
         return json(200, await this.#folders.add({ account: address, id }, path, body, watch.signal))
       }
       case 'POST /wallet': {
-        const { address } = await signedIn()
+        // A guest signs before it is a member. All other actions watch the membership themselves.
+        const { address } = this.#signIn.visitorOf(authorization, now)
         return json(200, this.#requests.answer((await sent()) as unknown as WalletAnswer, address))
       }
       case 'POST /plan':
         return json(200, await this.#plan(await signedIn(), await sent()))
     }
     const name = pathname.replace(/^\/do\//, '')
-    if (method !== 'POST' || !Object.hasOwn(actions, name))
+    if (method !== 'POST' || !Object.hasOwn(this.#actions, name))
       throw new Fault('input/invalid', `there is nothing at ${pathname}`)
     const visitor = await signedIn()
     const [given, network] = await Promise.all([sent(actionBytesMax), this.#findNetwork()])
@@ -140,7 +160,7 @@ export class VisitorRoutes implements AsyncDisposable {
         AbortSignal.any([request.signal, watch.signal]),
         async page => {
           using _ = watch
-          return await actions[name]!({ ...context, page }, given).finally(this.#onAction)
+          return await this.#actions[name]!({ ...context, page }, given).finally(this.#onAction)
         },
       )
     } catch (error) {

@@ -4,6 +4,7 @@
 // `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
+import { Fault } from '../../base/fault.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -33,7 +34,7 @@ import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
 
-type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
+export type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
 
 const statisticsDays = 30
 
@@ -170,6 +171,10 @@ async function withFolder(
 /** Whoever has the wallet file of this machine shares the keys of its commands. */
 async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey> {
   const { network, options, visitor } = context
+  if (options.isTeamAddress)
+    throw new Fault('access/denied', 'An edge must not have the key of an encrypted site.', {
+      hint: 'Publish it from your own computer, or protect the site with a password rule.',
+    })
   if (visitor.isLocal) return readSiteKey(`${name}.${network.suffix}`, undefined)
   await using chain = await openChainFor(options, walletOf(context))
   return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)

@@ -1,7 +1,7 @@
 // The sign-in of other machines, and the form that sets its password.
 
 import { useState } from 'preact/hooks'
-import { token } from '../api.ts'
+import { keepSession, readSession } from '../wallet/session.ts'
 import { onForm, Problem, useChange, usePage } from './page-state.tsx'
 
 export function SignIn() {
@@ -9,7 +9,7 @@ export function SignIn() {
   const change = useChange()
   const signIn = onForm(async field => {
     const answer = await change.run<{ token: string }>('/sign-in', { password: field('password') })
-    if (answer !== undefined) token.store(answer.token)
+    if (answer !== undefined) keepSession({ token: answer.token })
     refresh()
   })
   return (
@@ -41,9 +41,9 @@ export function SignIn() {
 export function SignOut() {
   const { isAdmitted } = usePage().status.access
   const change = useChange()
-  if (!isAdmitted || token.read() === null) return null
+  if (!isAdmitted || readSession().token === undefined) return null
   return (
-    <button type="button" onClick={() => change.run('/sign-out').then(token.remove)}>
+    <button type="button" onClick={() => change.run('/sign-out').then(() => keepSession({}))}>
       Sign out
     </button>
   )

@@ -1,6 +1,7 @@
 // How a site is served, in plain words. The edges read most of it from the file `_edges`, which the page writes.
 
 import { useNetwork } from '../network/network-state.tsx'
+import { isTeamAddress } from '../network-source.ts'
 
 export interface SiteSettings {
   readonly isEncrypted: boolean
@@ -63,12 +64,12 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
       <label class="check">
         <input
           type="checkbox"
-          checked={settings.isEncrypted}
+          checked={settings.isEncrypted} disabled={isTeamAddress}
           onChange={event => change({ ...settings, isEncrypted: event.currentTarget.checked })}
         />
         Only people with the link can read the site
       </label>
-      <small>The files are encrypted on the machine of the dashboard, before edges get them.</small>
+      <small>{isTeamAddress ? 'Only your own computer can encrypt a site, because edges must not have its key.' : 'The files are encrypted on the machine of the dashboard, before edges get them.'}</small>
       <label class="check">
         <input
           type="checkbox"

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { messageLengthMax } from '../../../base/api/publisher.ts'
 import type { PlanOverview } from '../../overviews/network-overview.ts'
-import { send } from '../api.ts'
+import { runAction } from '../wallet/run-action.ts'
 import { submitting } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Card, SiteLink } from '../controls/layout.tsx'
@@ -57,7 +57,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
       const folder = await sendFiles(files, sent => setState(`Reading files: ${sent} of ${files.length}`))
       setState('Comparing with the live version…')
       const request = { name, folder, isEncrypted, makePublic, edgeRules: edgeRules(settings) }
-      setPlan({ ...(await send<PlanOverview>('/plan', request)), folder })
+      setPlan({ ...(await runAction<PlanOverview>('plan', request)), folder })
     } catch (error) {
       setProblem((error as Error).message)
     }

@@ -41,5 +41,5 @@ export function SiteState({ site }: Pick<SiteProps, 'site'>) {
 }
 
 export function useVersions({ site, round }: SiteProps) {
-  return useAnswer<SiteOverview>('/site', `name=${site.name}`, round, 30_000)
+  return useAnswer<SiteOverview>('/do/site', `name=${site.name}`, round, 30_000)
 }

@@ -1,18 +1,19 @@
 // The ways to sign in, and the account in the header of the page.
 
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
 import type { LocalWallet } from '../../overviews/network-overview.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Copyable, download, Field, submitting } from '../controls/fields.tsx'
 import { Loading, Problem } from '../controls/states.tsx'
-import { accountText } from '../format-text.ts'
-import { useNetwork } from '../network/network-state.tsx'
-import { useTitle } from '../route.tsx'
+import { accountText, suffixText } from '../format-text.ts'
+import { NetworkContext, useNetwork } from '../network/network-state.tsx'
+import { isTeamAddress } from '../network-source.ts'
+import { useRoute, useTitle } from '../route.tsx'
 import { roleText } from '../team/role-fields.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { walletError } from './browser-wallets.ts'
-import { forgetMemberKey, openMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
+import { forgetMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
 import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
 
 type Attempt = (signIn: () => Promise<void>) => void
@@ -24,13 +25,18 @@ export function SignedIn({ children }: { readonly children: ComponentChildren })
   return isResuming ? <Loading /> : <SignInPage />
 }
 
-function SignInPage() {
-  const { suffix } = useNetwork()
+/** At the address of a team, the page knows nothing of the network before the sign-in. */
+function useSuffix(): { readonly suffix: string; readonly isPrivate: boolean } {
+  return useContext(NetworkContext) ?? { suffix: location.hostname, isPrivate: true }
+}
+
+export function SignInPage() {
+  const { suffix } = useSuffix()
   useTitle('Sign in')
   return (
     <section class="welcome stack">
       <img src="/icon.svg" alt="" width="48" height="48" />
-      <h1>Sign in to .{suffix}</h1>
+      <h1>Sign in to {suffixText(suffix)}</h1>
       <p class="soft">Publish sites, follow their traffic, and edit their domains.</p>
       <SignInChoices />
     </section>
@@ -38,7 +44,7 @@ function SignInPage() {
 }
 
 function SignInChoices() {
-  const { isPrivate } = useNetwork()
+  const { isPrivate } = useSuffix()
   const [problem, setProblem] = useState('')
   const [isBusy, setBusy] = useState(false)
   const attempt: Attempt = async signIn => {
@@ -59,7 +65,7 @@ function SignInChoices() {
 }
 
 function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
-  const { wallets, signIn, signInWith } = useVisitor()
+  const { wallets, signIn, signInLocally } = useVisitor()
   const { answer: local } = useAnswer<LocalWallet | null>('/local-wallet', '', 0, 60_000)
   return (
     <>
@@ -72,7 +78,7 @@ function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
       {local && (
         <form
           class="stack"
-          onSubmit={submitting(({ passphrase = '' }) => attempt(() => signInWith('local', { passphrase })))}
+          onSubmit={submitting(({ passphrase = '' }) => attempt(() => signInLocally(passphrase)))}
         >
           {local.isEncrypted && (
             <Field
@@ -99,40 +105,43 @@ function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
 }
 
 function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
-  const { suffix } = useNetwork()
-  const { signInWith } = useVisitor()
+  const { suffix } = useSuffix()
+  const { signInLocally, signInWithKey, join } = useVisitor()
+  const [place, word] = useRoute()
+  const linked = place === 'join' ? word : undefined
   const known = readMemberKey(suffix)
   const useFile = async (file: File): Promise<void> => {
     const key = parseMemberKey(await file.slice(0, 4096).text())
     if (key === undefined) throw new Error(`${file.name} is not the key of a member.`)
-    await signInWith('file', key)
+    await signInWithKey('file', key)
   }
   return (
     <>
       {signInCode !== null && (
-        <button type="button" onClick={() => attempt(() => signInWith('local', { passphrase: signInCode }))}>
+        <button type="button" onClick={() => attempt(() => signInLocally(signInCode))}>
           Use the key of this computer
         </button>
       )}
       {known && (
-        <button type="button" class="main" onClick={() => attempt(() => signInWith('member', known))}>
+        <button type="button" class="main" onClick={() => attempt(() => signInWithKey('member', known))}>
           Use the key of this browser
         </button>
       )}
       <form
         class="stack"
-        onSubmit={submitting(values =>
-          attempt(() => signInWith('member', { ...values, ...openMemberKey(suffix) })),
+        onSubmit={submitting(({ invitation = linked ?? '', name = '' }) =>
+          attempt(async () => { await join(suffix, invitation.replace(/^.*#join\//, ''), name)
+ if (linked) location.replace('#sites') }),
         )}
       >
-        <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />
+        {!linked && <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />}
         <Field label="Your name" name="name" hint="The other members see it." required />
         <button type="submit" class={known ? '' : 'main'}>
           Join
         </button>
       </form>
       <small>
-        Are you a member already? Open the address that <code>inxt dashboard</code> prints, or{' '}
+        Are you a member already? {isTeamAddress ? 'Use the browser in which you joined' : <>Open the address that <code>inxt dashboard</code> prints</>}, or{' '}
         <label class="file">
           choose your key file
           <input
@@ -209,8 +218,7 @@ export function MemberKeyNotice({ canForget = false }: { readonly canForget?: bo
   return (
     <div class="notice banner">
       <p>
-        This browser keeps the key with which you sign in. With a copy, you can sign in elsewhere and use
-        commands (<code>--wallet FILE</code>). Keep the copy secret.
+        This browser keeps the key with which you sign in. It is lost with the browser's data. With a copy, you can sign in elsewhere and use commands (<code>--wallet FILE</code>). Keep the copy secret.
       </p>
       <button type="button" onClick={save}>
         Download the key

@@ -2,79 +2,35 @@
 
 import { createContext } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { type ActionEvent, consentMethod, type WalletRequest } from '../../overviews/action-events.ts'
 import type { VisitorOverview } from '../../overviews/network-overview.ts'
-import type { ProgressEvent } from '../../../client/progress.ts'
-import type { Question } from '../../../client/question.ts'
-import { ask, endedText, request, send, token } from '../api.ts'
+import { type ActionError, ask, proveKey, send } from '../api.ts'
 import { accountText, hexOf } from '../format-text.ts'
-import { isSite } from '../network-source.ts'
+import { isSite, isTeamAddress } from '../network-source.ts'
 import { useRound } from '../use-polling.tsx'
-import { type BrowserWallet, walletError, watchWallets } from './browser-wallets.ts'
+import { type BrowserWallet, watchWallets } from './browser-wallets.ts'
+import { forgetMemberKey, type MemberKey, openMemberKey } from './member-key.ts'
+import { type ActionListeners, runAction } from './run-action.ts'
+import { endSessions, keepSession, readSession, takeSessionOfOtherTab } from './session.ts'
 
-interface ActionListeners {
-  readonly signal?: AbortSignal
-  readonly onProgress?: (event: ProgressEvent) => void
-  readonly onWarning?: (text: string) => void
-  readonly onLines?: (lines: readonly object[]) => void
-  /** Without it, a question of an operation is answered with no. */
-  readonly ask?: (question: Question) => Promise<boolean>
-}
-
-/** `code` is that of docs/reference/errors.md. */
-export type ActionError = Error & { readonly code?: string | undefined }
-
-/** The server signs with the wallet file of its machine, or with a member's key from the browser or from a file. */
-type KeySource = 'local' | 'member' | 'file'
+export type { ActionError }
 
 type VisitorState = ReturnType<typeof useVisitorState>
 
-const sourceItem = 'inxt-wallet'
 const codeItem = 'inxt-code'
-const otherTabMs = 300
 const rightsMs = 3000
 
-/** Returns a KeySource, or the `rdns` of a wallet in the browser. */
-export const signedInWith = (): string | null => sessionStorage.getItem(sourceItem)
+export const signedInWith = (): string | null => readSession().source ?? null
 
 /** Whether the visitor signed in with a wallet that asks about each signature. */
 export const hasBrowserWallet = (): boolean => !['local', 'member', 'file', null].includes(signedInWith())
 
 /** The code leaves the address bar, so that a copied link to a site does not contain it. */
-const newCode = new URLSearchParams(location.search).get('code')
+const newCode = isTeamAddress ? null : new URLSearchParams(location.search).get('code')
 if (newCode !== null) {
   sessionStorage.setItem(codeItem, newCode)
   history.replaceState(null, '', location.pathname + location.hash)
 }
 export const signInCode = sessionStorage.getItem(codeItem)
-
-function keepSignIn(value: string, source: string): void {
-  token.store(value)
-  sessionStorage.setItem(sourceItem, source)
-}
-
-/** A link that opens in a new tab gets the sign-in of the other tabs. Only pages of this origin hear the channel. */
-const tabs = new BroadcastChannel('inxt-sign-in')
-tabs.onmessage = ({ data }) => {
-  if (data === 'wanted' && token.read() !== null) tabs.postMessage([token.read(), signedInWith()])
-}
-
-function signInOfOtherTab(): Promise<void> {
-  return new Promise(resolve => {
-    const take = ({ data }: MessageEvent): void => {
-      if (!Array.isArray(data)) return
-      keepSignIn(data[0], data[1])
-      end()
-    }
-    const end = (): void => {
-      tabs.removeEventListener('message', take)
-      resolve()
-    }
-    tabs.addEventListener('message', take)
-    tabs.postMessage('wanted')
-    window.setTimeout(end, otherTabMs)
-  })
-}
 
 export const VisitorContext = createContext<VisitorState | undefined>(undefined)
 
@@ -103,11 +59,11 @@ export function useVisitorState() {
 
   /** Reads balances and edges again. */
   const refresh = async (): Promise<void> => {
-    if (token.read() === null) return
+    if (readSession().token === undefined) return setVisitor(undefined)
     await ask<VisitorOverview>('/visitor').then(setVisitor, ({ code }: ActionError) => {
       // The server was started again, or the sign-in has expired.
       if (code !== 'wallet/refused') return
-      token.remove()
+      keepSession({})
       setVisitor(undefined)
     })
   }
@@ -139,7 +95,7 @@ export function useVisitorState() {
   }, [isMember, rightsText])
 
   const admit = async (path: string, fields: object, source: string): Promise<void> => {
-    keepSignIn((await send<{ token: string }>(path, fields)).token, source)
+    keepSession({ token: (await send<{ token: string }>(path, fields)).token, source })
     setVisitor(await ask<VisitorOverview>('/visitor'))
   }
 
@@ -153,13 +109,29 @@ export function useVisitorState() {
     await admit('/sign-in', { nonce, signature }, info.rdns)
   }
 
-  const signInWith = (source: KeySource, fields: object): Promise<void> =>
-    admit(source === 'local' ? '/sign-in/local' : '/sign-in/member', fields, source)
+  const signInLocally = (passphrase: string): Promise<void> => admit('/sign-in/local', { passphrase }, 'local')
+
+  const signInWithKey = async (source: 'member' | 'file', { privateKey: key }: MemberKey): Promise<void> => {
+    keepSession({ ...(await proveKey(key)), source, key })
+    setVisitor(await ask<VisitorOverview>('/visitor'))
+  }
+
+  const join = async (suffix: string, invitation: string, name: string): Promise<void> => {
+    const key = openMemberKey(suffix).privateKey
+    const pass = await proveKey(key, invitation)
+    if (pass.isRemoved) {
+      forgetMemberKey(suffix)
+      return join(suffix, invitation, name)
+    }
+    keepSession({ ...pass, source: 'member', key })
+    await runAction('join', { invitation, name })
+    setVisitor(await ask<VisitorOverview>('/visitor'))
+  }
 
   useEffect(() => {
     const resume = async (): Promise<void> => {
-      if (newCode !== null) return signInWith('local', { passphrase: newCode })
-      if (token.read() === null) await signInOfOtherTab()
+      if (newCode !== null) return signInLocally(newCode)
+      if (readSession().token === undefined) await takeSessionOfOtherTab()
       await refresh()
     }
     const end = (): void => setResuming(false)
@@ -168,58 +140,17 @@ export function useVisitorState() {
 
   const signOut = (): void => {
     send('/sign-out').catch(() => {})
-    token.remove()
+    endSessions()
     setVisitor(undefined)
   }
 
-  const answer = async ({ id, method, params }: WalletRequest, listeners: ActionListeners): Promise<void> => {
-    const wallet = known.current.find(({ info }) => info.rdns === signedInWith())
-    const missing = { code: 4900, message: 'The wallet with which you signed in is not there any more.' }
-    const asking =
-      method === consentMethod
-        ? Promise.resolve(listeners.ask?.(params[0] as Question))
-        : (wallet?.provider.request({ method, params }) ?? Promise.reject(missing))
-    const outcome = await asking.then(
-      result => ({ result }),
-      error => ({ error: walletError(error) }),
-    )
-    await send('/wallet', { id, ...outcome })
-  }
-
-  /** Runs an action of the server, whose requests the wallet answers. Rejects with an ActionError. */
-  const act = async <Result,>(name: string, fields: object, listeners: ActionListeners): Promise<Result> => {
-    const init = { method: 'POST', body: JSON.stringify(fields), signal: listeners.signal ?? null }
-    const response = await request(`/do/${name}`, init).catch((error: ActionError) => {
+  /** Rejects with an ActionError. */
+  const act = <Result,>(name: string, fields: object, listeners: ActionListeners): Promise<Result> => {
+    const wallet = () => known.current.find(({ info }) => info.rdns === signedInWith())
+    return runAction<Result>(name, fields, listeners, wallet).catch((error: ActionError) => {
       if (error.code === 'wallet/refused') void refresh()
       throw error
     })
-    for await (const line of linesOf(response.body!)) {
-      const event = JSON.parse(line) as ActionEvent
-      if ('progress' in event) listeners.onProgress?.(event.progress)
-      else if ('warning' in event) listeners.onWarning?.(event.warning)
-      else if ('lines' in event) listeners.onLines?.(event.lines)
-      else if ('wallet' in event) answer(event.wallet, listeners).catch(() => {})
-      else if ('result' in event) return event.result as Result
-      else {
-        if (event.error.code === 'wallet/refused') void refresh()
-        throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
-      }
-    }
-    void refresh()
-    throw new Error(endedText)
   }
-  return { wallets, visitor, rightsRound, isResuming, signIn, signInWith, signOut, refresh, act }
-}
-
-async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
-  const reader = body.getReader()
-  const decoder = new TextDecoder()
-  let rest = ''
-  for (;;) {
-    const { done, value } = await reader.read()
-    if (done) return
-    const lines = (rest + decoder.decode(value, { stream: true })).split('\n')
-    rest = lines.pop()!
-    yield* lines
-  }
+  return { wallets, visitor, rightsRound, isResuming, signIn, signInLocally, signInWithKey, join, signOut, refresh, act }
 }

@@ -31,10 +31,13 @@ import {
 
 export type { GasPrice, Receipt, WalletKey }
 
+/** Signs with a key that this process need not have. */
+export type KeySigner = Pick<BaseWallet, 'address' | 'signMessage' | 'signTypedData' | 'signTransaction'>
+
 export interface WalletOptions extends Partial<WaitOptions> {
   readonly rpc: Rpc
   readonly chainId: number
-  readonly key: WalletKey
+  readonly key: WalletKey | KeySigner
   /** It is called if `send` waits for a transaction of an earlier run instead of sending another one. */
   readonly onEarlier?: ((earlier: SentTransaction) => void) | undefined
 }
@@ -90,7 +93,8 @@ const rememberedMs = 12 * 3_600_000
 const attemptsMax = 10
 const retryMs = 20
 
-async function signerOf(key: WalletKey): Promise<BaseWallet> {
+async function signerOf(key: WalletKey | KeySigner): Promise<KeySigner> {
+  if ('signMessage' in key) return key
   if ('mnemonic' in key) return devnetAccount(key)
   const { Wallet: KeyWallet } = await import('ethers/wallet')
   return new KeyWallet(key.privateKey)
@@ -139,11 +143,11 @@ class Sender {
   /** Without a budget there is no limit. */
   budget: GasBudget | undefined
   readonly #options: WalletOptions & WaitOptions
-  readonly #signer: BaseWallet
+  readonly #signer: KeySigner
   readonly #sent: SentTransactions | undefined
   readonly #inTurn = createKeyedMutex()
 
-  constructor(options: WalletOptions, signer: BaseWallet) {
+  constructor(options: WalletOptions, signer: KeySigner) {
     const { rpc, chainId, sentFolder } = options
     this.reader = createReader({ rpc, chainId, address: signer.address })
     this.#options = { ...waitDefaults, ...options }
