@@ -2,12 +2,14 @@
 
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import { putBytesMax } from '../base/api/objects.ts'
+import { objectsApi, putBytesMax } from '../base/api/objects.ts'
 import { listedKeysMax } from '../base/api/values.ts'
 import type { SqlValue } from '../base/databases/operations.ts'
 import type { DatabaseAccess } from '../base/databases/requests.ts'
 import { Fault, isFault } from '../base/fault.ts'
+import { callEdge } from '../base/io/edge-client.ts'
 import { readWholeFile, unwritten } from '../base/io/file.ts'
+import { askInTurn } from './ask-in-turn.ts'
 import { readBucketFolder } from './bucket-folder.ts'
 import { remoteDatabases } from './databases/remote-databases.ts'
 import { SiteDatabase } from './databases/site-database.ts'
@@ -77,7 +79,7 @@ export function withDatabase<T>(
   return withDatabases(request, access => use(new SiteDatabase(access, request.database)))
 }
 
-function withBucket<T>(
+export function withBucket<T>(
   request: Omit<ObjectRequest, 'key'>,
   use: (bucket: SiteBucket) => Promise<T>,
 ): Promise<T> {
@@ -163,6 +165,15 @@ export function importDatabaseFile(
   request: DatabaseRequest & { readonly file: string; readonly replaces?: boolean },
 ): Promise<{ readonly changes: number }> {
   return withDatabase(request, database => database.import(readSql(request.file), request))
+}
+
+/** Lists the buckets that contain an object. Fault access/denied. */
+export function listBuckets(request: DataRequest): Promise<readonly string[]> {
+  return withAccess(request, async ({ name, edges, authorize }) => {
+    const body = { isPreview: request.isPreview ?? false }
+    const call = { params: { name }, body, authorization: await authorize(), timeoutMs: 45_000 }
+    return (await askInTurn(edges, edge => callEdge(edge, objectsApi.buckets, call))).buckets
+  })
 }
 
 /** Lists objects of a bucket, in the order of their keys. Faults: input/invalid, access/denied. */

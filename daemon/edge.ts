@@ -152,7 +152,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     }
     lifecycle.collect = waitMs => collectMeters(context, waitMs)
     await openAdmin(context, lifecycle, dashboard)
-    const { peer, ...leaving } = await start(context, lifecycle, checkSuffix)
+    const { peer, ...leaving } = await start(context, lifecycle, checkSuffix, dashboard)
     lifecycle.phase = 'serving'
     return {
       peer,
@@ -190,6 +190,7 @@ async function start(
   context: ServiceContext,
   lifecycle: Lifecycle,
   checkSuffix?: CheckSuffix,
+  dashboard?: Dashboard,
 ): Promise<LeavingEdge & { peer: string }> {
   const readers = startReaders(context, { kind: 'edge' })
   context.threadMeters.push(readers.meters)
@@ -204,7 +205,7 @@ async function start(
   watchCopy(context, core)
   await early.siteRules.start()
   watchDamage(context, core.health.problems)
-  await openListeners(context, { core, early, naming, reports, sites, readers }, notify?.routes)
+  await openListeners(context, { core, early, naming, reports, sites, readers, dashboard }, notify?.routes)
   await registerEdge(context, core.chain, core.overlay, core.health.problems)
   core.chain.builtIn?.watch(core.health.problems)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
@@ -219,6 +220,7 @@ type Naming = Awaited<ReturnType<typeof openNaming>>
 type Early = Awaited<ReturnType<typeof openEarlyServices>>
 
 interface Parts {
+  readonly dashboard: Dashboard | undefined
   readonly readers: ReturnType<typeof startReaders>
   readonly core: Core
   readonly early: Early
@@ -423,6 +425,7 @@ function reportStatus(
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
+    backup: () => health.backup,
     sandbox: watchSandboxes(context, health.problems),
     watched: () => watch.status(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
@@ -520,6 +523,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     certificates: naming.certificates,
     domains,
     readers: parts.readers,
+    dashboard: parts.dashboard?.forTeam,
     watch: reports.watch,
     reachability: reports.reachability,
     status: reports.status,

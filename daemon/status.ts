@@ -25,6 +25,7 @@ export interface PartStatus {
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
+  readonly backup: () => EdgeStatus['backup']
   readonly sandbox: () => EdgeStatus['sandbox']
   readonly watched: () => Pick<EdgeStatus, 'ends' | 'disk'>
   readonly domains: () => EdgeStatus['domains']
@@ -69,6 +70,7 @@ export function createStatus(
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),
       },
       names: follower.registry.nameCount(),
+      backup: parts.backup(),
       sandbox: parts.sandbox(),
       missingAddOns: missing,
       linksAllSites: linksAllSites(edgeContext.settings),

@@ -71,6 +71,8 @@ export interface IngressOptions {
   /** A caller that refuses content later passes its own, and clears it then. */
   readonly versions?: SiteVersions
   readonly routes: Routes
+  /** Returns the dashboard of the suffix, if the network has one now. */
+  readonly findDashboard?: (() => Handler | undefined) | undefined
   readonly gateway?: GatewayOptions
   readonly privacy?: Privacy
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
@@ -157,7 +159,7 @@ export function createIngress(options: IngressOptions): Handler {
       pageProbes(),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
-      startPage(suffixes, options.routes),
+      startPage(suffixes, options.routes, options.findDashboard),
       tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
       previewLinks(options.privacy, suffixes),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),

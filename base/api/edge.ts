@@ -161,6 +161,10 @@ const edgeStatus = v.object({
     v.optional(v.object({ functions: trialResult, stores: trialResult })),
     'After its start, the edge tries the runtime of functions and the engine of stores in their sandboxes.',
   ),
+  backup: about(
+    v.nullish(v.object({ period: v.string(), succeededAt: v.optional(v.number()) })),
+    'The schedule of backups, and the time of the last complete one. Null without a schedule.',
+  ),
   missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
   linksAllSites: about(
     v.optional(v.boolean()),

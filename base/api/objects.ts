@@ -42,6 +42,13 @@ export type ObjectMetadata = Infer<typeof objectMetadata>
 export const objectHead = v.object({ ...bucket, key, contentType: text, ...objectMetadata.entries })
 
 export const objectsApi = defineRoutes({
+  buckets: {
+    ...forOwners,
+    path: '/inxt/objects/<name>/buckets',
+    summary: 'Lists the first 100 buckets of a site that contain an object.',
+    body: v.object({ isPreview: bucket.isPreview }),
+    response: v.object({ buckets: v.array(v.string()) }),
+  },
   list: {
     ...forOwners,
     path: '/inxt/objects/<name>/list',

@@ -4,7 +4,7 @@
 // the edge's condition over HTTP. A healthy network therefore sends almost nothing. Records of the P-Grid were rejected
 // for this purpose, because an edge with a wrong clock cannot publish any.
 
-import { edgeApi, withdrawnMax } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, withdrawnMax } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -15,7 +15,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { clockErrorText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { ReadSchedule } from '../../overlay/health/read-schedule.ts'
 import type { Withdrawal } from '../../overlay/health/withdrawals.ts'
-import { backupProblem } from '../backup/schedule.ts'
+import { backupProblem, readSchedule } from '../backup/schedule.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -42,6 +42,7 @@ interface Parts {
 
 export class Health {
   readonly problems: Problems
+  backup: EdgeStatus['backup']
   readonly #folder: string
   readonly #settings: EdgeContext['settings']
   readonly #parts: Parts
@@ -161,6 +162,8 @@ export class Health {
 
   async #checkBackup(): Promise<void> {
     const problem = await backupProblem(this.#folder, Date.now())
+    const schedule = await readSchedule(this.#folder).catch(withoutFault)
+    this.backup = schedule ? { period: schedule.period, succeededAt: schedule.succeededAt } : null
     this.problems.set('backup', problem?.cause, problem?.hint)
   }
 

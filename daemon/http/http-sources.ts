@@ -4,6 +4,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
+import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Domains } from '../../services/domains/domains.ts'
@@ -50,6 +51,8 @@ export interface HttpSources {
   readonly gateway: EdgeGateway | undefined
   /** Signs blocks for other edges. */
   readonly sign: GatewayOptions['sign'] & {}
+  /** The dashboard for https://SUFFIX/. */
+  readonly dashboard?: StreamHandler | undefined
   readonly services: Service
   readonly logs: SiteLogs
   readonly tenures: Tenures

@@ -38,6 +38,7 @@ import { variantsFrom } from './open-compressed-variants.ts'
 import { openOrigins } from './origins.ts'
 import { probeRoute } from './probe-route.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
+import { openTeamDashboard } from './team-dashboard.ts'
 import type { UploadsOptions } from './upload-routes.ts'
 
 /** Throws Fault `net/port-taken`. */
@@ -127,6 +128,15 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     versions,
     privacy,
     routes: privacy.guard(sources.health.guard(confirmed(routes))),
+    findDashboard:
+      sources.dashboard &&
+      openTeamDashboard({
+        peer: network.overlay.peer,
+        channel: network.overlay.channel,
+        isOn: () => certificates !== undefined && privacy.isClosed(),
+        answer: sources.dashboard,
+        onBug: err => log.error({ err }, 'a request to the dashboard failed because of a bug'),
+      }),
     gateway: {
       dags: dagsOver(content.blocks.local),
       denied: (cid, path) => (content.denied.has(cid, path) ? 'legal' : undefined),

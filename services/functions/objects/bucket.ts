@@ -13,6 +13,7 @@ import {
   entryOf,
   type Metadata,
   objectKey,
+  objectPrefix,
   type Part,
   readEntry,
   replaceEntries,
@@ -60,6 +61,21 @@ const deletedAtOnce = 50
 const pageKeys = 200
 /** It sorts after all other characters. */
 const lastCharacter = '\u{10ffff}'
+
+const listedBucketsMax = 100
+
+/** Reads one key of each bucket. Faults of the space. */
+export async function bucketNames({ keys }: Pick<ObjectSpace, 'keys'>): Promise<string[]> {
+  const names: string[] = []
+  for (let after = objectPrefix; names.length < listedBucketsMax; ) {
+    const [first] = (await keys.entries({ prefix: objectPrefix, after, countMax: 1 })).entries
+    if (first === undefined) break
+    names.push(first.key.split('/')[1]!)
+    // "0" follows the slash.
+    after = `${objectPrefix}${names.at(-1)}0`
+  }
+  return names
+}
 
 /** The methods throw BucketFaults, and the Faults of the space. */
 export class Bucket {

@@ -42,7 +42,8 @@ export interface Upload extends Metadata {
 export const digestNames = ['md5', 'sha1', 'sha256', 'sha384', 'sha512'] as const
 export const uploadPrefix = 'u/'
 export const partPrefix = 'p/'
-export const objectKey = (bucket: string, key: string): string => `o/${bucket}/${key}`
+export const objectPrefix = 'o/'
+export const objectKey = (bucket: string, key: string): string => `${objectPrefix}${bucket}/${key}`
 
 /** The numbers are Cloudflare's error codes, which programs look for in messages. */
 export class BucketFault extends Fault {

@@ -8,16 +8,21 @@ import { collect } from '../../../edge/semantics/body.ts'
 import { requireValid, serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
 import { spaceOf } from '../../key-value/value-spaces.ts'
-import { Bucket, type ObjectSpace } from './bucket.ts'
+import { Bucket, bucketNames, type ObjectSpace } from './bucket.ts'
 import { withHead } from './bucket-binding.ts'
 
 export function objectRoutes(
   { publishers, tenures }: Host,
   objectsOf: (space: string) => ObjectSpace,
 ): Routes {
+  const spaceFor = (label: string, isPreview: boolean): ObjectSpace =>
+    objectsOf(spaceOf(tenures.keyOf(label), isPreview ? 'preview-objects' : 'objects'))
   const open = (label: string, { bucket, isPreview }: { bucket: string; isPreview: boolean }): Bucket =>
-    new Bucket(objectsOf(spaceOf(tenures.keyOf(label), isPreview ? 'preview-objects' : 'objects')), bucket)
+    new Bucket(spaceFor(label, isPreview), bucket)
   return {
+    ...serve(objectsApi.buckets, publishers, async ({ params, body }) => ({
+      buckets: await bucketNames(spaceFor(params.name, body.isPreview)),
+    })),
     ...serve(objectsApi.list, publishers, async ({ params, body }) => {
       const { objects, next } = await open(params.name, body).list({ ...body, delimiter: '' })
       return {
