@@ -29,6 +29,7 @@ import { createSiteAdmission, type SiteAdmissionSources } from './dns/edge-autho
 import { addressesOf, listenAddresses, type ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import type { Health } from './health/health.ts'
+import type { Activity } from './activity/activity.ts'
 import { createGrantCheck } from './http/check-grant.ts'
 import type { Network } from './live-network.ts'
 import type { TeamPrivacy } from './privacy/team-privacy.ts'
@@ -57,6 +58,7 @@ export interface HostParts
   readonly access: SiteAccess
   readonly content: ContentPart
   readonly privacy: TeamPrivacy
+  readonly activity: Activity | undefined
   readonly isUnpaid: HostedSites['isUnpaid']
   readonly labelOf: HostedSites['labelOf']
   /** Returns the zones that DNS answers from. */
@@ -100,7 +102,7 @@ export function createHost(base: BaseHost, parts: HostParts): Host {
     sites: hostedSites(base, parts),
     content: hostedContent(base, parts),
     tenures: parts.tenures,
-    publishers: createGrantCheck({ access: parts.access, now: Date.now }, limits),
+    publishers: createGrantCheck({ access: parts.access, activity: parts.activity, now: Date.now }, limits),
     origins: parts.origins,
     siteRules: parts.siteRules,
     countryOfClient: parts.countryOfClient,

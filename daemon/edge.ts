@@ -45,6 +45,7 @@ import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
 import { openFollowedRoots } from './content/followed-roots.ts'
+import { Activity } from './activity/activity.ts'
 import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
@@ -296,6 +297,7 @@ async function joinNetwork(context: ServiceContext) {
     clients,
     access,
     statements,
+    activity: chain.builtIn && (await Activity.open({ statements, network, access, log: context.log, now: Date.now })),
     witnessRoutes,
     countries,
   }
@@ -372,6 +374,7 @@ async function openNaming(
     isPending,
   })
   const privacy = openPrivacy({
+    siteBytesMax: context.settings['content.siteBytesMax'],
     isPrivate,
     network,
     access,
@@ -453,6 +456,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     network,
     access,
     content,
+    activity: core.activity,
     privacy: naming.privacy,
     labelOf: naming.labelOf,
     zones: naming.zones,
@@ -537,6 +541,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       selection: selectionRoutes(context, core, admission, dns.respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes,
+      activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,
       profile: profileRoute(context.settings, chain),

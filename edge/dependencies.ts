@@ -38,6 +38,8 @@ export interface Sites {
   mayRun?(label: string, root: string): Promise<boolean>
   /** Whether one that may not run still answers with its plain files, because its publisher has left a team. */
   keepsFiles?(label: string, root: string): boolean | Promise<boolean>
+  /** Whether a preview must reach nothing of the live site, because its maker may publish only previews. */
+  isIsolated?(label: string, root: string): boolean | Promise<boolean>
   /** The label that an external domain is bound to; `host` is lower case, without port or final dot. */
   labelOfDomain?(host: string): string | undefined
 }

@@ -38,6 +38,7 @@ import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { pageProbes } from './pipeline/page-probes.ts'
 import { preconditions } from './pipeline/preconditions.ts'
+import { isolateAccess, isolateOrigins } from './pipeline/isolated-previews.ts'
 import { previewLinks } from './pipeline/preview-links.ts'
 import { protectedFiles } from './pipeline/protected-files.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
@@ -124,7 +125,7 @@ export function createIngress(options: IngressOptions): Handler {
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
   const versions = options.versions ?? new SiteVersions(content)
   const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
-  const pull = withFailurePage(limitPreviews(byName, sites, ruleCache), versions, content)
+  const pull = withFailurePage(isolateOrigins(limitPreviews(byName, sites, ruleCache), sites), versions, content)
   const { countryOf, httpsPort = 0, hasPlainDomains, hasCertificate, privacy } = options
   const httpsPortOf = (host: string): number =>
     hasPlainDomains && !suffixes.some(suffix => host.endsWith(`.${suffix}`)) ? 0 : httpsPort
@@ -166,7 +167,7 @@ export function createIngress(options: IngressOptions): Handler {
       ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),
-      access,
+      isolateAccess(access, sites),
       functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),
       allowedMethods(),

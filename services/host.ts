@@ -101,7 +101,7 @@ export interface Host extends BaseHost {
   /** A service stores the data of a site under `tenures.keyOf(label)`, never under the label. */
   readonly tenures: Tenures
   /** Checks the caller of a route for publishers: pass it to `serve`. */
-  readonly publishers: CallerCheck<'publisher', Permit & { readonly grant: Grant }>
+  readonly publishers: CallerCheck<'publisher', Publisher>
   readonly origins: OriginRules
   readonly siteRules: {
     /** Whether the content of a site may be reached only through its rules. */
@@ -313,4 +313,10 @@ export interface Peers {
   readonly records: Records
   /** Requests one block from one edge, without storing it. Faults: content/*, net/unreachable. */
   download(from: Peer, cid: CID, bytesMax: number, signal: AbortSignal): Promise<Uint8Array>
+}
+
+export interface Publisher extends Permit {
+  readonly grant: Grant
+  /** Adds an entry to the history of a private network. `what` follows the caller's name, and has no private values. */
+  record(kind: 'read' | 'sql' | 'deletion' | 'command', what: string): Promise<void>
 }

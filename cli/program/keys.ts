@@ -46,8 +46,8 @@ export function addKeys(program: Command): void {
     .option(
       ...repeatable(
         '--scope <scope>',
-        'publish, previews, logs, statistics, secrets, values, command, purge, pin, services, dns or all ' +
-          '(default: publish for sites, dns for domains)',
+        'publish, publish-previews, previews, logs, statistics, secrets, values, command, purge, pin, services, ' +
+          'dns or all (default: publish for sites, dns for domains)',
       ),
     )
     .option('--expires <when>', 'duration such as 90d, or day such as 2030-12-31 (default: never)', expiryOf)

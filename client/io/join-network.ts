@@ -31,7 +31,7 @@ export interface Membership {
 }
 
 interface WantedName {
-  readonly chosen: string | undefined
+  readonly chosen?: string | undefined
   /** Default name, which gets a number if it is taken. */
   readonly usual: string
 }

@@ -65,6 +65,7 @@ test('a key that could not be used is refused before anything is sent', () => {
   assert.throws(() => requireTerms({ ...terms, domains: ['example.org'] }), /only the scope dns/)
   assert.throws(() => requireTerms({ ...terms, untilAt: Date.now() - 1 }), /would have expired/)
   assert.deepEqual(parseKeyScopes(['purge,logs', 'logs']), ['logs', 'purge'])
+  assert.ok(!requireTerms({ ...terms, scopes: parseKeyScopes(['all']) }).scopes.includes('publish-previews'))
   assert.throws(() => parseKeyScopes(['manage']), /there is no scope "manage"/)
 })
 

@@ -142,7 +142,8 @@ export function requireTerms({ name, sites, domains, scopes, untilAt }: KeyTerms
     name,
     sites: sites === 'all' ? sites : [...new Set(sites)],
     domains: [...new Set(domains.map(requireDomain))],
-    scopes: [...new Set(scopes)],
+    // Edges of release 0.4.0 ignore a key with the scope publish-previews, which adds nothing to publish.
+    scopes: [...new Set(scopes)].filter(scope => scope !== 'publish-previews' || !scopes.includes('publish')),
     untilAt,
   }
 }

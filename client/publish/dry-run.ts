@@ -74,7 +74,7 @@ export async function planPublication(
   const gasPrice = await readGasPrice(chain.rpc, chain.addresses.chainId)
   return {
     ...summaryOf(name, imported),
-    ...(await ownershipOf(chain, rights, publisher)),
+    ...(await ownershipOf(chain, rights, publisher, isLive)),
     changes,
     expenses,
     gasWei: gas * gasPrice.now + layer1Fee({ expenses, gasPrice }),
@@ -117,6 +117,7 @@ async function ownershipOf(
   chain: OpenChain,
   rights: SiteRights,
   publisher: string | undefined,
+  isLive: boolean,
 ): Promise<Pick<PublicationPlan, 'ownership' | 'refusal'>> {
   const { isFree, roster } = rights
   if (isFree && roster === undefined) return { ownership: 'free' }
@@ -124,7 +125,7 @@ async function ownershipOf(
     // A wallet without an address in its file is one of a devnet, which needs no passphrase.
     const address =
       publisher ?? (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
-    const refusal = publishingRefusal(rights, address)
+    const refusal = publishingRefusal(rights, address, isLive ? 'publish' : 'publish-previews')
     if (refusal === undefined) return { ownership: isFree ? 'free' : 'yours' }
     return { ownership: 'taken', ...(roster && { refusal }) }
   } catch (error) {

@@ -138,7 +138,8 @@ export class Session implements Delivery, AsyncDisposable {
     await keepEncrypted(account.chain, edges, { ...next, makePublic, publisher: account.wallet.address })
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
-    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, { clearsFirst })
+    const terms = { clearsFirst, action: isLive ? 'publish' : 'publish-previews' } as const
+    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
   }
 
   /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */

@@ -1,4 +1,4 @@
-// Who changed what in a private network: the chain, the logs of domains and the secrets and rules of a site.
+// Who changed what in a private network: the chain, the logs of domains, and what edges know about each site.
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -9,7 +9,7 @@ import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, RosterEvent } from '../../registry-contract/names/roster.ts'
-import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { activityRoot, allSites, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { listDnsChanges } from '../domains/list-domains.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
@@ -44,7 +44,7 @@ export interface HistoryRequest {
   /** It names a site, a domain, a member or a key. If it names several, all of them count. */
   readonly subject?: string | undefined
   readonly limit: number
-  /** With it, the history of a site includes its secrets and rules, for which the wallet of the chain signs. */
+  /** Whether to include what needs the signature of the chain's wallet: activity, and a site's secrets and rules. */
   readonly hasSecrets?: boolean
 }
 
@@ -67,6 +67,7 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
   const [onChain, ...parts] = await Promise.all([
     chainChanges(chain, history, subjects, limit),
     recordChanges(chain, history, subjects, limit),
+    ...(request.hasSecrets ? [activity(chain, history.team.people, request)] : []),
     ...(label === undefined
       ? []
       : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
@@ -86,20 +87,14 @@ function merge(onChain: readonly HistoryEntry[], others: readonly HistoryEntry[]
 }
 
 function findSubjects({ team, claims }: ChainHistory, typed: string): Subjects {
-  const { people } = team
   const word = typed.toLowerCase()
-  const named = [...people.members(), ...people.keys()].flatMap(({ name, account }) =>
-    name === typed || account === word ? account : [],
-  )
-  const made = [...people.keys(), ...people.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
+  const accounts = team.people.accountsOf(typed)
   const domains = claims.flatMap(({ name, site }) =>
     name === word || team.labelOf(site) === word ? name : [],
   )
   const label = team.ownersOf(word).length > 0 ? word : undefined
-  // A colleague whom the member made the delegate of a site acts for itself.
-  const keys = made.flatMap(({ account }) => (people.member(account) ? [] : account))
-  if (label !== undefined || domains.length + named.length > 0)
-    return { label, domains: [...new Set(domains)], accounts: [...new Set([...named, ...keys])] }
+  if (label !== undefined || domains.length + accounts.length > 0)
+    return { label, domains: [...new Set(domains)], accounts }
   throw new Fault(
     'input/invalid',
     `there is no site, domain, member or key ${JSON.stringify(typed.slice(0, 80))}`,
@@ -163,6 +158,33 @@ async function recordChanges(
     })),
     gaps: unread.map(domain => `no edge answers with the records of ${domain}`),
   }
+}
+
+/** Asks every edge, because a new entry may not have spread yet, and an edge of release 0.4.0 records none. */
+async function activity(chain: OpenChain, roster: Roster, { subject, limit }: HistoryRequest): Promise<History> {
+  const gaps: string[] = []
+  const noteGap = (error: unknown): undefined => {
+    if (!isFault(error)) throw error
+    gaps.push(`previews, SQL, deletions and commands may be missing: ${error.message}`)
+  }
+  const askAll = async () => {
+    const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
+    await using channel = await PrivateEdges.open(chain)
+    const terms = { name: allSites, root: activityRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+    const request = { query: { subject, limit }, authorization: await signedGrant(wallet, terms), timeoutMs }
+    return await Promise.all(
+      edges.map(edge => callEdge(channel.encrypted(edge), publisherApi.activity, request).catch(noteGap)),
+    )
+  }
+  const entries = (await askAll().catch(noteGap))?.flatMap(answer => answer?.entries ?? []) ?? []
+  const distinct = new Map(entries.map(entry => [`${entry.at} ${entry.by} ${entry.what}`, entry]))
+  const changes = Array.from(distinct.values(), ({ at, by, what }) => ({
+    at,
+    account: by,
+    by: nameOf(roster, by),
+    what: printableText(what),
+  }))
+  return { changes, gaps }
 }
 
 /** Edges keep only the last change of each secret. */

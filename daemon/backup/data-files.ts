@@ -46,6 +46,7 @@ const mirrored = [
   'former-homes.json',
   'srp-names.json',
   'statements/notifications.json',
+  'statements/activity.json',
   // Its loss closes all sites
   'statements/rules.json',
   'hosting/applications.json',

@@ -3,8 +3,8 @@
 // The list of kept versions counts only while it contains the version that the name points to. So it ends with an
 // unpublish, also at an edge that was off then. All notes end when the name is sold.
 //
-// A version runs with secrets, so rights are checked at each request. A preview counts while its signer may publish. An
-// earlier version counts only if the chain shows that an account which is still trusted made it live.
+// A version runs with secrets, so rights are checked at each request. A preview counts while its signer may make one.
+// An earlier version counts only if the chain shows that an account which is still trusted made it live.
 
 import { LRUCache } from 'lru-cache'
 import type { VersionNote } from '../../base/api/publisher.ts'
@@ -96,6 +96,14 @@ export class KeptVersions {
     return kept !== undefined && (await this.mayRun(label, kept.root))
       ? kept
       : named.find(({ isPreview }) => isPreview)
+  }
+
+  /** Whether a preview is known only from accounts that could not make it live. */
+  isIsolated(label: string, root: string): boolean {
+    const { notes, mayPublish } = this.#options
+    return !notes
+      .of(label)
+      .some(({ by, note }) => note.isPreview && note.versions[0]!.root === root && mayPublish(by, label))
   }
 
   /** Whether a kept version may run with the secrets of the live one. */

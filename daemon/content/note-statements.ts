@@ -26,6 +26,7 @@ export interface NoteRules {
   /** Returns undefined for a name that is not registered, or that the operator refuses. */
   readonly nameOf: (label: string) => KeptName | undefined
   readonly mayPublish: (account: string, label: string) => boolean
+  readonly mayPreview: (account: string, label: string) => boolean
   readonly hasEverActed: (account: string, label: string) => boolean
   /** It is 0 if previews are off. */
   readonly previewTtlMs: number
@@ -67,7 +68,7 @@ export function noteKind(rules: NoteRules, onAdded: (label: string, added: Store
         throw refused('the date is in the future: is one of the clocks wrong?')
       if (known !== undefined && stays(rules, label, known, note) && !isLater(note, known.note)) return 'old'
       const isSigned = signerOfNote(network, label, note) === by
-      if (isSigned && rules.mayPublish(by, label)) return 'new'
+      if (isSigned && (note.isPreview ? rules.mayPreview : rules.mayPublish)(by, label)) return 'new'
       if (isSigned && !note.isPreview && rules.hasEverActed(by, label)) return 'unproven'
       throw unsigned(label)
     },
@@ -90,7 +91,7 @@ export const unsigned = (label: string): Fault =>
 
 /** The list of kept versions outlasts the rights of its signer, so that the others can still roll back. */
 export function counts(rules: NoteRules, label: string, { owner, by, note }: StoredNote): boolean {
-  return rules.nameOf(label)?.owner === owner && (!note.isPreview || rules.mayPublish(by, label))
+  return rules.nameOf(label)?.owner === owner && (!note.isPreview || rules.mayPreview(by, label))
 }
 
 /** Deletes the notes of a name that no longer count, and the previews for which it has no room. */

@@ -12,7 +12,9 @@ import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import type { SharedStatements } from '../../services/statement-exchange.ts'
+import type { Activity } from '../activity/activity.ts'
 import { agreedSenders } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
@@ -34,9 +36,14 @@ export interface VersionsPart {
   find(hostLabel: string): Promise<Site | undefined>
   /** Calls `action` as soon as a note is stored. The change of the network follows later, once for a batch. */
   onNote(action: () => void): void
+  /** Sets the check for a new preview whose signer may not publish. A Fault refuses the preview. */
+  checkPreviews(check: PreviewCheck): void
 }
 
+type PreviewCheck = (root: string, by: string, signal: AbortSignal) => Promise<void>
+
 interface Parts {
+  readonly activity: Activity | undefined
   readonly network: Network
   readonly content: ContentPart
   readonly chain: ChainPart
@@ -106,6 +113,7 @@ function rulesOf({ settings }: EdgeContext, { network, content, chain }: Parts):
       return { owner, root: network.rootOf(name) }
     },
     mayPublish: (account, label) => network.may(account, 'publish', label),
+    mayPreview: (account, label) => network.may(account, 'publish-previews', label),
     hasEverActed: (account, label) => network.hasEverActed(account, label, 'publish'),
     previewTtlMs: settings['gateway.subdomains'] === 'on' ? settings['content.previewTtlMs'] : 0,
     now: Date.now,
@@ -155,8 +163,12 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
+  let checkPreview: PreviewCheck | undefined
   return {
     kept,
+    checkPreviews(check) {
+      checkPreview = check
+    },
     onNote: action => void noteActions.push(action),
     keepsFiles: (label, root) =>
       history.has(label, root) && network.team().rosterOf(network.name(label)?.owner ?? '') !== undefined,
@@ -175,13 +187,20 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
         notes.requireIntact()
         return { notes: kept.notesOf(params.name), listedAt: kept.listedAt(params.name) }
       }),
-      ...serve(publisherApi.keepVersions, async ({ params, body }) => {
+      ...serve(publisherApi.keepVersions, async ({ params, body, signal }) => {
         await (body.isPreview ? access.caughtUp() : access.confirmRights())
+        const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
+        if (by !== undefined && rules.mayPreview(by, params.name) && !rules.mayPublish(by, params.name))
+          for (const { root } of body.versions) await checkPreview?.(root, by, signal)
         const added = kept.add(params.name, body)
         if (cancelChange !== undefined) changed()
         // The publisher sends to all live edges too, so it need not wait for a silent one here.
         if (added !== undefined) void notes.spread(params.name, added)
         await notes.saved()
+        if (added !== undefined && by !== undefined) {
+          const what = `published a preview of ${params.name}: ${body.versions[0]!.root}`
+          await parts.activity?.record(params.name, { by, kind: 'preview', what })
+        }
         return { expiresAt: kept.expiryOf(body) }
       }),
     },

@@ -8,7 +8,7 @@ import { assert, Fault } from '../../base/fault.ts'
 import type { ClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
-import type { CallerCheck, Permit, UncheckedRequest } from '../../edge/serve-route.ts'
+import type { CallerCheck, UncheckedRequest } from '../../edge/serve-route.ts'
 import {
   allSites,
   commandRoot,
@@ -22,16 +22,18 @@ import {
   trialRoot,
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import type { Publisher } from '../../services/host.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
+import type { Activity } from '../activity/activity.ts'
 
 export interface GrantCheckOptions {
   readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner' | 'confirmRights'>
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
+  readonly activity?: Pick<Activity, 'record'> | undefined
 }
 
-export interface Granted extends Permit {
-  readonly grant: Grant
+export interface Granted extends Publisher {
   readonly authorization: string
   readonly account: string
 }
@@ -43,7 +45,7 @@ export type GrantCheck = CallerCheck<'publisher', Granted>
 const checkedMax = 1000
 
 export function createGrantCheck(
-  { access, now }: GrantCheckOptions,
+  { access, now, activity }: GrantCheckOptions,
   { countSignature }: Pick<ClientLimits, 'countSignature'>,
 ): GrantCheck {
   const signers = new LRUCache<string, string>({ max: checkedMax })
@@ -70,7 +72,8 @@ export function createGrantCheck(
       await access.confirmRights()
       await access.require(account, route.action, name)
     }
-    return { grant: { ...grant, name, root }, authorization: authorization!, account: account!, isValid }
+    const record: Publisher['record'] = async (kind, what) => activity?.record(name, { by: account!, kind, what })
+    return { grant: { ...grant, name, root }, authorization: authorization!, account: account!, isValid, record }
   }
   return { caller: 'publisher', check }
 }
@@ -97,7 +100,7 @@ async function requiredRoot(
   { root }: Grant,
 ): Promise<string | undefined> {
   if (isTrial(route)) return root === trialRoot + params['root'] ? root : undefined
-  if (action === 'publish') return formatCid(parseCid(root))
+  if (action === 'publish' || action === 'publish-previews') return formatCid(parseCid(root))
   const required =
     action === 'command'
       ? commandRoot +

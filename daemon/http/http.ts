@@ -205,6 +205,7 @@ function sitesOf(
     pending: label => siteRules.pending() ?? content.versions.pending(label),
     rulesOf: label => siteRules.of(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
+    isIsolated: (label, root) => otherVersions.kept.isIsolated(label, root),
     keepsFiles: otherVersions.keepsFiles,
     mayRun: (label, root) => otherVersions.kept.mayRun(label, root),
     async findVersion(hostLabel) {

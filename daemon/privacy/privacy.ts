@@ -2,16 +2,19 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
+import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import { siteFiles } from '../../services/site-files.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { Network } from '../live-network.ts'
+import { refuseForeignVersions } from './foreign-versions.ts'
 import { TeamPrivacy } from './team-privacy.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
   readonly isPrivate: boolean
+  readonly siteBytesMax: number
   readonly network: Network
   readonly access: SiteAccess
   readonly content: Pick<ContentPart, 'blocks' | 'rootsWith'>
@@ -22,6 +25,7 @@ interface Parts {
 
 export function openPrivacy({
   isPrivate,
+  siteBytesMax,
   network,
   access,
   content,
@@ -44,6 +48,15 @@ export function openPrivacy({
   })
   network.onChange(() => versions.changed())
   otherVersions.onNote(() => versions.changed())
+  otherVersions.checkPreviews(async (preview, by, signal) => {
+    if (roster() === undefined) return
+    await refuseForeignVersions(preview, {
+      versions,
+      maySee: label => network.may(by, 'previews', label),
+      get: (cid, root) => content.blocks.get(cid, { root, signal }),
+      blocksMax: siteBlocksMax(siteBytesMax),
+    })
+  })
   return new TeamPrivacy({
     isEdge: peer => network.registered().some(edge => edge.peer === peer),
     may: (key, action, label) => network.may(key, action, label),

@@ -74,6 +74,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
       findVersion,
       mayRun,
       keepsFiles,
+      isIsolated: decisions.isIsolated,
       rulesOf: hosts.rulesOf,
       isStale: () => hosts.facts.isStale,
       refusesPath: stored.refusesPath,

@@ -100,6 +100,7 @@ test('a version comes with the live one and ends when revoked; a link is checked
     accessTo: async (_, tokens) => (isValid && tokens.includes('token') ? 'linked' : 'needs link'),
     mayRun: async () => true,
     keepsFiles: () => true,
+    isIsolated: () => false,
     isServed: () => true,
     hasCertificate: () => true,
     challenges: async () => undefined,

@@ -15,7 +15,7 @@ import type { HasCertificate } from '../../edge/rules/access-guard.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import type { HostTable } from './host-table.ts'
 
-export interface Decisions extends Required<Pick<Sites, 'findVersion' | 'mayRun' | 'keepsFiles'>> {
+export interface Decisions extends Required<Pick<Sites, 'findVersion' | 'mayRun' | 'keepsFiles' | 'isIsolated'>> {
   readonly isServed: (root: string) => boolean | Promise<boolean>
   readonly accessTo: Privacy['accessTo']
   readonly challenges: AcmeChallenges
@@ -53,9 +53,10 @@ export async function openDecisions(link: Link, hosts: HostTable): Promise<Decis
     renewMs: leaseMs / 4,
     async ask(key) {
       await pace()
-      const value = await link.call(decide, JSON.parse(key))
+      const question: readonly [Kind, ...unknown[]] = JSON.parse(key)
+      const value = await link.call(decide, question)
       // The main thread looks for a missing version at other edges, and may have it a moment later.
-      return { value, validMs: refusals.includes(value) ? 0 : leaseMs }
+      return { value, validMs: question[0] !== 'isIsolated' && refusals.includes(value) ? 0 : leaseMs }
     },
   })
   const leased = <One extends Kind>(...question: Question<One>) =>
@@ -72,6 +73,7 @@ export async function openDecisions(link: Link, hosts: HostTable): Promise<Decis
       isInvented(hostLabel) ? undefined : andThen(leased('findVersion', hostLabel), withLiveVersion),
     mayRun: async (label, root) => leased('mayRun', label, root),
     keepsFiles: (label, root) => leased('keepsFiles', label, root),
+    isIsolated: (label, root) => leased('isIsolated', label, root),
     isServed: root => leased('isServed', root),
     async accessTo(hostLabel, tokens, { client, isFromTeam = false }) {
       if (isInvented(hostLabel)) return 'unknown'

@@ -4,13 +4,14 @@ import { utf8 } from '../../base/bytes.ts'
 import type { Content, Sites } from '../dependencies.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 
-test('a preview sends secrets only where the live version sends them', async t => {
+test('a preview sends secrets only where the live version sends them, and an isolated one reaches no origin', async t => {
   const own = await startOrigin(t, (_, to) => to.end())
   const foreign = await startOrigin(t, (_, to) => to.end())
   const secretHeaders = { 'X-Key': 'KEY' }
   const versions: Record<string, readonly [origin: string, settings: object]> = {
     live: [own.url, { secretHeaders }],
     same: [own.url, { secretHeaders, compress: false }],
+    isolated: [own.url, { secretHeaders }],
     plain: [foreign.url, {}],
     moved: [foreign.url, { secretHeaders }],
     spare: [own.url, { secretHeaders, fallbacks: [foreign.url], balance: true }],
@@ -35,14 +36,15 @@ test('a preview sends secrets only where the live version sends them', async t =
   }
   const sites: Sites = {
     find: () => ({ root: 'live', sequence: 1 }),
+    isIsolated: async (_, root) => root === 'isolated',
     findVersion: host => ({ label: 'shop', root: host.split('--')[0]!, sequence: 0, isPreview: true }),
   }
   const secrets = { KEY: 'right', DATABASE: 'hidden' }
   const { send } = await startEdge(t, { secrets, ingress: { content, sites } })
   const statuses = []
-  for (const preview of ['same', 'plain', 'moved', 'spare', 'other'])
+  for (const preview of ['same', 'plain', 'moved', 'spare', 'other', 'isolated'])
     statuses.push((await send('/', { headers: { host: `${preview}--shop.ipfs.cdn.example.org` } })).status)
-  assert.deepEqual(statuses, [200, 200, 502, 502, 502])
+  assert.deepEqual(statuses, [200, 200, 502, 502, 502, 502])
   assert.deepEqual(
     [own, foreign].map(({ seen }) => seen.map(({ headers }) => headers['x-key'])),
     [['right'], [undefined]],

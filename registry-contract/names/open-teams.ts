@@ -26,6 +26,7 @@ export const scopeBits: Readonly<Record<KeyScope, number>> = {
   purge: 8,
   pin: 9,
   services: 10,
+  'publish-previews': 11,
 }
 
 export interface StoredChange {

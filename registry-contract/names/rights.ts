@@ -8,6 +8,7 @@ import type { KeyScope } from './team-change.ts'
 
 export const actionTexts = {
   publish: 'publish',
+  'publish-previews': 'publish previews of',
   previews: 'see the previews of',
   logs: 'read the logs of',
   statistics: 'read the statistics of',
@@ -44,7 +45,12 @@ export type Rights = Pick<Team, 'isRemoved' | 'rosterOf'>
 /** No signature has this signer. */
 const nobody = `0x${'00'.repeat(20)}`
 const viewerActions: readonly Action[] = ['previews', 'logs', 'statistics']
-const deployKeyActions: readonly Action[] = ['publish', 'previews', 'pin', 'services']
+const deployKeyActions: readonly Action[] = ['publish', 'publish-previews', 'previews', 'pin', 'services']
+/** Scopes that include another one. */
+const widerScopes: Partial<Record<KeyScope, readonly KeyScope[]>> = {
+  'publish-previews': ['publish'],
+  previews: ['publish', 'publish-previews'],
+}
 
 /** `now` is the time in ms since the epoch. Only the expiry of a key depends on it. */
 export function may(
@@ -165,7 +171,7 @@ function rosterRefusal(roster: Roster, account: string, action: Action, target: 
       : `${who} was revoked`
   if (action === 'manage' || action === 'administer') return `${who} is for programs, and this needs a member`
   const scope = action === 'secretNames' ? 'secrets' : action
-  const hasScope = key.scopes.includes(scope) || (scope === 'previews' && key.scopes.includes('publish'))
+  const hasScope = key.scopes.some(one => one === scope || widerScopes[scope]?.includes(one))
   if (!hasScope) return `${who} lacks the scope "${scope}"`
   if (!covers(key, action, target)) return `${who} is not for ${subjectOf(target)}`
   return sponsorRefusal(roster, key.sponsor, action, target)

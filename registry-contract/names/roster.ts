@@ -123,6 +123,16 @@ export class Roster {
     return [...this.#deployKeys.values()]
   }
 
+  /** Returns the members and keys with this name or address, and the keys that they made. */
+  accountsOf(typed: string): string[] {
+    const named = [...this.members(), ...this.keys()].flatMap(({ name, account }) =>
+      name === typed || account === typed.toLowerCase() ? account : [],
+    )
+    const made = [...this.keys(), ...this.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
+    // A colleague whom the member made the delegate of a site acts for itself.
+    return [...new Set([...named, ...made.flatMap(({ account }) => (this.member(account) ? [] : account))])]
+  }
+
   apply(event: RosterEvent): void {
     this.#history.push(event)
     switch (event.kind) {

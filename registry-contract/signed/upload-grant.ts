@@ -38,6 +38,8 @@ export const secretsRoot = 'secretnames'
 export const valuesRoot = 'storedvalues'
 /** The signer may read when the keys of its teams and sites were last used. The name is `allSites`. */
 export const keyUseRoot = 'lastkeyuses'
+/** The signer may read the history of the sites whose logs it may read. The name is `allSites`. */
+export const activityRoot = 'siteactivity'
 /** The signer may read the previews and protected versions of a team. The name is `allSites`. */
 export const versionsRoot = 'readversions'
 /** The signer may read and change where a private network sends notifications. The name is `allSites`. */

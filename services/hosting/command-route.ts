@@ -25,6 +25,7 @@ export function commandRoute({ self, publishers, execute }: CommandRouteOptions)
     if (used.has(id)) throw new Fault('access/denied', 'the grant was used before')
     if (body.machine !== self) throw new Fault('access/denied', 'the command is for another machine')
     used.set(id, true)
+    await caller.record('command', `started a command in ${params.name}`)
     const result = await execute(params.name, body.service, body.command)
     requireValid(caller)
     return result

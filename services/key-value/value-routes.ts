@@ -22,10 +22,12 @@ export function createValueRoutes(
       if (found === undefined) throw new Fault('input/invalid', `${params.name} has no value with this key`)
       return { value: Buffer.from(found.value).toString('base64') }
     }),
-    ...serve(valuesApi.put, publishers, async ({ params, body: { key, value } }) => {
+    ...serve(valuesApi.put, publishers, async ({ params, caller, body: { key, value } }) => {
       const keys = keysFor(params.name)
-      if (value === null) await keys.delete(key)
-      else {
+      if (value === null) {
+        await keys.delete(key)
+        await caller.record('deletion', `deleted stored values of ${params.name}`)
+      } else {
         const listed = await keys.list({ prefix: key, after: '', countMax: 1 })
         const { metadata, expiresAt } = listed.keys.find(one => one.key === key) ?? {}
         await keys.put(key, Buffer.from(value, 'base64'), { metadata, expiresAt })

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
+import type { History } from '../../client/team/history.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
 import { type Place, tryProtocol, tryRoute } from '../rights/requests.ts'
@@ -172,6 +173,39 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   }
 
   for (const right of rights) test(right.what, () => requireTable([right], callers.all))
+
+  test('a key for previews reaches no origin, and the history shows what keys did', async () => {
+    const named = (name: string): Caller => callers.all.find(caller => caller.name === name)!
+    const { folder, edges } = place.network
+    await mkdir(join(folder, 'proposed'))
+    await writeFile(join(folder, 'proposed/index.html'), 'proposed')
+    await writeFile(join(folder, 'proposed/_redirects'), '/api https://origin.test/ 200\n')
+    const { urls, cid } = await callers.json<{ urls: string[]; cid: string }>(
+      named('key-scope-publish-previews'),
+      'publish proposed shop --preview',
+    )
+    const { host, search } = new URL(urls[0]!)
+    const origin = `http://${edges[0]!.address}:${edges[0]!.httpPort}`
+    const page = async (path: string) => (await ran('curl', ['-s', '-H', `Host: ${host}`, origin + path + search])).stdout
+    assert.equal(await page('/'), 'proposed')
+    assert.match(await page('/api'), /this preview reaches no origin/)
+
+    const history = async (reader: string, subject: string): Promise<string> => {
+      const { changes } = await callers.json<History>(reader, `network history ${subject} --limit 200`)
+      return changes.map(({ by, what }) => `${by} ${what}`).join('\n')
+    }
+    const seen = await history('viewer', 'shop')
+    for (const what of [
+      `the key scope-publish-previews published a preview of shop: ${cid}`,
+      'deleted stored values of shop',
+      'deleted objects in the bucket files of shop',
+      'queried the database main of shop',
+      'deleted the database main of shop',
+    ])
+      assert.ok(seen.includes(what), `${what} is missing in:\n${seen}`)
+    assert.match(await history('viewer', 'scope-publish-previews'), /published a preview/)
+    assert.doesNotMatch(await history('viewer-of-another-site', 'shop'), /published a preview|deleted/)
+  })
 
   for (const hasScopes of [false, true])
     test(`a deploy key ${hasScopes ? 'with all' : 'without'} scopes`, async () => {

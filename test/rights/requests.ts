@@ -97,6 +97,7 @@ async function credentialsFor(
   }
   const roots: Record<string, string> = {
     publish: route.path.includes('/trial/') ? grants.trialRoot + cid : cid,
+    'publish-previews': cid,
     statistics: grants.statisticsRoot,
     logs: grants.logsRoot,
     secretNames: grants.secretsRoot,

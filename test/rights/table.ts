@@ -50,7 +50,6 @@ export const rights: readonly Right[] = [
     deployKey: 'yes',
     commands: [
       'publish site shop',
-      'publish site shop --preview',
       'promote shop CID',
       'rollback shop CID',
       'unpublish spare --yes',
@@ -64,10 +63,18 @@ export const rights: readonly Right[] = [
     protocols: ['content'],
   },
   {
+    what: 'publish previews',
+    actions: ['publish-previews'],
+    roles: publishers,
+    scopes: ['publish-previews', 'publish'],
+    deployKey: 'yes',
+    commands: ['publish site shop --preview'],
+  },
+  {
     what: 'see previews',
     actions: ['previews'],
     roles: everybody,
-    scopes: ['previews', 'publish'],
+    scopes: ['previews', 'publish-previews', 'publish'],
     deployKey: 'yes',
     commands: ['preview-link shop'],
   },

@@ -55,7 +55,7 @@ export async function edgeJoin(
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
-      network.join(server.keyFile, 'edge', { chosen: options.as, usual: hostname().slice(0, 60) }, place),
+      network.join(server.keyFile, 'edge', { usual: options.as ?? hostname().slice(0, 60) }, place),
     ))
   // Another server may join at the same time, so the count is taken afterwards.
   if (

@@ -18,6 +18,7 @@ import { capitalized, SiteFields, siteOption, sitesText } from './role-fields.ts
 
 const scopeTitles: Readonly<Record<NewKey['scopes'][number], string>> = {
   publish: 'Publish and roll back',
+  'publish-previews': 'Publish previews',
   previews: 'See previews',
   logs: 'Read logs',
   statistics: 'Read traffic',

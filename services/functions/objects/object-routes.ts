@@ -59,8 +59,10 @@ export function objectRoutes(
         return { hasMetadata: true }
       }),
     ),
-    ...serve(objectsApi.delete, publishers, async ({ params, body }) => {
+    ...serve(objectsApi.delete, publishers, async ({ params, body, caller }) => {
       await open(params.name, body).delete([body.key])
+      const bucket = `${body.isPreview ? 'preview ' : ''}bucket ${body.bucket}`
+      await caller.record('deletion', `deleted objects in the ${bucket} of ${params.name}`)
       return {}
     }),
   }

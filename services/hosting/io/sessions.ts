@@ -55,13 +55,20 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
       }
     },
   })
-  return serve(hostingApi.session, publishers, ({ params, body, caller: { grant, isValid } }) => {
+  return serve(hostingApi.session, publishers, async ({ params, body, caller: { grant, isValid, record } }) => {
     if (grant.holder === undefined || body.machine !== peers.self)
       throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
     const ticket = randomUUID()
     tickets.set(`${grant.holder.key} ${ticket}`, { isValid, run: prepare(params.name, body.task) })
+    await record('command', `${describeTask(body.task)} ${params.name}`)
     return { ticket }
   })
+}
+
+/** Leaves out the words of a command, which may contain a password. */
+function describeTask(task: SessionRequest['task']): string {
+  if (task.kind !== 'command') return `started an ${task.kind} of the volume ${task.volume} of`
+  return task.hasTerminal ? 'opened a shell in' : 'started a command in'
 }
 
 async function runSession(stream: Duplex, run: ReturnType<PrepareSession>): Promise<void> {

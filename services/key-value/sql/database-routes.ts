@@ -6,6 +6,7 @@ import { sqlRequest } from '../../../base/databases/requests.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
+import { describeSql } from './describe-sql.ts'
 import type { DatabasesOf } from './site-databases.ts'
 
 export function databaseRoutes(
@@ -19,9 +20,17 @@ export function databaseRoutes(
     ...serve(
       databaseApi.run,
       publishers,
-      async ({ params, body: { isPreview, database, action, input } }) => {
+      async ({ params, caller, body: { isPreview, database, action, input } }) => {
         const request = sqlRequest(database, action, Buffer.from(input))
-        const { answer, error } = await databasesOf(tenures.keyOf(params.name), isPreview).run(request)
+        const [kind, verb] = describeSql(action, input) ?? []
+        const what = `${verb} the ${isPreview ? 'preview ' : ''}database ${database} of ${params.name}`
+        const { answer, error } = await databasesOf(tenures.keyOf(params.name), isPreview)
+          .run(request)
+          .catch(async fault => {
+            if (kind !== undefined) await caller.record(kind, `${what} (not confirmed)`)
+            throw fault
+          })
+        if (kind !== undefined && error === undefined) await caller.record(kind, what)
         return { answer: answer && fromUtf8(answer), error }
       },
     ),
