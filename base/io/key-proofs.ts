@@ -1,0 +1,42 @@
+// The keys with which this process reads a private network that requires one (docs/decisions/0076).
+//
+// Like an SSH agent, the process offers all its keys, and one valid key is enough. A proof permits only reading.
+
+import { withoutFault } from '../fault.ts'
+import { textToSign } from '../signed-texts.ts'
+
+export const proofField = 'inxt-proof'
+/** Proofs in one request. */
+export const proofsMax = 16
+
+/** `holder` is the caller's Ed25519 key in TLS, as 0x and hexadecimal digits. Nobody else can use the proof. */
+export const proofText = (holder: string): string => textToSign('INXT read a private network', { holder })
+
+interface OfferedKey {
+  readonly sign: (text: string) => Promise<string>
+  /** Proofs by holder. */
+  readonly proofs: Map<string, Promise<string | undefined>>
+}
+
+const offered = new Map<string, OfferedKey>()
+
+/** `sign` runs when a request first needs the proof. */
+export function offerKey(id: string, sign: OfferedKey['sign']): void {
+  if (!offered.has(id)) offered.set(id, { sign, proofs: new Map() })
+}
+
+export function withdrawKeys(ids: Iterable<string> = offered.keys()): void {
+  for (const id of ids) offered.delete(id)
+}
+
+export const isKeyOffered = (id: string): boolean => offered.has(id)
+
+/** Never add these headers to a request that is relayed for somebody else. */
+export async function proofHeaders(holder: string): Promise<Record<string, string>> {
+  // The oldest keys always stay, because one of them is an edge's own.
+  const keys = [...offered.values()].toSpliced(2, Math.max(0, offered.size - proofsMax))
+  for (const { sign, proofs } of keys)
+    if (!proofs.has(holder)) proofs.set(holder, sign(proofText(holder)).catch(withoutFault))
+  const all = (await Promise.all(keys.map(({ proofs }) => proofs.get(holder)))).filter(Boolean)
+  return all.length === 0 ? {} : { [proofField]: all.join(',') }
+}

@@ -1,0 +1,44 @@
+// Makes a private network of an earlier release as private as a new one.
+
+import { Fault } from '../../base/fault.ts'
+import { accessMethod, readAccess } from '../../registry-contract/built-in/public-methods.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { createSteps } from '../progress.ts'
+import { requireYes, type SignedRequest, withWallet } from '../signed-request.ts'
+import { listMembers, requireAdministrator } from './members.ts'
+import { requireUpgradedEdges } from './survey-edges.ts'
+
+const consequences = [
+  'Members, history, lists of sites, whole zones and container images will need a key.',
+  'Commands, libraries and resolvers of release 0.4.0 will stop working, also on build servers. Upgrade them first.',
+  'Readers notice nothing. This cannot be undone, and no edge can return to release 0.4.0.',
+]
+
+const earlier = {
+  method: accessMethod,
+  release: '0.4.0 or earlier',
+  meaning: 'Such an edge would go on showing everything to strangers.',
+}
+
+/**
+ * Hides members, history, lists of sites, zones and images from callers without a key. Asks for consent. Returns
+ * undefined if the network requires keys already. Faults: access/denied, edge/failed, input/*, chain/*.
+ */
+export function requireKeys(request: SignedRequest): Promise<AppliedChange | undefined> {
+  return withWallet(request, async (chain, wallet) => {
+    if (!(await listMembers(chain)).isTeam)
+      throw new Fault('input/invalid', 'the network has no roles and keys yet', {
+        hint: 'Run `inxt network convert` on the sequencer first.',
+      })
+    await requireAdministrator(chain, wallet.address)
+    if ((await readAccess(chain.rpc)) !== 'public') return undefined
+    await requireUpgradedEdges(chain, earlier)
+    const dashboard = `Members will be able to sign in to the dashboard at https://${chain.addresses.suffix}/.`
+    await requireYes(request, consequences.toSpliced(1, 0, dashboard).join('\n'))
+    // An edge may have joined while the administrator read the question.
+    await requireUpgradedEdges(chain, earlier)
+    const { blockNumber } = await wallet.send(teamCall({ kind: 'keysRequired' }))
+    return confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
+  })
+}

@@ -1,0 +1,50 @@
+// Answers what clients read from the built-in chain. A network that requires keys shows strangers only a small part.
+
+import * as v from 'valibot'
+import { hex, parse } from '../../base/schema.ts'
+import {
+  accessMethod,
+  isPublicRead,
+  nameMethod,
+  type ReadAccess,
+} from '../../registry-contract/built-in/public-methods.ts'
+import type { RpcRequest } from '../../registry-contract/built-in/signatures.ts'
+import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { proveName } from '../../registry-contract/io/request-proof.ts'
+import type { Rpc, RpcAnswer } from '../../registry-contract/io/rpc-endpoint.ts'
+import { createQuorumHeaders } from '../../registry-contract/sync/header-sources.ts'
+import type { Caller, KeyCheck } from '../privacy/key-check.ts'
+
+interface Parts {
+  readonly chain: Rpc
+  readonly addresses: Addresses
+  readonly keys: KeyCheck
+  /** Runs work on the ledger within the caller's share. */
+  readonly inTurn: (work: () => Promise<RpcAnswer>) => Promise<RpcAnswer>
+}
+
+/** Faults: access/denied, input/invalid, net/*. */
+export async function answerRead(parts: Parts, request: RpcRequest, caller: Caller): Promise<RpcAnswer> {
+  const [{ chain, addresses, keys, inTurn }, { method, params }] = [parts, request]
+  const read = (): Promise<RpcAnswer> => inTurn(() => chain.request(method, params))
+  if (method === accessMethod) return { result: await accessOf(keys, caller) }
+  if (method === nameMethod) return keys.isOn() ? inTurn(() => readName(parts, params)) : { result: null }
+  if (method === 'eth_getBlockByNumber' && params[1] !== true && (await keys.isStranger(caller))) {
+    const answer = await read()
+    return 'result' in answer && answer.result ? { result: { ...answer.result, transactions: [] } } : answer
+  }
+  if (!isPublicRead(request, addresses)) await keys.require(caller)
+  return read()
+}
+
+async function accessOf(keys: KeyCheck, caller: Caller): Promise<ReadAccess> {
+  if (!keys.isOn()) return 'public'
+  return (await keys.isStranger(caller)) ? 'denied' : 'granted'
+}
+
+async function readName({ chain, addresses }: Parts, params: unknown): Promise<RpcAnswer> {
+  const [node] = parse(v.tuple([hex(32)]), params, 'input/invalid', 'the request')
+  const { bytes } = await createQuorumHeaders({ endpoints: [chain], depth: 0 }).newest(Number.MAX_SAFE_INTEGER)
+  const { record } = await proveName(chain, bytes, { registry: addresses.contracts.NameRegistry.address, node })
+  return { result: record }
+}

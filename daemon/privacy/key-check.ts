@@ -1,0 +1,166 @@
+// Decides whether a caller has a key of a private network that requires one. docs/decisions/0076 has the reasons.
+
+import { LRUCache } from 'lru-cache'
+import { toHex } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { proofField, proofsMax, proofText } from '../../base/io/key-proofs.ts'
+import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { endOfKey, nameOf } from '../../registry-contract/names/rights.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { isSignedByKey } from '../../resolver/changes/change-key.ts'
+
+/** A key of `inxt key dns add`. */
+export interface DomainKey {
+  readonly id: string
+  readonly domain: string
+  readonly owner: string
+}
+
+export interface KeyCheckOptions {
+  /** Returns undefined unless the network is a private team. */
+  readonly roster: () => Roster | undefined
+  readonly isEdge: (peer: string) => boolean
+  /** Returns the present deploy keys of a site. */
+  readonly delegatesOf: (label: string) => readonly string[]
+  readonly isOpenInvitation: (key: string) => Promise<boolean>
+  /** Returns why the key is not valid, or undefined. */
+  readonly refusalOfDomainKey: (key: DomainKey) => string | undefined
+  /** Resolves when the roster has the newest changes. Fault net/unreachable. */
+  readonly catchUp: () => Promise<void>
+  /** Fault net/limited. */
+  readonly countSignature: (client: string) => void
+  readonly now: () => number
+}
+
+export type Caller = Pick<IngressRequest, 'fields' | 'client' | 'peer'>
+
+interface Refusal {
+  readonly what: string
+  readonly hint: string
+  /** The block that removed the caller, if it was an edge. */
+  readonly lastBlock?: number | undefined
+}
+
+const signersMax = 2000
+const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9a-f]{40}):([\w.-]{1,253}))$/
+
+/** The first hint that applies to one of the caller's keys is the most useful. */
+const hints = {
+  invitation: 'Ask for a new one: `inxt network invite` makes it.',
+  domainKey: 'A member makes a new key with `inxt key dns add`.',
+  key: 'A member makes a new key with `inxt key new`.',
+  member: 'Ask an administrator for a new invitation.',
+  stranger:
+    'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY. ' +
+    'On a server, use sudo. Release 0.4.0 sends no key, and must be upgraded.',
+}
+
+export class KeyCheck {
+  readonly #options: KeyCheckOptions
+  readonly #signers = new LRUCache<string, string | DomainKey | false>({ max: signersMax })
+
+  constructor(options: KeyCheckOptions) {
+    this.#options = options
+  }
+
+  isOn(): boolean {
+    return this.#options.roster()?.requiresKeys === true
+  }
+
+  /** Judges without waiting for other edges, for responses that only leave something out. */
+  async isStranger(caller: Caller): Promise<boolean> {
+    try {
+      return (await this.#judge(caller)) !== undefined
+    } catch (error) {
+      if (isFault(error)) return true
+      throw error
+    }
+  }
+
+  /** With `domain`, the key of another domain does not count. Faults: access/denied, net/limited, net/unreachable. */
+  async require(caller: Caller, domain?: string): Promise<void> {
+    const refusal = await this.refusalOf(caller, domain)
+    if (refusal === undefined) return
+    const meaning = 'This private network shows its members, history, sites and zones only to its own keys.'
+    throw new Fault('access/denied', refusal.what, { meaning, hint: refusal.hint })
+  }
+
+  /** Faults: net/limited, net/unreachable. */
+  async refusalOf(caller: Caller, domain?: string): Promise<Refusal | undefined> {
+    const refusal = await this.#judge(caller, domain)
+    if (refusal === undefined || fieldValue(caller.fields, proofField) === undefined) return refusal
+    // The key may have been made a moment ago, through another edge.
+    await this.#options.catchUp()
+    return this.#judge(caller, domain)
+  }
+
+  async #judge(caller: Caller, domain?: string): Promise<Refusal | undefined> {
+    if (!this.isOn() || (caller.peer !== undefined && this.#options.isEdge(caller.peer))) return undefined
+    const refusals: Refusal[] = []
+    for (const signer of this.#signersOf(caller)) {
+      const refusal =
+        typeof signer === 'string' ? await this.#judgeAccount(signer) : this.#judgeDomainKey(signer, domain)
+      if (refusal === undefined) return undefined
+      refusals.push(refusal)
+    }
+    const order = Object.values(hints)
+    const [first] = refusals.sort((a, b) => order.indexOf(a.hint) - order.indexOf(b.hint))
+    const lastBlock = refusals.find(one => one.lastBlock !== undefined)?.lastBlock
+    return { what: 'this request needs a key of the network', hint: hints.stranger, ...first, lastBlock }
+  }
+
+  async #judgeAccount(account: string): Promise<Refusal | undefined> {
+    const { delegatesOf, isOpenInvitation, now } = this.#options
+    const roster = this.#options.roster()!
+    const [member, key, invitation] = [roster.member(account), roster.key(account), roster.invitation(account)]
+    if (member !== undefined) {
+      if (!member.isRemoved) return undefined
+      const removal = roster.history.findLast(event => event.kind === 'removed' && event.account === account)
+      const what = `${nameOf(roster, account)} was removed from the team`
+      return { what, hint: hints.member, lastBlock: member.isEdge ? removal?.block : undefined }
+    }
+    if (key !== undefined) {
+      const what = endOfKey(roster, key, now())
+      return what === undefined ? undefined : { what, hint: hints.key }
+    }
+    if (invitation !== undefined) {
+      if (!invitation.isEnded && (await isOpenInvitation(account))) return undefined
+      const what = invitation.isEnded
+        ? `the invitation has ended, because ${nameOf(roster, invitation.by)} was removed or lost the role of administrator`
+        : 'The invitation has expired, is used up, or was revoked.'
+      return { what, hint: hints.invitation }
+    }
+    const deployKeys = roster.deployKeys().filter(one => one.account === account)
+    if (deployKeys.some(({ label, isRevoked }) => !isRevoked && delegatesOf(label).includes(account)))
+      return undefined
+    return deployKeys.length > 0
+      ? { what: `${nameOf(roster, account)} was revoked, or its maker was removed`, hint: hints.key }
+      : { what: `${account} is neither a member nor a key of the team`, hint: hints.stranger }
+  }
+
+  #judgeDomainKey(key: DomainKey, domain = key.domain): Refusal | undefined {
+    const what = domain === key.domain ? this.#options.refusalOfDomainKey(key) : `the key is not for ${domain}`
+    return what === undefined ? undefined : { what, hint: hints.domainKey }
+  }
+
+  *#signersOf({ fields, client, peer }: Caller): Generator<string | DomainKey> {
+    if (peer === undefined) return
+    for (const proof of fieldValue(fields, proofField)?.split(',', proofsMax) ?? []) {
+      const id = `${peer} ${proof}`
+      if (!this.#signers.has(id) && proofPattern.test(proof)) {
+        this.#options.countSignature(client)
+        this.#signers.set(id, signerOf(proof, proofText(`0x${toHex(publicKeyOf(peer))}`)))
+      }
+      const signer = this.#signers.get(id)
+      if (signer) yield signer
+    }
+  }
+}
+
+function signerOf(proof: string, text: string): string | DomainKey | false {
+  const [, signature, id = '', owner = '', domain = ''] = proofPattern.exec(proof)!
+  if (signature === undefined) return signerOfText(text, proof) ?? false
+  return isSignedByKey(id, text, signature) && { id, owner, domain }
+}
