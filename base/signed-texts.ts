@@ -17,6 +17,7 @@ export type Title =
   | 'INXT preview'
   | 'INXT preview link'
   | 'INXT purge key'
+  | 'INXT read a private network'
   | 'INXT read versions'
   | 'INXT receipt'
   | 'INXT recovery of a store'

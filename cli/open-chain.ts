@@ -4,6 +4,7 @@
 // project (inxt.json), the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs
 // elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
 
+import { offerWalletFile } from '../registry-contract/built-in/io/offer-keys.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
@@ -48,7 +49,13 @@ export const devnetFolder = '.inxt'
  * With `--rpc` in place of the profile's endpoints, and `--addresses` in place of its contracts. Both together need no
  * profile. Faults: config/unreadable, state/broken.
  */
-export async function findNetwork(options: NetworkOptions): Promise<Network> {
+export async function findNetwork(options: NetworkOptions & Pick<AccountOptions, 'wallet'>): Promise<Network> {
+  const network = await withOptions(options)
+  await offerWalletFile(network.addresses, walletFileOf(options, network))
+  return network
+}
+
+async function withOptions(options: NetworkOptions): Promise<Network> {
   if (options.addresses !== undefined) {
     const addresses = await addressesOf({ addressesFile: options.addresses })
     const { suffix } = addresses

@@ -16,13 +16,17 @@ function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, na
 
 /** Opens an added network by its name, or a profile, or a devnet's data folder. Faults: config/unreadable, chain/*. */
 export async function openNetwork(nameOrPath: string): Promise<Network> {
-  const [list, registry] = await Promise.all([
+  const [list, registry, keys] = await Promise.all([
     import('./io/network-list.ts'),
     import('./registry-from-edges.ts'),
+    import('../registry-contract/built-in/io/offer-keys.ts'),
   ]).catch(explainOldNode)
   return list
     .openNetwork(nameOrPath)
-    .then(network => registry.withRegisteredEdges(network))
+    .then(async network => {
+      await keys.offerWalletFile(network.addresses, network.walletFile)
+      return registry.withRegisteredEdges(network)
+    })
     .catch(explainOldNode)
 }
 export const openKey = lazy(() => import('./keys/open-key.ts'), 'openKey')
@@ -140,6 +144,7 @@ export const revokeInvitation = lazy(team, 'revokeInvitation')
 export const setRole = lazy(team, 'setRole')
 export const assignSite = lazy(() => import('./team/assign-site.ts'), 'assignSite')
 export const convertNetwork = lazy(() => import('./team/convert.ts'), 'convertNetwork')
+export const requireKeys = lazy(() => import('./team/require-keys.ts'), 'requireKeys')
 export const listChanges = lazy(team, 'listChanges')
 const removal = () => import('./team/removal-requests.ts')
 export const previewRemoval = lazy(removal, 'previewRemoval')

@@ -257,7 +257,9 @@ async function joinNetwork(context: ServiceContext) {
     () => events.emit('network'),
     names.proofs,
     chain.follower.registry,
+    () => chain.team().people.requiresKeys,
   )
+  events.on('chain', ({ edges, teams }) => void ((edges || teams) && overlay.registryChanged()))
   chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
   const network = createNetwork(events, chain, overlay, followed, context.stack)
@@ -540,12 +542,12 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     routes: {
       selection: selectionRoutes(context, core, admission, dns.respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
-      health: core.health.routes,
+      health: core.health.routes(naming.privacy.keys),
       activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,
       profile: profileRoute(context.settings, chain),
-      chain: chain.builtIn?.routes,
+      chain: chain.builtIn?.routes(naming.privacy.keys),
       versions: naming.otherVersions.routes,
       reverseConnections: reverseConnectionRoute(content.suppliers),
     },

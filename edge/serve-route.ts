@@ -34,7 +34,7 @@ export interface CallerCheck<Kind extends Caller, Identity> {
 }
 
 export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
-  extends Pick<RouteRequest, 'fields' | 'client' | 'secure' | 'signal'>,
+  extends Pick<RouteRequest, 'fields' | 'client' | 'peer' | 'secure' | 'signal'>,
     Pick<UncheckedRequest, 'bytes'> {
   readonly params: ParamsOf<R>
   readonly query: QueryOf<R>
@@ -96,7 +96,7 @@ export function serve(
       if (route.action !== undefined) requireValid(caller as Permit, route.refusal)
     }
     requireRight()
-    const checked = { params, query, body, caller, fields, client, secure, signal }
+    const checked = { params, query, body, caller, fields, client, peer, secure, signal }
     return answerOf(route, await handler({ ...checked, bytes: () => bytes().finally(requireRight) } as never))
   }
   return { [`${route.method} ${route.path}`]: { definition: route, answer } }

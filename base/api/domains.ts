@@ -21,6 +21,7 @@ export const domainApi = defineRoutes({
     path: '/inxt/domains/<domain>/read',
     summary: 'Returns the signed changes that make up the zone of a domain.',
     caller: 'anybody',
+    needsKey: true,
     rate: { perS: 20, burst: 100 },
     bytesMax: 3 * changeBytesMax,
     body: v.object({
@@ -51,6 +52,7 @@ export const domainApi = defineRoutes({
     path: '/inxt/domains/<domain>/changes',
     summary: 'Stores changes that the owner of a domain or one of its keys signed.',
     caller: 'anybody',
+    needsKey: true,
     rate: { perS: 20, burst: 100 },
     bytesMax: 3 * changeBytesMax,
     body: v.object({

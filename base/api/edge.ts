@@ -405,6 +405,7 @@ export const edgeApi = defineRoutes({
     path: '/inxt/records',
     summary: 'Returns the valid records under a key of the P-Grid.',
     caller: 'anybody',
+    needsKey: true,
     query: v.object({ key: v.optional(v.string(), '') }),
     response: v.object({
       records: v.array(
@@ -429,6 +430,7 @@ export const edgeApi = defineRoutes({
     path: '/inxt/domains/<domain>',
     summary: 'Lists up to 100 claims to a domain, each with its owner and site.',
     caller: 'anybody',
+    needsKey: true,
     response: v.object({ claims: v.array(v.object({ owner: hex(20), label: v.string() })) }),
   },
   nameChanges: {
@@ -436,6 +438,7 @@ export const edgeApi = defineRoutes({
     path: '/inxt/names/<label>/changes',
     summary: 'Lists up to 50 blocks of the chain in which a name changed, newest first.',
     caller: 'anybody',
+    needsKey: true,
     response: v.object({ blocks: v.array(wholeNumber) }),
   },
   registry: {
@@ -443,6 +446,7 @@ export const edgeApi = defineRoutes({
     path: '/inxt/registry',
     summary: 'Returns the registry as a file. A new edge starts from it, and checks it against the chain.',
     caller: 'anybody',
+    needsKey: true,
     response: 'application/octet-stream',
   },
   ports: {

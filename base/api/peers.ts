@@ -28,6 +28,7 @@ export const peerApi = defineRoutes({
     path: '/inxt/copies',
     summary: 'Lists the live and kept versions, previews and zones that the edge stores completely.',
     caller: 'anybody',
+    needsKey: true,
     rate: { perS: 2, burst: 20 },
     response: v.object({ copies: v.array(copy) }),
   },
@@ -37,6 +38,7 @@ export const peerApi = defineRoutes({
     summary:
       'Asks the edge to store versions, as it does for their readers: if a name refers to them, and there is space.',
     caller: 'anybody',
+    needsKey: true,
     rate: { perS: 2, burst: 20 },
     bytesMax: 64 * 1024,
     body: v.object({ roots: v.pipe(v.array(root), v.maxLength(listedMax)) }),
@@ -47,6 +49,7 @@ export const peerApi = defineRoutes({
     path: '/inxt/copies/values',
     summary: 'Lists some sites whose secrets or stored values the edge has not yet given to another one.',
     caller: 'anybody',
+    needsKey: true,
     rate: { perS: 2, burst: 20 },
     response: v.object({ sites: v.pipe(v.array(label), v.maxLength(listedMax)) }),
   },

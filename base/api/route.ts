@@ -63,6 +63,8 @@ export type RouteDefinition = Access &
     readonly isAtSuffix?: true
     /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */
     readonly isForTeam?: true
+    /** A private network that requires keys refuses callers without one (base/io/key-proofs.ts). */
+    readonly needsKey?: true
     /** This protocol takes the connection over if the request names it in `Upgrade`. */
     readonly upgrade?: string
     /** The code for a caller or a request that the edge refuses. The default is `access/denied`. */

@@ -29,8 +29,6 @@ export function withdrawKeys(ids: Iterable<string> = offered.keys()): void {
   for (const id of ids) offered.delete(id)
 }
 
-export const isKeyOffered = (id: string): boolean => offered.has(id)
-
 /** Never add these headers to a request that is relayed for somebody else. */
 export async function proofHeaders(holder: string): Promise<Record<string, string>> {
   // The oldest keys always stay, because one of them is an edge's own.

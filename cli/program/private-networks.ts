@@ -214,4 +214,9 @@ function addTeamCommands(network: Command): void {
     .option(...repeatable('--administrator <member>', 'member who becomes an administrator'))
     .option(...yes)
     .action(async options => (await import('../commands/network/convert.ts')).networkConvert(options))
+
+  example(administering(network.command('require-keys')), 'inxt network require-keys')
+    .description('hide members, history, sites, zones and images from strangers, as a new network does')
+    .option(...yes)
+    .action(async options => (await import('../commands/network/require-keys.ts')).networkRequireKeys(options))
 }

@@ -1,5 +1,6 @@
 // Finds out whether readers are served and changes can be made, for `inxt doctor` and `inxt status`.
 
+import { checkPrivacy } from './privacy.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { CheckResult } from '../check-result.ts'
@@ -64,6 +65,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
       ...checks,
       ...unlisted,
       isCutOff ? changesFail('chain', chain.message, hint) : changes,
+      ...(isFault(chain) || site !== undefined ? [] : await checkPrivacy(chain)),
     ],
     reports,
     delegation,

@@ -2,6 +2,7 @@
 //
 // With a key file, an operation needs no wallet, and the chain only to check the signatures of a team.
 
+import { offerKey } from '../../base/io/key-proofs.ts'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -57,6 +58,11 @@ export async function openDomain(request: DomainRequest): Promise<DomainSession>
   const chain = (): Promise<OpenChain> => (opened ??= openChainOf(request, network.edges))
   const wallet = async (): Promise<Wallet> => (unlocked ??= (await chain()).openWallet())
   const addresses = await addressesOf(network)
+  let author: Author | undefined = file && keyAuthor(file.key.secret)
+  if (author !== undefined && addresses.builtIn !== undefined) {
+    const [{ sign }, keyId] = [author, `${author.by}:${file!.owner}:${domain}`]
+    offerKey(keyId, async text => `${await sign(text)}:${keyId}`)
+  }
   const claims = file === undefined ? await listClaims(await chain(), domain) : undefined
   const claimant = async (): Promise<string> => {
     if (claims!.length === 0) throw unclaimed(domain)
@@ -79,7 +85,6 @@ export async function openDomain(request: DomainRequest): Promise<DomainSession>
     if (found === undefined) throw unclaimed(domain, owner)
     return found
   }
-  let author: Author | undefined = file && keyAuthor(file.key.secret)
   const closing = stack.move()
   return {
     domain,

@@ -1,9 +1,11 @@
 // Joins a private network with an invitation.
 
+import { withdrawKeys } from '../../base/io/key-proofs.ts'
+import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { distinctPeers, edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import type { Invitation, Role } from '../../registry-contract/built-in/invitation.ts'
+import { type Invitation, invitationKey, type Role } from '../../registry-contract/built-in/invitation.ts'
 import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
@@ -67,6 +69,7 @@ export class InvitingNetwork implements AsyncDisposable {
 
   /** `known` edges are asked beside those of the invitation. Faults: chain/unreachable, chain/mismatch. */
   static async open(invitation: Invitation, known: readonly ChainPeer[] = []): Promise<InvitingNetwork> {
+    offerWalletKey({ privateKey: invitationKey(invitation) })
     const edges = distinctPeers([...invitation.edges, ...known])
     let rpc = new EdgeRpc(edgeUrls(edges))
     const answer = await rpc.call('inxt_addresses', []).catch(async error => {
@@ -107,6 +110,7 @@ export class InvitingNetwork implements AsyncDisposable {
    */
   async join(keyFile: string, role: Role, wanted: WantedName, own?: Place): Promise<Membership> {
     const { privateKey, address: account } = await openKeyFile(keyFile)
+    offerWalletKey({ privateKey })
     const wallet = await createWallet({
       rpc: this.#rpc,
       chainId: this.addresses.chainId,
@@ -160,6 +164,7 @@ export class InvitingNetwork implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    withdrawKeys([invitationKey(this.#invitation)])
     return this.#rpc.close()
   }
 }

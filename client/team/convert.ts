@@ -2,7 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
-import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { readTeam, teamMethod } from '../../registry-contract/io/read-team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
@@ -14,7 +14,13 @@ import {
   requireAdministrator,
   type TeamChain,
 } from './members.ts'
-import { surveyEdges } from './survey-edges.ts'
+import { requireUpgradedEdges } from './survey-edges.ts'
+
+const earlier = {
+  method: teamMethod,
+  release: '0.3.0',
+  meaning: 'An edge of release 0.3.0 cannot verify the changes of a team.',
+}
 
 export interface Conversion {
   /** It is undefined if the network is a team already. */
@@ -34,7 +40,7 @@ export async function planConversion(
   await requireAdministrator(chain, account)
   const chosen = new Set(administrators.map(typed => findMember(members, typed).account))
   const change: TeamChange = { kind: 'founded', administrators: [...chosen] }
-  await requireNewEdges(chain)
+  await requireUpgradedEdges(chain, earlier)
   const team = (await readTeam(chain.rpc, chain.addresses))!
   team.apply({ block: 0, kind: 'changed', change, by: account })
   const converted = members.map(member => {
@@ -63,21 +69,8 @@ export function convertNetwork(request: ConvertRequest): Promise<ConvertedNetwor
     if (change === undefined) return { members, applied: undefined }
     if (!(await request.approve(members))) throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the operator read the plan.
-    await requireNewEdges(chain)
+    await requireUpgradedEdges(chain, earlier)
     const { blockNumber } = await wallet.send(teamCall(change))
     return { members, applied: await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress)) }
-  })
-}
-
-async function requireNewEdges(chain: TeamChain): Promise<void> {
-  const { earlierEdges, silentEdges } = await surveyEdges(chain)
-  const obstacles = [
-    ...earlierEdges.map(address => `${address} runs release 0.3.0`),
-    ...silentEdges.map(address => `${address} does not answer`),
-  ]
-  if (obstacles.length === 0) return
-  throw new Fault('edge/failed', obstacles.join(', '), {
-    meaning: 'An edge of release 0.3.0 cannot verify the changes of a team. Nothing was changed.',
-    hint: 'Upgrade and start every edge. Remove one that is gone with `inxt network remove ADDRESS`.',
   })
 }

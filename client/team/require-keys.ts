@@ -5,7 +5,7 @@ import { accessMethod, readAccess } from '../../registry-contract/built-in/publi
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
-import { requireYes, type SignedRequest, withWallet } from '../signed-request.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { listMembers, requireAdministrator } from './members.ts'
 import { requireUpgradedEdges } from './survey-edges.ts'
 
@@ -35,7 +35,9 @@ export function requireKeys(request: SignedRequest): Promise<AppliedChange | und
     if ((await readAccess(chain.rpc)) !== 'public') return undefined
     await requireUpgradedEdges(chain, earlier)
     const dashboard = `Members will be able to sign in to the dashboard at https://${chain.addresses.suffix}/.`
-    await requireYes(request, consequences.toSpliced(1, 0, dashboard).join('\n'))
+    const details = consequences.toSpliced(1, 0, dashboard)
+    if (!(await request.ask?.({ kind: 'consent', text: 'Require keys?', details })))
+      throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the administrator read the question.
     await requireUpgradedEdges(chain, earlier)
     const { blockNumber } = await wallet.send(teamCall({ kind: 'keysRequired' }))

@@ -3,7 +3,10 @@
 // Before anything is read or signed, the endpoint must belong to the chain of the addresses, and our contracts must be
 // at those addresses: a transaction that is signed for a wrong chain or sent to a wrong address is lost.
 
-import { Fault } from '../../base/fault.ts'
+import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
+import { offerKey } from '../../base/io/key-proofs.ts'
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { followAgain } from '../../registry-contract/built-in/io/follow-edges.ts'
@@ -81,6 +84,8 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     return createWallet({ rpc, chainId, key, sentFolder: sentFolderFor(chainId), onEarlier })
   }
   const openWallet = async (): Promise<Wallet> => (lastWallet = withTeams(await openOwn(), addresses))
+  if (addresses.builtIn !== undefined && !(await offerWalletFile(addresses, walletFile)))
+    await offerIfDenied(rpc, openWallet).catch(withoutFault)
   return {
     rpc,
     endpoints,
@@ -105,6 +110,13 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     stack,
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
+}
+
+/** An encrypted or external wallet may prompt, so it signs only if the network needs that. */
+async function offerIfDenied(rpc: Rpc, openWallet: () => Promise<Wallet>): Promise<void> {
+  if ((await readAccess(rpc)) !== 'denied') return
+  const wallet = await openWallet()
+  offerKey(wallet.address, text => wallet.sign(text))
 }
 
 /** Fault input/invalid for anything but http and https URLs separated by commas. */

@@ -1,5 +1,10 @@
 // The built-in chain in an edge of a private network: its copy, the exchange with other edges, and its routes.
 
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
+import { answerRead } from './client-reads.ts'
+import type { Caller, KeyCheck } from '../privacy/key-check.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { toHex } from '../../base/bytes.ts'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../base/api/chain.ts'
@@ -40,7 +45,7 @@ import {
   rpcText,
   signText,
 } from '../../registry-contract/built-in/signatures.ts'
-import { ghostMark } from '../../registry-contract/built-in/team-calls.ts'
+import { expiryOfInvitation, ghostMark } from '../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import { overlayListenAddress, type StorageContext } from '../edge-context.ts'
@@ -100,6 +105,8 @@ export class BuiltIn implements Rpc {
     const bootstrap = parseEdgeUrls(settings['chain.rpc'])
     const { key } = await openIdentity(join(context.folder, 'identity.pem'))
     const edgeRegistry = addresses.contracts.EdgeRegistry.address
+    // A new edge is a member before it is registered.
+    await offerWalletFile(addresses, settings['chain.wallet'] || join(context.folder, 'operator.json'))
     await checkChainFiles(context, peerKeyOf(key))
     const ledger = openLedger({
       folder,
@@ -126,7 +133,7 @@ export class BuiltIn implements Rpc {
       ledger,
       key,
       place: { address: settings['edge.address'], httpPort: settings['http.port'] },
-      transport: httpTransport,
+      transport: { ...httpTransport, sync: (to, ...rest) => httpTransport.sync({ ...to, ownKey: key }, ...rest) },
       log,
       possibleEdges: (known, stopped) => possibleEdges.list(known, stopped),
     })
@@ -171,21 +178,36 @@ export class BuiltIn implements Rpc {
     return resultOf(await this.request(method, params), method)
   }
 
+  /** Number of the newest confirmed block. */
+  get height(): number {
+    return this.#parts.copy.confirmed.number
+  }
+
+  async isOpenInvitation(key: string): Promise<boolean> {
+    const call = { to: this.#parts.addresses.builtIn!.members, data: selector('invitations()') }
+    return Date.now() < expiryOfInvitation(`${await this.call('eth_call', [call])}`, key)
+  }
+
   /** The stack of the edge closes the copy. */
   async close(): Promise<void> {}
 
-  get routes(): Routes {
-    const { key, replica } = this.#parts
+  routes(keys: KeyCheck): Routes {
+    const { addresses, key, copy, replica } = this.#parts
+    // The registry follows only confirmed blocks, so it may lack the edge that has to confirm them.
+    const isEdge = ({ peer }: Caller): boolean => peer !== undefined && copy.isEdge(`0x${toHex(publicKeyOf(peer))}`)
     return {
-      ...serve(chainApi.rpc, async ({ body, client }) => {
-        const answer = await this.#answer(body, client)
+      ...serve(chainApi.rpc, async ({ body, ...caller }) => {
+        const { client } = caller
+        const answer = await this.#answer(body, client, () =>
+          answerRead({ chain: this, addresses, keys, inTurn: work => this.#inTurn(client, work) }, body, caller),
+        )
         const edges = this.publicUrls
         const signature = signText(key, 'rpc', rpcText(body, answer, edges))
         const outcome = 'result' in answer ? answer : { error: answer.refusal }
         return { jsonrpc: '2.0', id: body.id, ...outcome, edges, signature }
       }),
-      ...serve(chainApi.sync, ({ body, client, signal }) =>
-        replica.answerSync(body, signal, work => this.#inTurn(client, work)),
+      ...serve(chainApi.sync, ({ body, signal, ...caller }) =>
+        replica.answerSync(body, signal, work => this.#inTurn(caller.client, work), async () => (isEdge(caller) ? undefined : keys.refusalOf(caller))),
       ),
       ...serve(chainApi.takeOver, ({ body }) =>
         replica.takeOver(this.#openOwn(body, 'take-over', takeOverRequest).without),
@@ -262,7 +284,7 @@ export class BuiltIn implements Rpc {
     )
   }
 
-  async #answer({ method, params }: RpcRequest, client: string): Promise<RpcAnswer> {
+  async #answer({ method, params }: RpcRequest, client: string, read: () => Promise<RpcAnswer>): Promise<RpcAnswer> {
     const { addresses, ledger, copy, replica } = this.#parts
     if (method === 'inxt_addresses') return { result: addresses }
     const outdated = replica.outdated()
@@ -276,7 +298,7 @@ export class BuiltIn implements Rpc {
       throw new Fault(copy.isSequencer ? 'chain/unreachable' : 'net/unreachable', what, { meaning, hint })
     }
     if (method === edgeDefaultsMethod) return this.#inTurn(client, () => this.#edgeDefaults(params))
-    if (method !== 'eth_sendRawTransaction') return this.#inTurn(client, () => this.request(method, params))
+    if (method !== 'eth_sendRawTransaction') return read()
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)
       return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
@@ -299,7 +321,7 @@ export class BuiltIn implements Rpc {
     const key = await operatorKey(context, addresses)
     if (key === undefined) throw new Fault('wallet/refused', 'this edge has no key to remove another one')
     const request: Rpc['request'] = (method, params) =>
-      this.#answer({ id: 0, method, params }, context.settings['edge.address'])
+      this.#answer({ id: 0, method, params }, context.settings['edge.address'], () => this.request(method, params))
     const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
     const rpc = { url: this.url, host: this.host, request, call, close: this.close }
     return createWallet({ rpc, chainId: addresses.chainId, key })

@@ -4,6 +4,7 @@
 // the edge's condition over HTTP. A healthy network therefore sends almost nothing. Records of the P-Grid were rejected
 // for this purpose, because an edge with a wrong clock cannot publish any.
 
+import type { KeyCheck } from '../privacy/key-check.ts'
 import { type EdgeStatus, edgeApi, withdrawnMax } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -39,6 +40,8 @@ interface Parts {
   readonly chain: ChainPart
   readonly content: Pick<ContentPart, 'denied' | 'versions'>
 }
+
+const noSites = { deniedSites: [], incompleteSites: [], unpaidSites: [], deniedRoots: [] }
 
 export class Health {
   readonly problems: Problems
@@ -78,12 +81,12 @@ export class Health {
     return health
   }
 
-  get routes(): Routes {
+  routes(keys: KeyCheck): Routes {
     const { overlay } = this.#parts.network
-    return serve(edgeApi.condition, () => ({
+    return serve(edgeApi.condition, async request => ({
       peer: overlay.peer,
+      withdrawal: { ...this.#published, ...((await keys.isStranger(request)) && noSites) },
       now: Date.now(),
-      withdrawal: this.#published,
     }))
   }
 

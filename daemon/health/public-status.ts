@@ -46,6 +46,20 @@ export function publicStatus({ ends: _, ...status }: EdgeStatus): EdgeStatus {
   }
 }
 
+/** Also leaves out every list of sites, hosts and versions, for callers without the key that the network requires. */
+export function strangersStatus(whole: EdgeStatus): EdgeStatus {
+  const { expiringNames: _, ...status } = publicStatus(whole)
+  return {
+    ...status,
+    problems: status.problems?.map(({ kind, isFailing }) => ({ kind, what: `${kind}: ${effectOf(kind as ProblemKind)}`, hint: detailsHint, isFailing })),
+    refused: [],
+    content: { ...status.content, holds: [] },
+    domains: { ...status.domains, problems: [] },
+    zones: { ...status.zones, problems: [] },
+    certificates: { ...status.certificates, letters: [], problems: [] },
+  }
+}
+
 /** `own` are the addresses at which the edge listens. */
 export function isThisMachine(client: string, own: readonly string[]): boolean {
   const address = client.replace(/^::ffff:/, '')

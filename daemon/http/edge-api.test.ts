@@ -95,6 +95,7 @@ function openEdge(bytesMax = 1_000_000) {
     blocks: store as unknown as Blocks,
     access: accessFor(() => [owner, delegate]),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
+    isStranger: async () => false,
     seesDetails: () => true,
     status: () => {
       edge.at += statusMs

@@ -1,5 +1,6 @@
 // The edge's own HTTP interface: status, provider records, certificates, and uploads (base/api/edge.ts).
 
+import type { KeyCheck } from '../privacy/key-check.ts'
 import { type EdgeStatus, edgeApi, type HoldersResponse, type RecordsResponse } from '../../base/api/edge.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
@@ -7,7 +8,7 @@ import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { publicStatus } from '../health/public-status.ts'
+import { publicStatus, strangersStatus } from '../health/public-status.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'
@@ -21,6 +22,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly status: () => EdgeStatus
   /** Other clients get the `publicStatus`. */
   readonly seesDetails: (client: string) => boolean
+  readonly isStranger: KeyCheck['isStranger']
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
@@ -33,8 +35,12 @@ export function createRoutes(options: RoutesOptions): Routes {
   const granted = createGrantCheck(options, limits)
   const status = cacheStatus(options.status, options.steadyNow)
   const reduced = cacheStatus(() => publicStatus(options.status()), options.steadyNow)
+  const minimal = cacheStatus(() => strangersStatus(options.status()), options.steadyNow)
   return {
-    ...serve(edgeApi.status, ({ client }) => (options.seesDetails(client) ? status() : reduced())),
+    ...serve(edgeApi.status, async request => {
+      if (options.seesDetails(request.client)) return status()
+      return (await options.isStranger(request)) ? minimal() : reduced()
+    }),
     ...serve(edgeApi.holders, async ({ params, client }) => {
       const cid = formatCid(parseCid(params.cid))
       const holders = await limits.lookUp(client, cid, () => options.holders(cid))

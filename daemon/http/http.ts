@@ -49,6 +49,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const ownRoutes = createRoutes({
     status: sources.status,
     seesDetails: sources.seesDetails,
+    isStranger: caller => privacy.keys.isStranger(caller),
     onStoreFull() {
       if (content.store.usage().bytesMax >= settings['store.bytesMax']) meter.count('store.full')
     },

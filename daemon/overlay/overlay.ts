@@ -43,6 +43,8 @@ export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
   readonly sign: Sign
   /** Throws `bytes/malformed` if the message is not for this peer and `purpose`. */
   openSealed(box: Uint8Array, purpose: string): Uint8Array
+  /** Call this when the registered edges or `requiresKeys` may have changed. */
+  registryChanged(): void
   status(): OverlayStatus
 }
 
@@ -55,6 +57,7 @@ export async function openOverlay(
   onChange: () => void,
   trust: Omit<ValidationOptions, 'verify'>,
   registry: Pick<Registry, 'edges'> = { edges: () => [] },
+  requiresKeys = (): boolean => false,
 ): Promise<Overlay> {
   const { settings, folder, stack } = context
   const at = { host: settings['edge.address'], port: settings['overlay.port'] }
@@ -69,7 +72,11 @@ export async function openOverlay(
     grid?.membersChanged()
     onChange()
   })
-  grid = await openGrid(context, { ...identity, ...at }, host, gossip, { verify, ...trust })
+  const admitted = memoize(
+    () => (requiresKeys() ? registry.edges() : undefined),
+    edges => edges && new Set(edges.map(edge => withPeer(edge).peer)),
+  )
+  grid = await openGrid(context, { ...identity, ...at }, host, gossip, { verify, ...trust }, admitted)
   const { membership, coordinates, ...commands } = gossip
   const memberStatus = (
     { id, host, status: standing }: Member,
@@ -94,6 +101,7 @@ export async function openOverlay(
     routable: () => membership.routable(),
     coordinateOf: peer => coordinates.of(peer, realClock.now()),
     records: grid.records,
+    registryChanged: () => void (requiresKeys() && grid.membersChanged()),
     channel,
     seal: (to, plaintext, purpose) => sealBox(plaintext, publicKeyOf(to), purpose),
     sign: identity.sign,

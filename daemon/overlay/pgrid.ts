@@ -57,13 +57,17 @@ const sweepMs = 5000
 /** The address record of this peer is renewed after half of this lifetime. */
 const addressTtlMs = 24 * 60 * 60 * 1000
 
-/** Throws `state/locked` or `config/unreadable` for the records on disk. */
+/**
+ * `admitted` returns the only peers that may take part, or undefined for all. Throws `state/locked` or
+ * `config/unreadable` for the records on disk.
+ */
 export async function openGrid(
   context: EdgeContext,
   self: Address & Identity,
   host: Host,
   gossip: Gossip,
   trust: ValidationOptions,
+  admitted: () => ReadonlySet<PeerId> | undefined,
 ): Promise<Grid> {
   const { settings, meter, log, stack } = context
   const { membership, rttMs } = gossip
@@ -75,9 +79,11 @@ export async function openGrid(
     meter,
   }
   const partition = openPartition(context, store, gate.validator)
+  // A new edge waits for its own registration, because the others would drop its frames.
+  const admits = (peer: PeerId): boolean => admitted() === undefined || (admitted()!.has(peer) && admitted()!.has(self.id))
   const members: MemberList = {
-    all: () => membership.routable(),
-    get: peer => membership.routableMember(peer),
+    all: () => (admitted() ? membership.routable().filter(({ id }) => admits(id)) : membership.routable()),
+    get: peer => (admits(peer) ? membership.routableMember(peer) : undefined),
   }
   const address = { host: self.host, port: self.port, peer: self.id }
   const structure = new Structure(
@@ -96,7 +102,7 @@ export async function openGrid(
   })
   /** The records of the grid have the addresses of these peers, which the membership may lack. */
   const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
-  const contactOf = (peer: PeerId): Contact | undefined => membership.routableMember(peer) ?? moved.get(peer)
+  const contactOf = (peer: PeerId): Contact | undefined => admits(peer) ? (membership.routableMember(peer) ?? moved.get(peer)) : undefined
   const common = {
     node: host.node,
     clock,
@@ -104,7 +110,7 @@ export async function openGrid(
     contactOf,
     settled: () => store.settled(),
     validate: <M extends StructureMessage | QueryMessage>(message: M, from: PeerId) =>
-      validated(message, from, gate),
+      admits(from) ? validated(message, from, gate) : undefined,
   }
   const structureDriver = await openStreamDriver<StructureMessage, StructureEvent>({
     ...common,

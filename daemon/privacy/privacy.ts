@@ -1,5 +1,9 @@
 // Connects the privacy of a team (team-privacy.ts) to the registry, the kept versions and the block store.
 
+import type { ChangeLogs } from '../../services/domains/change-logs.ts'
+import type { BuiltIn } from '../chain/built-in-chain.ts'
+import { KeyCheck } from './key-check.ts'
+import { poll } from '../../base/io/poll.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
@@ -13,7 +17,9 @@ import { TeamPrivacy } from './team-privacy.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
-  readonly isPrivate: boolean
+  /** Absent on an open network. */
+  readonly builtIn: BuiltIn | undefined
+  readonly logs: ChangeLogs
   readonly siteBytesMax: number
   readonly network: Network
   readonly access: SiteAccess
@@ -24,7 +30,8 @@ interface Parts {
 }
 
 export function openPrivacy({
-  isPrivate,
+  builtIn,
+  logs,
   siteBytesMax,
   network,
   access,
@@ -34,7 +41,29 @@ export function openPrivacy({
   isRestricted,
 }: Parts): TeamPrivacy {
   const { registry } = network.follower
-  const roster = () => (isPrivate ? network.team().rosterOf('') : undefined)
+  const roster = () => (builtIn ? network.team().rosterOf('') : undefined)
+  const isEdge = (peer: string): boolean => network.registered().some(edge => edge.peer === peer)
+  const keys = new KeyCheck({
+    roster,
+    isEdge,
+    delegatesOf(label) {
+      const name = network.name(label)
+      return name === undefined ? [] : [name.delegate, name.zoneDelegate]
+    },
+    isOpenInvitation: key => builtIn!.isOpenInvitation(key),
+    refusalOfDomainKey({ id, ...claimant }) {
+      const log = logs.isClaimed(claimant) ? logs.find(claimant) : undefined
+      const isKnown = log?.keys.some(key => key.id === id)
+      return isKnown ? logs.rights.refusalOfKey(log!, id) : `the key is unknown to ${claimant.domain}, or was revoked`
+    },
+    async catchUp() {
+      await access.caughtUp()
+      const { height } = builtIn!
+      await poll({ withinMs: 3000, pauseMs: 10 }, () => network.follower.status().height >= height)
+    },
+    countSignature: createClientLimits(realClock.now).countSignature,
+    now: Date.now,
+  })
   const versions = new VersionVisibility({
     *sites() {
       for (const name of registry.names()) yield [name.label, network.rootOf(name)]
@@ -43,6 +72,7 @@ export function openPrivacy({
     wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
     zones,
     isRestricted,
+    requiresKeys: () => keys.isOn(),
     convertedAt: () => convertedAt(roster()),
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
   })
@@ -58,7 +88,8 @@ export function openPrivacy({
     })
   })
   return new TeamPrivacy({
-    isEdge: peer => network.registered().some(edge => edge.peer === peer),
+    keys,
+    isEdge,
     may: (key, action, label) => network.may(key, action, label),
     *labels() {
       for (const { label } of registry.names()) yield label

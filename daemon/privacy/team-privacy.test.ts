@@ -1,3 +1,4 @@
+import type { KeyCheck } from './key-check.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
@@ -27,6 +28,7 @@ test('only publishers read an upload, and the check does not grow with the names
   let checks = 0
   const privacy = new TeamPrivacy({
     roster: () => team.rosterOf(),
+    keys: {} as KeyCheck,
     isEdge: () => false,
     may(key, action, label) {
       checks++

@@ -3,6 +3,7 @@
 // There is one rule for blocks: a stranger gets those of public versions (version-visibility.ts). Edges and members get
 // more over the encrypted channel, which proves an edge's key and binds a member's grant.
 
+import type { Caller, KeyCheck } from './key-check.ts'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
@@ -25,6 +26,7 @@ import type { VersionVisibility } from './version-visibility.ts'
 export interface TeamPrivacyOptions {
   /** Returns undefined unless the network is a team. */
   readonly roster: () => Roster | undefined
+  readonly keys: KeyCheck
   readonly isEdge: (peer: string) => boolean
   readonly may: (key: string, action: 'previews' | 'publish', label: string) => boolean
   readonly labels: () => Iterable<string>
@@ -38,8 +40,6 @@ export interface TeamPrivacyOptions {
   readonly now: () => number
 }
 
-type Caller = Pick<IngressRequest, 'fields' | 'client' | 'peer'>
-
 const signaturesMax = 2000
 
 export class TeamPrivacy implements Privacy {
@@ -49,6 +49,10 @@ export class TeamPrivacy implements Privacy {
 
   constructor(options: TeamPrivacyOptions) {
     this.#options = options
+  }
+
+  get keys(): KeyCheck {
+    return this.#options.keys
   }
 
   isTeam(): boolean {
@@ -74,6 +78,8 @@ export class TeamPrivacy implements Privacy {
   async requireBlock(cid: CID, caller: Caller): Promise<void> {
     if (this.isUnlimited(caller) || (await this.isPublicBlock(cid))) return
     const { rootsWith, versions, may } = this.#options
+    for (const root of rootsWith(cid))
+      if ((await versions.audienceOf(formatCid(root))) === 'keys') return this.keys.require(caller)
     const key = await this.#signerOf(caller)
     const sites = rootsWith(cid).flatMap(root => versions.usesOf(formatCid(root)))
     if (sites.some(({ label }) => may(key, 'previews', label))) return
@@ -91,12 +97,13 @@ export class TeamPrivacy implements Privacy {
     yield* sites === 'all' ? labels() : sites
   }
 
-  /** Adds the check to the routes that are for the team. One without a name in its path is for edges only. */
+  /** Adds the checks of `needsKey` and `isForTeam`. A route for the team without a name in its path is for edges. */
   guard(routes: Routes): Routes {
     const guarded = ({ definition, answer }: Route): Route => ({
       definition,
       answer: async request => {
-        if (!this.isUnlimited(request)) {
+        if (definition.needsKey) await this.keys.require(request, request.params['domain'])
+        if (definition.isForTeam && !this.isUnlimited(request)) {
           const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
           if (!this.#options.may(key, 'previews', name))
             throw new Fault('access/denied', `${key} may not see the versions of this site`)
@@ -104,8 +111,9 @@ export class TeamPrivacy implements Privacy {
         return answer(request)
       },
     })
+    const isOpen = ({ definition }: Route): boolean => !definition.isForTeam && !definition.needsKey
     const all = Object.entries(routes)
-    return Object.fromEntries(all.map(([key, one]) => [key, one.definition.isForTeam ? guarded(one) : one]))
+    return Object.fromEntries(all.map(([key, one]) => [key, isOpen(one) ? one : guarded(one)]))
   }
 
   async accessTo(

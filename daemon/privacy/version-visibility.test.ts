@@ -18,7 +18,7 @@ const contents: Record<string, Record<string, string>> = {
   encryptedCode: { '_functions.json': '{ "private": { "keyId": "a" } }' },
 }
 
-function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>()) {
+function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>(), requiresKeys = false) {
   return new VersionVisibility({
     sites: () => [
       ['site', live],
@@ -27,17 +27,25 @@ function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent =
     isRestricted: label => label === 'staff',
     notesOf: label => (label === 'site' ? (notes as VersionNote[]) : []),
     wasLive: async (_, root) => root !== 'neverLive',
+    requiresKeys: () => requiresKeys,
     zones: () => ['zone'],
     convertedAt: () => foundedAt,
     files: {
       async read(root, path) {
         if (absent.has(root)) throw new Fault('content/missing', 'no edge has it')
-        const text = contents[root]?.[path]
+        const text = root === 'application' && path === '_app.json' ? '{}' : contents[root]?.[path]
         return new Map(text === undefined ? [] : [[path, utf8(text)]])
       },
     },
   })
 }
+
+test('zones and applications need a key once the network requires keys', async () => {
+  const audiences = (requiresKeys: boolean) =>
+    Promise.all(['files', 'zone', 'application', 'password'].map(root => visibilityOf(root, [], new Set(), requiresKeys).audienceOf(root)))
+  assert.deepEqual(await audiences(false), ['anybody', 'anybody', 'anybody', 'site'])
+  assert.deepEqual(await audiences(true), ['anybody', 'keys', 'keys', 'site'])
+})
 
 test('a live version is public unless it keeps visitors out or has readable code', async () => {
   const found = []

@@ -1,8 +1,10 @@
 // Decides which versions of a team's sites anybody may read by hash.
 //
 // A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
-// or in the live version or the rules of its site needs protection. Zones are public too.
+// or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
+// keys, zones and applications are not: any of its keys reads them.
 
+import { applicationBytesMax, applicationFile } from '../../services/hosting/application.ts'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import type { VersionNote } from '../../base/api/publisher.ts'
@@ -25,6 +27,7 @@ export interface VersionSources {
   readonly zones: () => Iterable<string>
   /** Whether the rules of a site keep visitors out, or are unknown. */
   readonly isRestricted: (label: string) => boolean
+  readonly requiresKeys: () => boolean
   /** Previews with an earlier date are public. */
   readonly convertedAt: () => number
   readonly files: SiteFiles
@@ -50,6 +53,7 @@ export function convertedAt(roster: Roster | undefined): number {
 export class VersionVisibility {
   readonly #sources: VersionSources
   readonly #protections = new LRUCache<string, Promise<boolean>>(entriesUpTo(rootsMax))
+  readonly #applications = new LRUCache<string, boolean>(entriesUpTo(rootsMax))
   #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
 
   constructor(sources: VersionSources) {
@@ -71,7 +75,29 @@ export class VersionVisibility {
   }
 
   async isPublic(root: string): Promise<boolean> {
-    if ((this.#index ??= this.#readIndex()).zones.has(root)) return true
+    return (await this.audienceOf(root)) === 'anybody'
+  }
+
+  /** Returns who may read a version: anybody, all keys of the network, or those with a right to its site. */
+  async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
+    const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
+    if (!isZone && !(await this.#isUnprotected(root))) return 'site'
+    return this.#sources.requiresKeys() && (isZone || (await this.#mayBeApplication(root))) ? 'keys' : 'anybody'
+  }
+
+  async #mayBeApplication(root: string): Promise<boolean> {
+    if (!this.#applications.has(root)) {
+      const limits = { bytesMax: applicationBytesMax, filesMax: 1 }
+      const found = await this.#sources.files
+        .read(root, applicationFile, limits, AbortSignal.timeout(readMs))
+        .catch(() => undefined)
+      if (found === undefined) return true
+      this.#applications.set(root, found.has(applicationFile))
+    }
+    return this.#applications.get(root)!
+  }
+
+  async #isUnprotected(root: string): Promise<boolean> {
     if (this.isRestricted(root)) return false
     for (const { label, kind, live } of this.usesOf(root)) {
       if (kind === 'preview' || (await this.needsProtection(root))) continue

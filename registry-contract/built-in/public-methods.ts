@@ -27,6 +27,6 @@ export function isPublicRead({ method, params: [first] }: RpcRequest, { contract
   const address = (wanted: string) => v.pipe(v.string(), v.toLowerCase(), v.value(wanted))
   if (method === 'eth_getLogs') return v.is(v.object({ address: address(contracts.EdgeRegistry.address) }), first)
   if (method === 'eth_call') return v.is(v.object({ to: address(contracts.InxtToken.address) }), first)
-  // Only the team learns the hash of a transaction, and a member who leaves still needs its receipt.
-  return ['eth_chainId', 'eth_blockNumber', 'eth_getCode', 'eth_getTransactionReceipt'].includes(method)
+  // A member who leaves still needs the receipt. Strangers learn only the hashes of transactions about edges.
+  return ['eth_chainId', 'eth_blockNumber', 'eth_coinbase', 'eth_getCode', 'eth_getTransactionReceipt'].includes(method)
 }

@@ -8,7 +8,7 @@ import type { ClaimEntry } from '../names/domain-claims.ts'
 import { eventsOf } from '../names/event-signatures.ts'
 import type { TeamEvent } from '../names/team.ts'
 import { signerOfHash } from '../signed/signed-text.ts'
-import { addressAt, argumentsOf, bytesAt, numberAt, selector, textAt } from './call-data.ts'
+import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt } from './call-data.ts'
 import { roles } from './invitation.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
@@ -61,6 +61,12 @@ export function invitationIn(chainId: number, from: string, data: string): strin
   const signed = head.map(value => value.toString(16).padStart(64, '0')).join('') + name
   const padded = signed.padEnd(64 * Math.ceil(signed.length / 64), '0')
   return signerOfHash(keccak_256(fromHex(padded)!), `0x${bytesAt(values, 2)}`)
+}
+
+/** Reads the result of `invitations()`. Returns ms since the epoch, or 0 if the invitation is not open. */
+export function expiryOfInvitation(result: string, key: string): number {
+  const entries = tailAt(result.slice(2), 0).slice(64).match(/.{256}/g)
+  return 1000 * numberAt(entries?.find(entry => addressAt(entry, 0) === key) ?? '', 2)
 }
 
 const delegateLogs = ['ContentDelegateChanged', 'ZoneDelegateChanged']

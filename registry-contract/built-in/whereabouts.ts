@@ -22,7 +22,8 @@ export class Whereabouts {
     const { place } = this.#messages.get(peer.peerKey) ?? {}
     if (place === undefined || isSamePlace(place, peer)) return [peer]
     const hasLeft = this.#answerers.has(peer.peerKey) && this.answererFor(peer.peerKey) !== peer.peerKey
-    return hasLeft ? [place, peer] : [peer, place]
+    const moved = { ...peer, ...place }
+    return hasLeft ? [moved, peer] : [peer, moved]
   }
 
   answererFor(key: string): string | undefined {

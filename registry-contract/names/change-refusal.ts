@@ -20,7 +20,7 @@ export function changeRefusal(
   if (change.kind === 'founded') return 'the network is a team already'
   if (change.kind === 'key') return keyRefusal(team, owner, by, change, now)
   const unlessAdministrator = refusalOf(team, by, 'administer', { owner }, now)
-  if (change.kind === 'invited') return unlessAdministrator
+  if (change.kind === 'invited' || change.kind === 'keysRequired') return unlessAdministrator
   const { account } = change
   if (change.kind === 'role' || change.kind === 'granted')
     return unlessAdministrator ?? roleRefusal(roster, account)

@@ -139,6 +139,18 @@ export function stateOf({ isRevoked, untilAt }: TeamKey, now: number): 'valid' |
   return untilAt !== undefined && now >= untilAt ? 'expired' : 'valid'
 }
 
+/** Returns why a key is no longer valid, or undefined. */
+export function endOfKey(roster: Roster, key: TeamKey, now: number): string | undefined {
+  const who = `the key ${key.name}`
+  const state = stateOf(key, now)
+  if (state === 'expired') return `${who} expired on ${new Date(key.untilAt!).toISOString().slice(0, 10)}`
+  if (state === 'revoked')
+    return roster.member(key.sponsor)?.isRemoved
+      ? `${who} has ended, and ${nameOf(roster, key.sponsor)} was removed`
+      : `${who} was revoked`
+  return undefined
+}
+
 /** As on chain, a deploy key ends with the membership of the owner. */
 function personalRefusal(team: Rights, key: string, action: Action, target: Target): string | undefined {
   const { owner, delegate } = target
@@ -163,12 +175,8 @@ function rosterRefusal(roster: Roster, account: string, action: Action, target: 
   if (key === undefined || roster.member(account) !== undefined)
     return memberRefusal(roster, account, action, target)
   const who = `the key ${key.name}`
-  const state = stateOf(key, now)
-  if (state === 'expired') return `${who} expired on ${new Date(key.untilAt!).toISOString().slice(0, 10)}`
-  if (state === 'revoked')
-    return roster.member(key.sponsor)?.isRemoved
-      ? `${who} has ended, and ${nameOf(roster, key.sponsor)} was removed`
-      : `${who} was revoked`
+  const end = endOfKey(roster, key, now)
+  if (end !== undefined) return end
   if (action === 'manage' || action === 'administer') return `${who} is for programs, and this needs a member`
   const scope = action === 'secretNames' ? 'secrets' : action
   const hasScope = key.scopes.some(one => one === scope || widerScopes[scope]?.includes(one))

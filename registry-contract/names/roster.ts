@@ -72,6 +72,7 @@ export class Roster {
   readonly #namesakes = new Map<string, Set<string>>()
   readonly #history: RosterEvent[] = []
   #founding: Extract<TeamChange, { kind: 'founded' }> | undefined
+  #requiresKeys = false
 
   constructor(events: readonly RosterEvent[] = []) {
     for (const event of events) this.apply(event)
@@ -80,6 +81,10 @@ export class Roster {
   /** It is undefined in a private network of release 0.3.0 until that converts. */
   get founding(): Extract<TeamChange, { kind: 'founded' }> | undefined {
     return this.#founding
+  }
+
+  get requiresKeys(): boolean {
+    return this.#requiresKeys
   }
 
   /** The oldest event comes first. */
@@ -220,6 +225,9 @@ export class Roster {
       case 'founded':
         this.#founding ??= change
         for (const account of change.administrators) this.#setRole(account, 'administrator', 'all')
+        break
+      case 'keysRequired':
+        this.#requiresKeys = true
         break
       case 'invited':
         this.#invitations.set(change.key, { role: change.role, sites: change.sites, by })

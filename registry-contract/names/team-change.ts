@@ -47,6 +47,8 @@ export const teamChangeSchema = v.variant('kind', [
     kind: v.literal('founded'),
     administrators: v.pipe(v.array(account), v.maxLength(listMax)),
   }),
+  /** Members, history, lists of sites, zones and images need a key from here on. */
+  v.strictObject({ kind: v.literal('keysRequired') }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
   /** A publisher with named sites gets these too. */

@@ -67,8 +67,12 @@ export class ChangeRights {
     if (accountOfKeyLog(log.id) !== undefined) return undefined
     if (change.by === 'owner' || change.certificate !== undefined)
       return this.refusalOfAccount(log.id, log.accountOf(change, signerOfText))
-    if (!this.isOrphaned(log, change.by)) return undefined
-    const maker = log.makersOf(change.by, signerOfText).at(-1)
+    return this.refusalOfKey(log, change.by)
+  }
+
+  refusalOfKey(log: ChangeLog, keyId: string): string | undefined {
+    if (!this.isOrphaned(log, keyId)) return undefined
+    const maker = log.makersOf(keyId, signerOfText).at(-1)
     return `a key is valid only while its maker may change the domain, and ${this.refusalOfAccount(log.id, maker)}`
   }
 

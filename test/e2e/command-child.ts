@@ -1,5 +1,6 @@
 // Runs the commands of command-process.ts one after the other, as cli/main.ts runs one.
 
+import { withdrawKeys } from '../../base/io/key-proofs.ts'
 import { program } from '../../cli/program.ts'
 import { reportError } from '../../cli/report-error.ts'
 import type { CommandRequest } from './command-process.ts'
@@ -38,6 +39,7 @@ async function run(words: readonly string[]): Promise<number> {
 process.on('disconnect', () => endProcess())
 process.on('message', async ({ words, env }: CommandRequest) => {
   Object.assign(printed, { stdout: '', stderr: '' })
+  withdrawKeys()
   process.env = { ...env }
   process.exitCode = undefined
   const code = await run(words)

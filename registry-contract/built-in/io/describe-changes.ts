@@ -168,6 +168,8 @@ export class ChainHistory {
         )
         return `${block === 0 ? 'made the network' : 'converted the network to'} a team${chosen.join('')}`
       }
+      case 'keysRequired':
+        return 'made the network require keys'
       case 'role':
         return `made ${name} ${roleText(change.role, change.sites)}`
       case 'granted':
@@ -191,7 +193,7 @@ type OwnChange = Extract<RosterEvent, { kind: 'joined' | 'removed' | 'changed' }
 /** Invitations and deploy keys are described by their transactions, which say more. */
 function isOwnChange(event: RosterEvent): event is OwnChange {
   return event.kind === 'changed'
-    ? event.change.kind !== 'invited'
+    ? event.change.kind !== 'invited' && !(event.change.kind === 'keysRequired' && event.block === 0)
     : ['joined', 'removed'].includes(event.kind)
 }
 

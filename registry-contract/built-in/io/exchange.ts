@@ -3,6 +3,7 @@
 // A request says how far its sender's copy reaches and which term it has promised; the response has the missing blocks.
 // A request to the sequencer also confirms the sender's newest block. Version 0.3.0 lacks the optional fields.
 
+import { printableText } from '../../../base/text/printable-text.ts'
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import type { Envelope } from '../../../base/api/chain.ts'
@@ -39,7 +40,7 @@ interface Limits {
 
 /** Both methods throw Faults. */
 export interface Transport {
-  sync(to: Place, request: Envelope, limits: Limits): Promise<Envelope>
+  sync(to: Place & { readonly ownKey?: KeyObject }, request: Envelope, limits: Limits): Promise<Envelope>
   forward(to: ChainPeer, transaction: string, limits: Limits): Promise<RpcAnswer>
 }
 
@@ -94,11 +95,16 @@ const syncResponse = v.object({
   /** By their terms, both copies should have this block. */
   common: v.optional(v.object({ number: wholeNumber, hash: hex(32) })),
   hasHeardSequencer: v.optional(v.boolean()),
+  /** Why the response lacks later blocks. */
+  refusal: v.optional(sentence),
 })
 type SyncRequest = Infer<typeof syncRequest>
 export type SyncResponse = Infer<typeof syncResponse>
 
 type Message = Pick<SyncRequest, 'at' | 'terms' | 'obstacle' | 'place' | 'missesSequencer'>
+
+/** Returns undefined if the caller may read all blocks. A removed edge reads up to its removal, and so learns of it. */
+export type BlockRefusal = () => Promise<{ what: string; lastBlock?: number | undefined } | undefined>
 
 interface RequestOptions {
   readonly holdMs?: number
@@ -256,6 +262,7 @@ export class Exchange {
     envelope: Envelope,
     aborted: AbortSignal,
     limited: <T>(work: () => Promise<T>) => Promise<T>,
+    refusalOf?: BlockRefusal,
   ): Promise<Envelope> {
     const request = openEnvelope(envelope, 'sync-request', syncRequest)
     const { ledger, times, stopped, obstacle } = this.#options
@@ -274,11 +281,14 @@ export class Exchange {
       if (aborted.aborted && copy.isSequencer) this.setContact(key, false)
     }
     const own = this.#position(key)
+    const refusal = isAhead(own.terms, terms) ? await refusalOf?.() : undefined
+    const last = refusal === undefined ? Number.POSITIVE_INFINITY : (refusal.lastBlock ?? -1)
     const number = commonHeight(own.terms, terms)
     const read = async () => {
       const hash = await ledger.hashAt(number)
-      const blocks = isAhead(own.terms, terms) ? await ledger.blocksAfter(number) : []
-      return { blocks, ...(hash !== undefined && { common: { number, hash } }) }
+      const later = isAhead(own.terms, terms) && number < last ? await ledger.blocksAfter(number) : []
+      const blocks = later.filter(block => block.number <= last)
+      return { blocks, refusal: refusal?.what, ...(hash !== undefined && { common: { number, hash } }) }
     }
     const newest = (isAhead(terms, own.terms) ? terms : own.terms).at(-1)
     return sealEnvelope(this.#options.key, 'sync-response', {
@@ -369,8 +379,9 @@ export class Exchange {
     if (isSame !== false && isAhead(terms, copy.tip.terms)) {
       try {
         await this.#adopt(response.blocks)
+        const cause = response.refusal === undefined ? '' : `: ${printableText(response.refusal)}`
         if (copy.tip.hash === sentHash)
-          throw new Fault('edge/failed', `${peer.address} does not send its blocks`)
+          throw new Fault('edge/failed', `${peer.address} does not send its blocks${cause}`)
         isSame = true
       } catch (error) {
         if (isFault(error)) this.#logConflict(peer, error)

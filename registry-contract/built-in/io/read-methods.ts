@@ -1,5 +1,4 @@
-// The JSON-RPC methods with which anybody can read the built-in chain. There are no others, apart from
-// `eth_sendRawTransaction` and `inxt_addresses` (replica.ts, daemon/chain/built-in-chain.ts).
+// The JSON-RPC methods that read the built-in chain. daemon/chain/ adds a few, and decides who may call them.
 
 import { createAddressFromString } from '@ethereumjs/util'
 import * as v from 'valibot'

@@ -171,12 +171,8 @@ export class Replica {
   }
 
   /** As `Exchange.answer`. */
-  answerSync(
-    envelope: Envelope,
-    aborted: AbortSignal,
-    limited: <T>(work: () => Promise<T>) => Promise<T>,
-  ): Promise<Envelope> {
-    return this.#exchange.answer(envelope, aborted, limited)
+  answerSync(...request: Parameters<Exchange['answer']>): Promise<Envelope> {
+    return this.#exchange.answer(...request)
   }
 
   /**

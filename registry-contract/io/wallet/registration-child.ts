@@ -1,6 +1,8 @@
 // The child process of spawn-registration.ts: receives one registration and sends its outcome. It ends with its
 // parent.
 
+import { isEdgeUrls } from '../../built-in/edge-urls.ts'
+import { offerWalletKey } from '../../built-in/io/offer-keys.ts'
 import { once } from 'node:events'
 import { isFault } from '../../../base/fault.ts'
 import { createRpcs } from '../json-rpc.ts'
@@ -17,6 +19,7 @@ const signByParent: SignByEdge = async bytes => {
 
 async function register(registration: EdgeRegistration): Promise<ChildMessage> {
   const { url, chainId, key, addresses, place, stake, owner, sentFolder } = registration
+  if (isEdgeUrls(url)) offerWalletKey(key)
   const rpc = createRpcs(url)[0]!
   try {
     const wallet = await createWallet({ rpc, chainId, key, sentFolder })
