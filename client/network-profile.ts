@@ -8,12 +8,18 @@ import * as v from 'valibot'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Modes } from '../base/io/file.ts'
 import { readOptionalText, writeWhole } from '../base/io/file.ts'
+import { askOpenEdgesWith } from '../base/io/pinned/plain-consent.ts'
 import type { Infer } from '../base/schema.ts'
 import { hex, parse, wholeNumber } from '../base/schema.ts'
 import { hasKey } from '../base/text/endpoint-url.ts'
 import { parseJsonText } from '../base/text/json-with-comments.ts'
+import { allowsPlain } from '../overlay/io/allows-plain.ts'
+import { isEdgeUrls, parseEdgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { type Addresses, parseAddresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
+
+// Every client opens a profile before it calls an edge.
+askOpenEdgesWith(allowsPlain)
 
 export interface NetworkEdge {
   readonly number: number
@@ -23,6 +29,8 @@ export interface NetworkEdge {
   /** It is 0 if the edge has no HTTPS. */
   readonly httpsPort: number
   readonly overlayPort: number
+  /** The registered key. Profiles of a devnet, which is on this machine, and of release 0.4.0 have none. */
+  readonly peerKey?: string | undefined
   /** It is 0 unless the edge is a process of a local devnet. */
   readonly pid: number
 }
@@ -60,8 +68,8 @@ export type PublicNetwork = Pick<Network, 'rpc' | 'edges' | 'faucet'> & { readon
 /** Leaves out what only this machine can use. Pass an `rpc` from `endpointsForOthers` for a profile to hand out. */
 export function profileOf(network: PublicNetwork): object {
   const { rpc, addresses, edges, faucet } = network
-  const ports = edges.map(({ address, dnsPort, httpPort, httpsPort, overlayPort }) => {
-    return { address, dnsPort, httpPort, httpsPort, overlayPort }
+  const ports = edges.map(({ address, dnsPort, httpPort, httpsPort, overlayPort, peerKey }) => {
+    return { address, dnsPort, httpPort, httpsPort, overlayPort, ...(peerKey && { peerKey }) }
   })
   return { version: 1, suffix: addresses.suffix, rpc, addresses, edges: ports, ...(faucet && { faucet }) }
 }
@@ -112,6 +120,7 @@ const profile = v.object({
       httpPort: port,
       httpsPort: v.optional(port, 0),
       overlayPort: v.optional(port, 0),
+      peerKey: v.optional(hex(32)),
       pid: v.optional(wholeNumber, 0),
     }),
   ),
@@ -130,10 +139,17 @@ export function parseProfile(text: string, source: string): Network {
   return {
     ...common,
     ...(addresses !== undefined && { addresses: parseAddresses(addresses, source) }),
-    edges: edges.map(({ number, ...edge }, i) => ({ number: number ?? i + 1, ...edge })),
+    edges: edges.map(({ number, ...edge }, i) => ({ number: number ?? i + 1, ...keyIn(common.rpc, edge), ...edge })),
     ...(localhostPort !== undefined && { localhostPort }),
     ...(/^https?:/.test(faucet) && { faucet }),
   }
+}
+
+/** The endpoints of a private network name the keys of its edges. */
+function keyIn(rpc: string, { address, httpPort }: Pick<NetworkEdge, 'address' | 'httpPort'>) {
+  const known = isEdgeUrls(rpc) ? parseEdgeUrls(rpc) : []
+  const found = known.find(edge => edge.address === address && edge.httpPort === httpPort)
+  return found && { peerKey: found.peerKey }
 }
 
 function checkProfile(text: string, subject: string): Infer<typeof profile> {

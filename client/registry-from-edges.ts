@@ -110,8 +110,8 @@ export async function changeBlocksOf(
 export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {
   const registered = await listEdges(source)
   return registered
-    .flatMap(({ addresses: [address], dnsPort, httpPort, httpsPort, overlayPort }) =>
-      address === undefined ? [] : [{ address, dnsPort, httpPort, httpsPort, overlayPort, pid: 0 }],
+    .flatMap(({ addresses: [address], dnsPort, httpPort, httpsPort, overlayPort, peerKey }) =>
+      address === undefined ? [] : [{ address, dnsPort, httpPort, httpsPort, overlayPort, peerKey, pid: 0 }],
     )
     .sort((a, b) => a.address.localeCompare(b.address, 'en', { numeric: true }))
     .map((edge, i) => ({ number: i + 1, ...edge }))
@@ -129,7 +129,9 @@ export async function withRegisteredEdges(network: Network, patience?: Patience)
     return edges.length === 0 ? network : { ...network, edges }
   } catch (error) {
     if (!isFault(error) || network.edges.length === 0) throw error
-    return network
+    if (network.edges.every(({ peerKey }) => peerKey !== undefined)) return network
+    // Whoever can block the endpoint for a moment must not get an upload in clear.
+    return { ...network, edges: network.edges.map(edge => (edge.peerKey ? edge : { ...edge, lacksKey: true })) }
   } finally {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }

@@ -37,6 +37,7 @@ export const chainApi = defineRoutes({
           httpPort: v.number(),
           httpsPort: v.number(),
           overlayPort: v.number(),
+          peerKey: v.optional(hex(32)),
         }),
       ),
     }),

@@ -1,18 +1,32 @@
 // The client of the edge's HTTP API: it sends the request of a row (base/api/route.ts), and checks the response.
 
+import { createConnection } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
+import { LRUCache } from 'lru-cache'
+import type { RegisteredEdge } from '../api/edge.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
-import { Fault } from '../fault.ts'
+import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
-import { createHttpClient } from './http-client.ts'
+import { createHttpClient, type HttpClient, type HttpRequestOptions, type HttpResponse } from './http-client.ts'
+import { upgrade } from './http-upgrade.ts'
+import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
+import { keyText } from './pinned/key-certificate.ts'
+import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
 
-export interface EdgeEndpoint {
-  readonly address: string
-  readonly httpPort: number
-  /** Opens an encrypted stream, which is used instead of the HTTP port. */
+/** Without `peerKey`, calls use plain HTTP. That suits a process on this machine. */
+export interface EdgeEndpoint extends EdgePlace {
+  /** Marks an edge from an old profile, which may be asked only for what is public. */
+  readonly lacksKey?: boolean
+  /** Opens a stream of libp2p, which replaces plain HTTP at an edge of 0.4.0. */
   readonly connect?: () => Promise<Duplex>
+}
+
+export function endpointOf(edge: RegisteredEdge) {
+  const { addresses, dnsPort, httpPort, httpsPort, overlayPort, peerKey } = edge
+  return { address: addresses[0] ?? '', dnsPort, httpPort, httpsPort, overlayPort, peerKey }
 }
 
 interface CallOptions {
@@ -83,17 +97,89 @@ async function sendWithBackoff(edge: EdgeEndpoint, request: EdgeRequest): Return
   }
 }
 
-/** The transport of all calls. */
 async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status: number; text: string }> {
   const { method, target, headers, body, responseBytesMax, timeoutMs, signal } = request
-  const host = edge.address.includes(':') ? `[${edge.address}]` : edge.address
-  const url = `http://${host}:${edge.httpPort}${target}`
-  const stream = await edge.connect?.()
-  const options = { method, headers, body, stream, bytesMax: responseBytesMax, totalMs: timeoutMs, signal }
-  const response = await client.request(url, options).catch((cause: Error) => {
-    throw new Fault('net/unreachable', `${url}: ${cause.message}`, { cause })
+  const subject = edge.peerKey === undefined ? edgeOrigin(edge) + target : edge.address
+  const options = { method, headers, body, bytesMax: responseBytesMax, totalMs: timeoutMs, signal }
+  const response = await requestEdge(edge, target, options).catch((cause: Error) => {
+    if (isFault(cause) && cause !== signal?.reason) throw cause
+    throw new Fault('net/unreachable', `${subject}: ${cause.message}`, { cause })
   })
   if (response.body === undefined)
-    throw new Fault('edge/failed', `${url}: the response has more than ${responseBytesMax} bytes`)
+    throw new Fault('edge/failed', `${subject}: the response has more than ${responseBytesMax} bytes`)
   return { status: response.status, text: response.body.toString('utf8') }
+}
+
+/** Edges that take only the transports of release 0.4.0. TLS is tried again soon, because they may be upgraded. */
+const earlierEdges = new LRUCache<string, true>({ max: 10_000, ttl: 10_000 })
+const isEarlier = new Error('the edge has no pinned TLS')
+const dialMs = 10_000
+/** A connection that comes this much too late for its request still serves the next one. */
+const graceMs = 1000
+
+/** Returns undefined if the edge has no known key, or has consented to plain HTTP. */
+async function openPinned(edge: EdgeEndpoint, timeoutMs: number, signal?: AbortSignal): Promise<TLSSocket | undefined> {
+  const { peerKey } = edge
+  if (peerKey === undefined || earlierEdges.has(peerKey)) return undefined
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(), timeoutMs)
+  const socket = await dialEdge(edge, signal ? AbortSignal.any([signal, late.signal]) : late.signal, stop =>
+    requirePlainConsent(edge, peerKey, stop),
+  ).finally(() => clearTimeout(timer))
+  if (socket === undefined) earlierEdges.set(peerKey, true)
+  else forgetConsent(peerKey)
+  return socket
+}
+
+/** The transport of all calls. Rejects as `HttpClient.request`, or with the Fault of `edge.connect`. */
+export async function requestEdge(
+  edge: EdgeEndpoint,
+  target: string,
+  options: HttpRequestOptions,
+  through: HttpClient = client,
+): Promise<HttpResponse> {
+  const { peerKey, ownKey } = edge
+  const url = edgeOrigin(edge) + target
+  if (peerKey !== undefined && !earlierEdges.has(peerKey)) {
+    const { totalMs = dialMs, connectMs = totalMs, signal } = options
+    const connect = async (): Promise<Duplex> =>
+      (await openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)) ?? Promise.reject(isEarlier)
+    try {
+      return await through.request(url, { ...options, connect, pool: `${peerKey} ${ownKey && keyText(ownKey)}` })
+    } catch (error) {
+      if (error !== isEarlier) throw error
+    }
+  }
+  const isPrivate = options.body?.length || options.headers?.['authorization'] || options.headers?.['cookie']
+  if (edge.lacksKey && peerKey === undefined && edge.connect === undefined && isPrivate)
+    throw new Error('the key of this edge is unknown, because the registry could not be read')
+  return through.request(url, { ...options, stream: await edge.connect?.() })
+}
+
+/** False means that the edge has proved its key in a handshake. Fault net/unreachable. */
+export async function isEarlierEdge(edge: EdgeEndpoint): Promise<boolean> {
+  const socket = await openPinned(edge, dialMs / 2).catch(cause => unreachable(edge, cause))
+  socket?.destroy()
+  return socket === undefined
+}
+
+/** Opens a route that has `upgrade`. With an edge of 0.4.0 the stream is not encrypted. Fault net/unreachable. */
+export async function upgradeAt(
+  edge: EdgeEndpoint,
+  target: string,
+  protocol: string,
+  headers: { readonly authorization?: string } = {},
+  timeoutMs = dialMs,
+): Promise<Duplex> {
+  try {
+    const socket = (await openPinned(edge, timeoutMs)) ?? createConnection(edge.httpPort, edge.address)
+    const fields = { ...headers, upgrade: protocol }
+    return await upgrade(socket, edgeOrigin(edge) + target, fields, AbortSignal.timeout(timeoutMs))
+  } catch (cause) {
+    return unreachable(edge, cause as Error)
+  }
+}
+
+function unreachable({ address }: EdgeEndpoint, cause: Error): never {
+  throw new Fault('net/unreachable', `${address}: ${cause.message}`, { cause })
 }

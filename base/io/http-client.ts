@@ -4,11 +4,12 @@
 // costs it 24 MB of memory, `fetch` 15, `node:http` 2.5 (docs/decisions/0003). Errors are plain, so that the caller can
 // describe them. Nothing is retried, and no redirect is followed.
 
-import type { Agent, AgentOptions, ClientRequest, IncomingHttpHeaders } from 'node:http'
+import type { Agent, AgentOptions, ClientRequest, ClientRequestArgs, IncomingHttpHeaders } from 'node:http'
 import * as https from 'node:https'
-import { isIPv6, type LookupFunction } from 'node:net'
+import { isIPv6, type LookupFunction, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { TransientMap } from '../transient-map.ts'
+import { openTcp, proxyFor, startTls } from './https-proxy.ts'
 import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
@@ -36,6 +37,8 @@ export interface HttpRequestOptions {
   readonly stream?: Duplex | undefined
   /** Opens a stream in place of a connection. It is kept for later requests to the same origin that have `connect`. */
   readonly connect?: () => Promise<Duplex>
+  /** The name under which the streams of `connect` are kept apart from others to the same origin. */
+  readonly pool?: string
   /** This limits the body of the response. */
   readonly bytesMax: number
   readonly connectMs?: number
@@ -89,6 +92,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
     request: https.request,
     agent: new https.Agent({ ...pool, ...(authorities && { ca: authorities }) }),
   }
+  if ((address ?? guard ?? localAddress) === undefined) honourProxy(secure.agent)
   const streams = streamAgent(pool)
   const running = new TransientMap<number, ClientRequest>()
   let requests = 0
@@ -99,7 +103,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       if (literal !== undefined && !guard?.permits(literal)) throw new NotPublic()
       const { request: send, agent } = url.startsWith('https:') ? secure : plain
       const { method = 'GET', headers = {}, stream, connect } = requestOptions
-      const pooled = connect === undefined ? { agent } : { agent: streams, connect }
+      const pooled = connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
       const request = send(url, { method, headers, ...way })
       const id = requests++
@@ -120,14 +124,32 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
   }
 }
 
+const proxyMs = 20_000
+
+function honourProxy(agent: https.Agent): void {
+  const direct = agent.createConnection.bind(agent)
+  Object.assign(agent, {
+    createConnection(options: { host: string; port: number }, done: (error: unknown, stream?: Duplex) => void) {
+      const [host, port] = [options.host, Number(options.port)]
+      if (proxyFor(host, port) === undefined) return direct(options)
+      const signal = AbortSignal.timeout(proxyMs)
+      openTcp(host, port, signal)
+        .then(socket => startTls(socket, options, signal))
+        .then(socket => done(null, socket), done)
+      return undefined
+    },
+  })
+}
+
 /** An agent calls these methods of a connection that it keeps. */
 const socketMethods = { setKeepAlive() {}, ref() {}, unref() {} }
 
 /** Keeps the streams that the option `connect` of its requests opens. */
 function streamAgent(options: AgentOptions): Agent {
   return Object.assign(new http.Agent(options), {
+    getName: ({ host, port, pool }: ClientRequestArgs & { pool?: string } = {}) => `${host} ${port} ${pool}`,
     createConnection({ connect }: HttpRequestOptions, done: (error: unknown, stream?: Duplex) => void) {
-      connect!().then(stream => done(null, Object.assign(stream, socketMethods)), done)
+      connect!().then(stream => done(null, stream instanceof Socket ? stream : Object.assign(stream, socketMethods)), done)
     },
   })
 }

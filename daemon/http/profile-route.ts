@@ -19,8 +19,8 @@ export function profileRoute(settings: Settings, { addresses, follower, builtIn 
     edges: follower.registry
       .edges()
       .slice(0, edgesMax)
-      .map(({ address, dnsPort, httpPort, httpsPort, overlayPort }) => {
-        return { address, dnsPort, httpPort, httpsPort, overlayPort }
+      .map(({ address, dnsPort, httpPort, httpsPort, overlayPort, peerKey }) => {
+        return { address, dnsPort, httpPort, httpsPort, overlayPort, peerKey }
       }),
   }))
 }

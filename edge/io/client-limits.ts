@@ -99,6 +99,8 @@ export interface Client extends Remote {
   /** Limits count the client under this network. */
   readonly network: string
   readonly isSecure: boolean
+  /** The key that the client has proved in pinned TLS. */
+  readonly peer?: string | undefined
   readonly requests: Pick<ClientRates, 'take'>
 }
 
@@ -106,12 +108,15 @@ export function clientOf(
   context: ServerContext,
   { address, isForwarder }: Remote,
   isSecure: boolean,
+  peer?: string,
 ): Client {
   const network = clientNetwork(address)
   const isLocal = address.startsWith('127.') || address === '::1'
   return {
     address,
-    isForwarder,
+    // A load balancer cannot add fields to pinned TLS.
+    isForwarder: isForwarder && peer === undefined,
+    peer,
     network,
     isSecure,
     requests: isLocal ? context.localRequests : context.requests,

@@ -228,13 +228,14 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
   readonly interim: ReceivedRequest['interim']
   readonly acceptsFiles = true
   readonly secure: boolean
+  readonly peer: string | undefined
   readonly client: string
   readonly receivedAt: number
   readonly trace: RequestTrace
 
   constructor(
     { method, target, version, fields, body, trailers }: ReceivedRequest,
-    { isSecure, address }: Client,
+    { isSecure, address, peer }: Client,
     receivedAt: number,
     interim: ReceivedRequest['interim'],
     cancellation: Cancellation,
@@ -249,6 +250,7 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
     this.trailers = trailers
     this.interim = interim
     this.secure = isSecure
+    this.peer = peer
     this.client = address
     this.receivedAt = receivedAt
     this.trace = trace

@@ -4,6 +4,7 @@
 // fields; DATA on a closed stream) and hide the frames that a limit must count. The protocol is chosen by ALPN, and on
 // a plain connection by its first bytes (RFC 9113 §3.3).
 
+import type { KeyObject } from 'node:crypto'
 import { createServer, type Socket } from 'node:net'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { type ListenAddress, listenTcp } from '../../base/io/listen.ts'
@@ -34,6 +35,8 @@ export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResp
   readonly clock?: Clock
   /** Makes this an HTTPS port. */
   readonly secure?: SecureOptions
+  /** The edge's registered key. With it, either kind of port also accepts pinned TLS. */
+  readonly identity?: KeyObject | undefined
 }
 
 export interface HttpServer {
@@ -50,14 +53,15 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const limits = { ...defaultLimits, ...options.limits }
   const context = createServerContext({ ingress, log, meter, limits, clock, onResponse, requestLog }, budgets)
   const open = new OpenConnections(context)
-  const acceptor = secure && new TlsAcceptor(context, secure)
+  const acceptor = new TlsAcceptor(context, secure ?? { certificates: { find: () => undefined } }, options.identity)
   const server = createServer({ ...streamOptions, noDelay: true })
   const begin = (socket: Socket, remote: Remote): void => {
     const connection = new AcceptedConnection(context, socket, remote)
     if (!open.add(connection)) return
     socket.on('close', () => open.remove(connection))
-    if (acceptor === undefined) connection.beginPlain()
-    else acceptor.accept(socket, remote, secured => connection.beginSecure(secured))
+    const beginTls = (): void => acceptor.accept(socket, remote, secured => connection.beginSecure(secured))
+    if (secure === undefined) connection.beginPlain(options.identity && beginTls)
+    else beginTls()
   }
   const beginBehindHeader = (socket: Socket, balancer: string): void => {
     const cancel = clock.after(limits.headTimeoutMs, () => socket.destroy())

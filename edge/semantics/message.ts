@@ -58,7 +58,7 @@ export interface IngressRequest {
     readonly filesRoot: string
     readonly isPreview?: boolean | undefined
   }
-  /** The key of the client, if the request came over the encrypted channel. */
+  /** The key of the client, if the request came over pinned TLS or the channel between edges. */
   readonly peer?: string | undefined
   readonly trace?: RequestTrace | undefined
 }

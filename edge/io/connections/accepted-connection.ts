@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { firstRequestMs } from '../../../base/io/listen.ts'
+import { pinnedProtocol, remotePeerOf } from '../../../base/io/pinned/key-certificate.ts'
 import { preface } from '../../http2/frames.ts'
 import { clientOf, type Remote, type ServerContext } from '../client-limits.ts'
 import { Http1Connection } from '../http1-connection.ts'
@@ -10,6 +11,8 @@ import { Http2Connection } from '../http2-connection.ts'
 import { ClientSocket, type HttpConnection } from './client-socket.ts'
 import { readDirectly } from './direct-reading.ts'
 import type { OpenConnection } from './open-connections.ts'
+
+const tlsHandshakeRecord = 22
 
 export class AcceptedConnection implements OpenConnection {
   readonly remoteAddress: string
@@ -31,25 +34,28 @@ export class AcceptedConnection implements OpenConnection {
     this.#acceptedAt = context.clock.now()
   }
 
-  /** The first bytes of a plain connection tell whether it is HTTP/2 (RFC 9113 §3.3). */
-  beginPlain(): void {
+  /** The first bytes of a plain connection tell whether it is HTTP/2 (RFC 9113 §3.3) or TLS. */
+  beginPlain(beginTls?: () => void): void {
     const socket = this.#socket
     const close = (): void => void socket.destroy()
     this.#awaitsFirstBytes = true
     socket.once('end', close).once('data', (first: Buffer) => {
       this.#awaitsFirstBytes = false
-      this.#begin(socket.off('end', close), first.subarray(0, 4).equals(preface.subarray(0, 4)), false)
+      socket.off('end', close)
+      if (beginTls !== undefined && first[0] === tlsHandshakeRecord) beginTls()
+      else this.#begin(socket, first.subarray(0, 4).equals(preface.subarray(0, 4)), false)
       socket.emit('data', first)
     })
   }
 
   /** The TLS handshake is done. */
   beginSecure(secured: TLSSocket): void {
-    this.#begin(secured, secured.alpnProtocol === 'h2', true)
+    const peer = secured.alpnProtocol === pinnedProtocol ? remotePeerOf(secured) : undefined
+    this.#begin(secured, secured.alpnProtocol === 'h2', true, peer)
   }
 
-  #begin(stream: Socket, isHttp2: boolean, isSecure: boolean): void {
-    const client = clientOf(this.#context, this.#remote, isSecure)
+  #begin(stream: Socket, isHttp2: boolean, isSecure: boolean, peer?: string): void {
+    const client = clientOf(this.#context, this.#remote, isSecure, peer)
     readDirectly(stream)
     if (isHttp2) this.#connection = new Http2Connection(this.#context, stream, client)
     else {

@@ -2,8 +2,10 @@
 //
 // An unknown name is rejected with `unrecognized_name` before any key is used.
 
+import type { KeyObject } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
+import { pinnedOptions, pinnedProtocol } from '../../../base/io/pinned/key-certificate.ts'
 import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
 import { alert, helloBytesMax, readHello } from '../../tls/client-hello.ts'
@@ -29,11 +31,13 @@ const protocols = ['h2', 'http/1.1']
 export class TlsAcceptor {
   readonly #context: ServerContext
   readonly #options: SecureOptions
+  readonly #identity: KeyObject | undefined
   #contexts = new WeakMap<Certificate, SecureContext>()
   readonly #ticketKeysAt: (now: number) => Buffer
   #ticketKeys: Buffer | undefined
 
-  constructor(context: ServerContext, options: SecureOptions) {
+  constructor(context: ServerContext, options: SecureOptions, identity?: KeyObject) {
+    this.#identity = identity
     this.#context = context
     this.#options = options
     this.#ticketKeysAt = options.ticketKeys ?? createTicketKeys()
@@ -66,7 +70,7 @@ export class TlsAcceptor {
       }
       socket.unshift(received)
       void this.#chooseCertificate(socket, hello, (secured, rttMs) => {
-        if (!remote.isForwarder) this.#options.onHandshake?.(remote.address, rttMs)
+        if (!remote.isForwarder && secured.alpnProtocol !== pinnedProtocol) this.#options.onHandshake?.(remote.address, rttMs)
         // RFC 8737 §3: a challenge ends with its handshake.
         if (secured.alpnProtocol === challengeProtocol) return void secured.end()
         cancel()
@@ -85,6 +89,8 @@ export class TlsAcceptor {
     const { certificates } = this.#options
     const isChallenge = offered.includes(challengeProtocol)
     try {
+      if (this.#identity !== undefined && offered.includes(pinnedProtocol))
+        return this.#handshake(socket, pinnedOptions(this.#identity), accepted)
       const certificate = isChallenge
         ? await certificates.challenge?.(serverName ?? '')
         : await certificates.find(serverName)

@@ -38,7 +38,7 @@ export interface HttpWorkersOptions extends Pick<ServeOptions, 'log' | 'meter'> 
 }
 
 export type Serve = (
-  options: Pick<ServeOptions, 'address' | 'port' | 'limits' | 'secure'>,
+  options: Pick<ServeOptions, 'address' | 'port' | 'limits' | 'secure' | 'identity'>,
 ) => Promise<HttpServer>
 
 interface Thread {
@@ -87,7 +87,7 @@ export class HttpWorkers implements AsyncDisposable {
   }
 
   /** As `serveHttp`. The limits hold for all threads together. */
-  readonly serve: Serve = async ({ address, port: wanted, secure, limits: given }) => {
+  readonly serve: Serve = async ({ address, port: wanted, secure, identity, limits: given }) => {
     const { count } = this.#options
     const isSharedPort = count > 1
     const at = { address, port: wanted }
@@ -97,7 +97,7 @@ export class HttpWorkers implements AsyncDisposable {
     const server = this.#secures.push(secure) - 1
     const limits = { ...defaultLimits, ...given }
     const shared = isSharedPort ? createSharedLimits(server, count) : undefined
-    const request = { ...at, isSharedPort, server, limits, shared, isSecure: secure !== undefined }
+    const request = { ...at, isSharedPort, server, limits, shared, identity, isSecure: secure !== undefined }
     const close = async (deadlineMs: number): Promise<void> => {
       this.#servers.delete(server)
       // `settled` would wait for a broadcast, and the responses that are draining wait for `settled`.

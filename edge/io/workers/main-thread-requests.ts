@@ -117,6 +117,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
   readonly secure: boolean
   readonly fields: readonly Field[]
   readonly client: string
+  readonly peer: string | undefined
   readonly receivedAt: number
   readonly trace: SentRequest['trace']
   readonly acceptsFiles: boolean
@@ -134,6 +135,7 @@ class RemoteRequest extends CancellableRequest implements IngressRequest {
     this.fields = sent.fields
     this.acceptsFiles = sent.acceptsFiles
     this.client = sent.client
+    this.peer = sent.peer
     this.receivedAt = sent.receivedAt
     this.trace = sent.trace
     this.body = body === undefined ? noBody : bytesOnly(body)

@@ -20,7 +20,7 @@ export type BodyMessage = { readonly id: number } & (
 
 export type SentRequest = Pick<
   IngressRequest,
-  'method' | 'target' | 'version' | 'secure' | 'fields' | 'client' | 'receivedAt'
+  'method' | 'target' | 'version' | 'secure' | 'fields' | 'client' | 'peer' | 'receivedAt'
 > & { readonly trace: RequestTrace; readonly hasBody: boolean; readonly acceptsFiles: boolean }
 
 export type SentResponse = Pick<

@@ -59,7 +59,7 @@ export class RemoteHandler {
   ask(request: IngressRequest): Promise<IngressResponse> {
     const id = this.#requests++
     const { method, target, version, secure, fields, client, receivedAt, acceptsFiles = false } = request
-    const { trace = emptyTrace() } = request
+    const { trace = emptyTrace(), peer } = request
     const hasBody = request.body !== noBody
     // Only requests from a socket accept files, and only their chunks have no other user.
     if (hasBody)
@@ -67,7 +67,7 @@ export class RemoteHandler {
     this.#post({
       kind: 'request',
       id,
-      request: { method, target, version, secure, fields, client, receivedAt, acceptsFiles, trace, hasBody },
+      request: { method, target, version, secure, fields, client, peer, receivedAt, acceptsFiles, trace, hasBody },
     })
     cancellationOf(request).watch({
       cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),

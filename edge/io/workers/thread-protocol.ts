@@ -1,5 +1,6 @@
 // How the main thread (http-workers.ts) controls the listeners of a reader thread (http-thread.ts).
 
+import type { KeyObject } from 'node:crypto'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { topic } from '../../../base/io/threads/link.ts'
 import type { HttpLimits } from '../http-limits.ts'
@@ -14,6 +15,7 @@ export interface ListenRequest extends ListenAddress {
   readonly server: number
   readonly limits: HttpLimits
   readonly isSecure: boolean
+  readonly identity: KeyObject | undefined
   /** Absent for a single thread. */
   readonly shared: SharedLimits | undefined
 }

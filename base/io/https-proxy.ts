@@ -1,0 +1,80 @@
+// Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`.
+//
+// undici's proxy agents keep their sockets to themselves, and know no networks in `NO_PROXY`. Edges are called by
+// address, so networks matter here.
+
+import { once } from 'node:events'
+import * as https from 'node:https'
+import { connect, isIP, type Socket } from 'node:net'
+import { unescape as percentDecode } from 'node:querystring'
+import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
+import { isInNetworks, parseIpNetwork } from '../ip-address.ts'
+import { listenAddressText } from './listen.ts'
+import { http } from './node-http.ts'
+
+const loopback = ['localhost', '127.0.0.0/8', '::1']
+let isIgnored = false
+
+/** An edge calls this, because others must see its own address. */
+export function ignoreProxy(): void {
+  isIgnored = true
+}
+
+/** Returns the proxy as the environment spells it. Lower case wins, as in curl. */
+export function proxyFor(host: string, port: number, env = process.env): string | undefined {
+  const proxy = (env['https_proxy'] || env['HTTPS_PROXY'])?.trim()
+  if (isIgnored || !proxy) return undefined
+  const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/)
+  return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port)) ? undefined : proxy
+}
+
+function covers(entry: string, host: string, port: number): boolean {
+  const [, name = entry, onlyPort = port] = /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? []
+  if (name === '' || Number(onlyPort) !== port) return false
+  if (name === '*') return true
+  if (!isIP(host)) return `.${host}`.endsWith(name.replace(/^(\*?\.)?/, '.'))
+  const network = parseIpNetwork(name)
+  return network !== undefined && isInNetworks(host, [network])
+}
+
+/** `signal` ends only the attempt. Errors never contain the proxy's password. */
+export async function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  const proxy = proxyFor(host, port)
+  if (proxy === undefined) return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
+  const url = URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
+  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('HTTPS_PROXY is not an http or https URL')
+  const path = listenAddressText({ address: host, port })
+  const login = Buffer.from(percentDecode(`${url.username}:${url.password}`)).toString('base64')
+  const headers = { host: path, ...(url.username !== '' && { 'proxy-authorization': `Basic ${login}` }) }
+  // Node.js would check the proxy's certificate against `Host`.
+  const servername = /^\[|^[\d.]+$/.test(url.hostname) ? '' : url.hostname
+  const send = url.protocol === 'https:' ? https.request : http.request
+  const options = { method: 'CONNECT', path, headers, servername, agent: false }
+  const request = send(url.origin, options).on('error', () => {})
+  const [{ statusCode }, socket] = await once(request.end(), 'connect', { signal }).catch((error: Error) => {
+    request.destroy()
+    throw new Error(`the proxy ${url.host} did not connect to ${path}: ${signal.aborted ? 'timed out' : error.message}`)
+  })
+  if (statusCode >= 200 && statusCode < 300) return socket.setNoDelay().on('error', () => {})
+  socket.destroy()
+  if (statusCode >= 500) throw new Error(`the proxy ${url.host} cannot reach ${path} (status ${statusCode})`)
+  const advice = statusCode === 407 ? 'put user and password into HTTPS_PROXY' : 'check HTTPS_PROXY and NO_PROXY'
+  throw new Error(`the proxy ${url.host} refused ${path} with status ${statusCode}: ${advice}`)
+}
+
+/** Shakes hands as a client. A failure closes `socket`. */
+export function startTls(socket: Socket, options: ConnectionOptions, signal: AbortSignal): Promise<TLSSocket> {
+  const secure = connectTls({ ...options, socket }).once('close', () => socket.destroy())
+  return whenReady(secure, 'secureConnect', signal)
+}
+
+async function whenReady<S extends Socket>(socket: S, event: string, signal: AbortSignal): Promise<S> {
+  socket.on('error', () => {})
+  try {
+    await once(socket, event, { signal })
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw signal.aborted ? new Error('no connection in time') : error
+  }
+}

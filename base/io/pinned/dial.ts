@@ -1,0 +1,120 @@
+// Opens TLS to an edge that is known by its registered key (docs/decisions/0074).
+//
+// Both ports of an edge take it. Where a front or a company's proxy answers instead, it runs inside an upgrade.
+
+import type { KeyObject } from 'node:crypto'
+import type { TLSSocket } from 'node:tls'
+import { LRUCache } from 'lru-cache'
+import { transportApi } from '../../api/transport.ts'
+import { upgrade } from '../http-upgrade.ts'
+import { openTcp, startTls } from '../https-proxy.ts'
+import { listenAddressText } from '../listen.ts'
+import { pinnedOptions, pinnedProtocol, processKey, remoteKeyOf } from './key-certificate.ts'
+
+export interface EdgePlace {
+  readonly address: string
+  readonly httpPort: number
+  /** Absent in tokens and invitations, and 0 without HTTPS. */
+  readonly httpsPort?: number | undefined
+  readonly overlayPort?: number | undefined
+  /** The registered key, as 0x and 64 digits. */
+  readonly peerKey?: string | undefined
+  /** The caller's Ed25519 key. The default is `processKey()`. */
+  readonly ownKey?: KeyObject | undefined
+}
+
+type Attempt<T> = (signal: AbortSignal) => Promise<T>
+
+/** The head start of each attempt, as in RFC 8305. A port that has worked before gets a longer one. */
+const headStartMs = { unknown: 300, known: 3000 }
+const workingPorts = new LRUCache<string, number>({ max: 10_000 })
+
+export function edgeOrigin({ address, httpPort }: EdgePlace): string {
+  return `http://${listenAddressText({ address, port: httpPort })}`
+}
+
+class WrongKey extends Error {}
+
+/** Has the message and the code of the most telling attempt. */
+export class DialError extends AggregateError {
+  readonly code: string | undefined
+
+  constructor(errors: readonly NodeJS.ErrnoException[]) {
+    const telling: NodeJS.ErrnoException =
+      errors.find(error => error instanceof WrongKey) ?? errors.find(({ code }) => code !== 'ECONNREFUSED') ?? errors[0]!
+    super(errors, telling.message)
+    this.code = telling.code
+  }
+}
+
+/** Takes any key if the edge names none. `lastResort` races with the ports, and starts last. Throws a DialError. */
+export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Attempt<undefined>): Promise<TLSSocket | undefined> {
+  const { httpPort, httpsPort } = edge
+  const known = workingPorts.get(edgeOrigin(edge))
+  // A port that has been closed since then loses its head start.
+  workingPorts.delete(edgeOrigin(edge))
+  const ports = new Set([known, httpsPort, httpPort === 80 && httpsPort === undefined && 443, httpPort, 443])
+  const attempts = [...ports].flatMap(port => (port ? (stop: AbortSignal) => dialPort(edge, port, stop) : []))
+  return race(lastResort ? [...attempts, lastResort] : attempts, headStartMs[known ? 'known' : 'unknown'], signal)
+}
+
+/** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
+export async function keyAt(place: EdgePlace, timeoutMs = 5000): Promise<string | undefined> {
+  const socket = await dialEdge({ ...place, peerKey: undefined }, AbortSignal.timeout(timeoutMs)).catch(() => undefined)
+  const key = socket && remoteKeyOf(socket)
+  socket?.destroy()
+  return key
+}
+
+async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Promise<TLSSocket> {
+  const { address, peerKey, ownKey = processKey() } = edge
+  const options = pinnedOptions(ownKey)
+  let socket = await startTls(await openTcp(address, port, signal), options, signal).catch(() => undefined)
+  if (socket?.alpnProtocol !== pinnedProtocol) {
+    socket?.destroy()
+    if (signal.aborted) throw new Error('no handshake in time')
+    const tcp = await openTcp(address, port, signal)
+    try {
+      // The outer layer protects nothing, so any certificate will do.
+      const outer = port === edge.httpPort ? tcp : await startTls(tcp, { rejectUnauthorized: false }, signal)
+      const url = edgeOrigin({ address, httpPort: port }) + transportApi.pinned.path
+      socket = await startTls(await upgrade(outer, url, { upgrade: pinnedProtocol }, signal), options, signal)
+    } catch (cause) {
+      throw new Error(`the server at port ${port} did not prove the key of the edge`, { cause })
+    }
+  }
+  if (peerKey !== undefined && remoteKeyOf(socket) !== peerKey) {
+    socket.destroy()
+    throw new WrongKey('the server does not have the key that is known for it')
+  }
+  workingPorts.set(edgeOrigin(edge), port)
+  return socket
+}
+
+function race(attempts: readonly Attempt<TLSSocket | undefined>[], pauseMs: number, signal: AbortSignal) {
+  const { promise, resolve, reject } = Promise.withResolvers<TLSSocket | undefined>()
+  const won = new AbortController()
+  const stop = AbortSignal.any([signal, won.signal])
+  const errors: Error[] = []
+  let [started, failed] = [0, 0]
+  let timer: NodeJS.Timeout | undefined
+  const startNext = async (): Promise<void> => {
+    clearTimeout(timer)
+    if (started === attempts.length || (started > 0 && stop.aborted)) return
+    const index = started++
+    timer = setTimeout(startNext, pauseMs)
+    try {
+      const result = await attempts[index]!(stop)
+      if (won.signal.aborted) return void result?.destroy()
+      won.abort()
+      clearTimeout(timer)
+      resolve(result)
+    } catch (error) {
+      errors[index] = error as Error
+      void startNext()
+      if (++failed === started) reject(new DialError(errors))
+    }
+  }
+  void startNext()
+  return promise
+}
