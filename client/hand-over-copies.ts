@@ -35,7 +35,7 @@ export async function copiesAt(edge: StoringEdge): Promise<readonly Copy[] | und
   if (answer !== undefined) return answer.copies
   // Edges of release 0.3.0 lack the route, and also list versions that were replaced minutes ago.
   const status = await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)
-  return status?.content.holds.map(root => ({ root }))
+  return status?.isWithheld ? undefined : status?.content.holds.map(root => ({ root }))
 }
 
 /** Resolves when another edge has each version. Fault content/missing, which names the others. */
@@ -100,7 +100,7 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
 function isReleased(edge: StoringEdge): Promise<boolean> {
   return callEdge(edge, peerApi.copies, { timeoutMs }).then(
     () => false,
-    error => !isFault(error, 'net/unreachable') && !isFault(error, 'net/limited'),
+    error => !isFault(error, 'net/unreachable') && !isFault(error, 'net/limited') && !isFault(error, 'access/denied'),
   )
 }
 

@@ -12,7 +12,7 @@ import { reasons } from '../resolver/recursive/extended-dns-error.ts'
 import type { Resolution } from '../resolver/recursive/recursor.ts'
 import { localResolution } from '../resolver/recursive/responder.ts'
 import { classes, rcodes, types } from '../resolver/wire/codes.ts'
-import { decodeMessage, encodeMessage, rcodeOf } from '../resolver/wire/message.ts'
+import { decodeMessage, encodeMessage, type Message, rcodeOf } from '../resolver/wire/message.ts'
 import { foldCase, isWithin, labelsOf, type Name, parentOf, parseName } from '../resolver/wire/name.ts'
 import { withUnsignedServices } from '../resolver/zone/dns-sd-zones.ts'
 import type { EdgeAddress } from '../resolver/zone/edge-name-servers.ts'
@@ -28,6 +28,8 @@ export interface RegistryAnswersOptions {
   readonly names: RegistryNames
   /** Owners published these zones for their names. */
   readonly zones?: { load(label: string): Promise<void>; zones(): readonly Zone[] }
+  /** Answers in place of `zones` if the network withholds them, and else returns undefined. */
+  readonly queryEdges?: (name: Name, type: number) => Promise<Message> | undefined
   readonly services?: SiteServices
   /** `near` is a gateway on this machine, for the addresses of all sites. */
   readonly isGateway?: boolean
@@ -83,6 +85,11 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
   const respond = createResponder({ ...common, zones: zonesWithServices(options, suffix) })
   // Signed zones can only name edges, not the gateway.
   const respondSites = options.isGateway ? createResponder(common) : respond
+  const loadOrAsk = async (label: string, name: Name, type: number): Promise<Message | undefined> => {
+    if (options.isGateway && siteTypes.has(type)) return undefined
+    if (near().length === 0) await awaitEdges()
+    return options.queryEdges?.(name, type) ?? void (await options.zones?.load(label))
+  }
   const find = async (name: Name, type: number): Promise<Resolution> => {
     const labels = labelsOf(foldCase(name.slice(0, name.length - suffix.length) as Name))
     const label = labels.at(-1)
@@ -91,7 +98,8 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     if (label !== undefined && !reservedLabels.has(label)) {
       try {
         const proven = await names.find(label)
-        if (proven.record.zonehash !== '0x') await options.zones?.load(label)
+        const told = proven.record.zonehash === '0x' ? undefined : await loadOrAsk(label, name, type)
+        if (told !== undefined) return resolutionOf(told, 'an edge, because the network withholds its zones')
         const { owner, delegate } = proven.record
         const isService = proven.site !== undefined && labels.length > 1 && labels[0] !== '_dnslink'
         if (isService) await options.services?.load(label, [owner, delegate])
@@ -139,7 +147,10 @@ function ask(respond: Respond, name: Name, type: number, source: string): Resolu
     authorities: [],
     additionals: [],
   })
-  const message = decodeMessage(respond(packet, { address: '127.0.0.1', port: 1 }, 'tcp')!)
+  return resolutionOf(decodeMessage(respond(packet, { address: '127.0.0.1', port: 1 }, 'tcp')!), source)
+}
+
+function resolutionOf(message: Message, source: string): Resolution {
   const rcode = rcodeOf(message)
   const authorities = rrsetsOf(message.authorities)
   return localResolution(rcode, rrsetsOf(message.answers), {

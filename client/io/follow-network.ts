@@ -1,5 +1,7 @@
 // Brings the profile of a private network up to date, because its servers move, join and are removed over the years.
 
+import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import * as v from 'valibot'
 import { withoutFault } from '../../base/fault.ts'
 import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
@@ -15,6 +17,8 @@ export async function followNetwork(network: Network, { suffix, chainId, builtIn
   const askSuccessors = async (): Promise<string | undefined> => {
     // Without that block, the chain of a removed server would pass too.
     if (network.block === undefined) return undefined
+    // The proof downloads the chain, which may need a key.
+    for (const file of [network.walletFile, keyVariableFile]) await offerWalletFile(network.addresses, file)
     const found = await findEdges({ suffix, known, genesis: builtIn!.genesis, newest: network.block })
     return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found })
   }

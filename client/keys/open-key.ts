@@ -21,8 +21,10 @@ export async function openKey(token: string): Promise<SignedRequest> {
       hint: `Copy the line that \`inxt key new\` has printed. It begins with ${keyTokenPrefix}.`,
     })
   const { privateKey, suffix } = key
+  const network = await networkOfKey(key, open => open(suffix))
+  if (network.addresses?.builtIn !== undefined) offerWalletKey(key)
   return {
-    network: await withRegisteredEdges(await networkOfKey(key, open => open(suffix))),
+    network: await withRegisteredEdges(network),
     openWallet: (rpc, chainId) =>
       createWallet({ rpc, chainId, key: { privateKey }, sentFolder: sentFolderFor(chainId) }),
   }

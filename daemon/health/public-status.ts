@@ -46,12 +46,22 @@ export function publicStatus({ ends: _, ...status }: EdgeStatus): EdgeStatus {
   }
 }
 
+/** The texts of these kinds are about servers only. */
+const serverKinds = ['clock', 'disk', 'twin', 'changes', 'split', 'edge', 'limit', 'sandbox', 'ipv6']
+
+function withoutNames(problem: EdgeProblem): EdgeProblem {
+  const { kind, isFailing } = problem
+  if (kind in causes || serverKinds.includes(kind)) return problem
+  return { kind, what: `${kind}: ${effectOf(kind as ProblemKind)}`, hint: detailsHint, isFailing }
+}
+
 /** Also leaves out every list of sites, hosts and versions, for callers without the key that the network requires. */
 export function strangersStatus(whole: EdgeStatus): EdgeStatus {
   const { expiringNames: _, ...status } = publicStatus(whole)
   return {
     ...status,
-    problems: status.problems?.map(({ kind, isFailing }) => ({ kind, what: `${kind}: ${effectOf(kind as ProblemKind)}`, hint: detailsHint, isFailing })),
+    isWithheld: true,
+    problems: status.problems?.map(withoutNames),
     refused: [],
     content: { ...status.content, holds: [] },
     domains: { ...status.domains, problems: [] },

@@ -43,6 +43,8 @@ interface Refusal {
   readonly lastBlock?: number | undefined
 }
 
+/** The command with which a member leaves still has to report what remains to be done. */
+const leavingMs = 120_000
 const signersMax = 2000
 const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9a-f]{40}):([\w.-]{1,253}))$/
 
@@ -118,6 +120,8 @@ export class KeyCheck {
     if (member !== undefined) {
       if (!member.isRemoved) return undefined
       const removal = roster.history.findLast(event => event.kind === 'removed' && event.account === account)
+      const hasLeft = removal?.kind === 'removed' && removal.by === account
+      if (hasLeft && Math.abs(now() - (removal.at ?? 0)) < leavingMs) return undefined
       const what = `${nameOf(roster, account)} was removed from the team`
       return { what, hint: hints.member, lastBlock: member.isEdge ? removal?.block : undefined }
     }

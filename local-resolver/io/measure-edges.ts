@@ -9,6 +9,7 @@ import { type Random, sample } from '../../base/random.ts'
 
 export interface MeasuredEdge {
   readonly address: string
+  readonly dnsPort?: number
   readonly httpPort: number
   readonly httpsPort: number
 }

@@ -1,5 +1,6 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
+import { WithheldNames } from './withheld-names.ts'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { within } from '../../base/concurrency/within.ts'
@@ -110,6 +111,7 @@ export async function openNetworkNames(
   const edges = () => (network.edges().length > 0 ? network.edges() : (witnesses?.edges() ?? []))
   const times = createEdgeTimes(edges, realRandom)
   void times.refresh()
+  const withheld = addresses.builtIn && new WithheldNames(endpoints[0]!, times.near)
   const prove = async (header: Promise<TrustedHeader>, target: ProofTarget) =>
     network.hasLatest
       ? proveNewest(endpoints, header, target)
@@ -127,6 +129,8 @@ export async function openNetworkNames(
     clock: realClock,
     wallNow: Date.now,
     async prove(header, target) {
+      const told = await withheld?.record(target.node)
+      if (told !== undefined) return { record: told, source: 'checked by an edge' }
       const { record } = await prove(header, target)
       return { record, source: `endpoint ${endpoints[0]!.host}` }
     },
@@ -188,6 +192,7 @@ export async function openNetworkNames(
   const siteEdges = siteEdgesAmong(edges, () => near().map(({ edge }) => edge))
   const { answer } = createRegistryAnswers({
     services: loadedWhenAsked(site => readRegistrations(near(), site)),
+    queryEdges: (name, type) => withheld?.query(name, type),
     zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
     suffix,
     names,

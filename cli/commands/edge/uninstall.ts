@@ -1,5 +1,6 @@
 // `inxt edge uninstall`: leaves the network, and removes the edge with its keys and its data from this machine.
 
+import { readAccess } from '../../../registry-contract/built-in/public-methods.ts'
 import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -188,6 +189,9 @@ async function leave(
     const what = `this is the only edge of ${addresses.suffix}, with all its sites, records, secrets and stores`
     throw new Fault('content/missing', what, { hint: 'Make a backup with `sudo inxt edge backup FILE`.' })
   }
+  // A removed server may no longer compare its copies with those of the others.
+  if (others.length === edges.length && (await readAccess(chain.rpc)) === 'denied')
+    return await findRecordChanges(chain, others, settings)
   const wallet = await chain.openWallet()
   await requireNotSequencer(chain, wallet)
   // --discard-copies may be meant for a volume, so it gives up only what no other edge takes.
