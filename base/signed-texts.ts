@@ -19,6 +19,7 @@ export type Title =
   | 'INXT purge key'
   | 'INXT read a private network'
   | 'INXT read versions'
+  | 'INXT replace TLS keys'
   | 'INXT receipt'
   | 'INXT recovery of a store'
   | 'INXT rule'

@@ -149,6 +149,7 @@ export const listChanges = lazy(team, 'listChanges')
 const removal = () => import('./team/removal-requests.ts')
 export const previewRemoval = lazy(removal, 'previewRemoval')
 export const removeMember = lazy(removal, 'removeMember')
+export const replaceKeys = lazy(() => import('./theft/replace-keys.ts'), 'replaceKeys')
 const keys = () => import('./keys/key-requests.ts')
 export const listKeys = lazy(keys, 'listKeys')
 export const createKey = lazy(keys, 'createKey')
@@ -181,6 +182,9 @@ export type {
   RoleRequest,
   TeamList,
 } from './team/team-requests.ts'
+export type { Exposure } from './theft/exposure.ts'
+export type { KeyOutcome } from './theft/key-outcome.ts'
+export type { ReplacedKeys, ReplaceKeysRequest } from './theft/replace-keys.ts'
 
 // ## Values, databases and buckets
 

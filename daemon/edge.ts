@@ -36,6 +36,7 @@ import { RestoredCopy } from './backup/restored-copy.ts'
 import { joinUnlessTrial, watchCopy } from './backup/watch-copy.ts'
 import { openCertificates } from './certificates/certificates.ts'
 import { ChallengeTable } from './certificates/challenge-table.ts'
+import { tlsKeyRoutes } from './certificates/tls-key-routes.ts'
 import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
 import { agreedViews } from './chain/agreed-calls.ts'
 import { awaitNames, type ChainPart, openChain } from './chain/chain.ts'
@@ -546,6 +547,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,
+      tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
       profile: profileRoute(context.settings, chain),
       chain: chain.builtIn?.routes(naming.privacy.keys),
       versions: naming.otherVersions.routes,

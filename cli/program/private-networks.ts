@@ -201,6 +201,14 @@ function addTeamCommands(network: Command): void {
       (await import('../commands/network/remove.ts')).networkRemove(typed, options),
     )
 
+  example(administering(network.command('replace-keys')), 'inxt network replace-keys')
+    .description('after a theft: replace the keys that a removed server had, and list what you must replace')
+    .argument('[server]', 'name or key of the removed server (default: the last one)')
+    .option(...yes)
+    .action(async (server, options) =>
+      (await import('../commands/network/replace-keys.ts')).networkReplaceKeys(server, options),
+    )
+
   example(withWallet(withJson(onNetwork(network.command('history')))), 'inxt network history mysite')
     .description('list who changed what in a private network, newest first')
     .argument('[subject]', 'a site, a domain, a member or a key (default: everything)')

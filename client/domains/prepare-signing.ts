@@ -183,7 +183,7 @@ async function otherKeysOf(
   })
 }
 
-function passphrasesOf({ keyPassphrase }: SigningChoices): KeyPassphrases {
+export function passphrasesOf({ keyPassphrase }: SigningChoices): KeyPassphrases {
   let known: Promise<string> | undefined
   return {
     forOpening: async file => {

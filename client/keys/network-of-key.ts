@@ -9,7 +9,8 @@ import { listNetworks, openNetwork, profileAt, readProfile } from '../io/network
 import type { Network } from '../network-profile.ts'
 
 /** A command asks for its network several times. */
-const found = new Map<string, Network>()
+const found = new Map<string, { readonly network: Network; readonly at: number }>()
+const reuseMs = 10_000
 
 /**
  * Tries the profiles of this machine, the edges in the token and in DNS, and then the profile at the suffix, which
@@ -25,9 +26,15 @@ export async function networkOfKey(
   const added = names.map(name => (open: typeof openNetwork) => open(name))
   for (const source of [openUsual, ...added])
     if ((await source(readProfile).catch(withoutFault))?.suffix === suffix) return source(openNetwork)
-  const network = found.get(account) ?? (await askNetwork(key))
-  found.set(account, network)
+  const last = found.get(account)
+  if (last !== undefined && Math.abs(Date.now() - last.at) < reuseMs) return last.network
+  const network = await (last === undefined ? askNetwork(key) : followIfPrivate(last.network))
+  found.set(account, { network, at: Date.now() })
   return network
+}
+
+async function followIfPrivate(network: Network): Promise<Network> {
+  return network.addresses?.builtIn ? followNetwork(network, network.addresses) : network
 }
 
 async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
@@ -36,10 +43,7 @@ async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
     if (urls !== undefined) return { ...(await profileFromEdges(urls)), rpc: urls }
     throw new Fault('chain/unreachable', `No edge of the network answers (${addressList(edges)}).`)
   }
-  const askSuffix = async (): Promise<Network> => {
-    const network = await profileAt(suffix)
-    return network.addresses?.builtIn ? followNetwork(network, network.addresses) : network
-  }
+  const askSuffix = async (): Promise<Network> => followIfPrivate(await profileAt(suffix))
   const sources = [...(edges.length > 0 ? [askEdges] : []), ...(suffix.includes('.') ? [askSuffix] : [])]
   const problems: string[] = []
   for (const ask of sources) {

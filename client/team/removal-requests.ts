@@ -3,6 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
@@ -15,6 +16,7 @@ import {
 import { createSteps, type Steps } from '../progress.ts'
 import { digestOf, requireShown } from '../shown-plan.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
+import { type Exposure, readExposure } from '../theft/exposure.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
 import { findLeaver } from './ghosts.ts'
@@ -47,6 +49,8 @@ interface Parties {
 
 export interface TeamRemoval extends Parties, team.RemovalPlan, EndingServices {
   readonly isTeam: true
+  /** What an edge knew or made; absent for a person. */
+  readonly exposure?: Exposure
 }
 
 /** Until a network of release 0.3.0 converts, names belong to members, and need an heir. */
@@ -113,10 +117,11 @@ export function isHarmless(removal: Removal, choices: team.RemovalChoices): bool
   return [removal.names, removal.dnsKeys, removal.unreadDomains].every(list => list.length === 0)
 }
 
-/** Leaves out what no preview shows: the chosen heir, and the sites that were searched for services. */
+/** Leaves out the chosen heir, the sites that were searched for services, and what an edge knew: none of it ends. */
 const consequencesOf = (removal: Removal): object => ({
   ...removal,
   heir: undefined,
+  exposure: undefined,
   writableSites: undefined,
 })
 
@@ -161,7 +166,9 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
   if (list.isTeam) {
     const plan = await team.planRemoval(chain, member)
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
-    return { isTeam: true, ...parties, ...plan, ...ending }
+    const exposure =
+      member.role === 'edge' && (await readExposure(chain, wallet, (await readTeam(chain.rpc, chain.addresses))!, member))
+    return { isTeam: true, ...parties, ...plan, ...ending, ...(exposure && { exposure }) }
   }
   const held = await namesHeldBy(chain, member.account)
   const names = held.flatMap(({ owner, label }) => (owner === member.account ? label : []))

@@ -1,6 +1,8 @@
 // The warnings before a member is removed or a name is assigned. Commands print them, and the dashboard draws them.
 
 import type { InheritancePlan } from '../plan-inheritance.ts'
+import type { Exposure } from '../theft/exposure.ts'
+import { exposureWarnings } from '../theft/exposure-sentences.ts'
 import type { EndingServices } from './ending-services.ts'
 import type { RemovalPlan } from './remove-member.ts'
 
@@ -30,7 +32,7 @@ export const keyTexts = ({ keys, deployKeys, dnsKeys }: EndingKeys): string[] =>
   ...dnsKeys.map(({ domain, name }) => `the key ${name} of ${domain}`),
 ]
 
-export function teamWarnings(plan: RemovalPlan & EndingServices, wording: Wording): string[] {
+export function teamWarnings(plan: RemovalPlan & EndingServices & { readonly exposure?: Exposure }, wording: Wording): string[] {
   const { name, role } = plan.member
   return [
     ...sentenceIf(
@@ -49,6 +51,7 @@ export function teamWarnings(plan: RemovalPlan & EndingServices, wording: Wordin
       list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
     ),
     ...commonWarnings(plan, name, wording),
+    ...(plan.exposure === undefined ? [] : exposureWarnings(name, plan.exposure)),
   ]
 }
 

@@ -5,10 +5,11 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
+import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { createSession, type Session } from '../../edge/acme/acme-session.ts'
 import {
   CertificateManager,
@@ -23,6 +24,7 @@ import { createKey, keyMatches, parseCertificate } from '../../edge/acme/x509.ts
 import { type EncryptedFiles, openEncryptedFiles, type Seal } from '../../services/io/encrypted-files.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { AcmeOrders, type OrdersOptions } from './acme-order-journal.ts'
+import { ExposedKeys } from './exposed-keys.ts'
 import { waitsForDns } from './public-dns.ts'
 
 export type CertificateContext = Omit<EdgeContext, 'onReload'>
@@ -128,6 +130,27 @@ export class AcmeAccount {
   /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */
   adoptPause(host: string, reason: string): Promise<void> {
     return this.#orders!.adoptPause(host, reason)
+  }
+
+  /** Fault `config/unreadable`. */
+  openExposedKeys(manager: CertificateManager): Promise<ExposedKeys> {
+    const { folder, log } = this.#context
+    const files = openEncryptedFiles(join(folder, 'certificates', 'exposed'), this.#options.seal, log)
+    return ExposedKeys.open({ manager, files, revoke: certificate => this.#revoke(certificate) })
+  }
+
+  /** Asks the authorities in turn, because only the issuer knows the certificate. */
+  async #revoke(certificate: Certificate): Promise<void> {
+    const failures: string[] = []
+    for (const session of this.#sessions.values()) {
+      try {
+        return await session.revoke(certificate)
+      } catch (error) {
+        if (!isFault(error)) throw error
+        failures.push(error.message)
+      }
+    }
+    throw new Fault('certificate/refused', failures.join('; '))
   }
 
   /** Loads the account, which the first start creates, and returns certificates and orders of earlier runs. */

@@ -96,7 +96,9 @@ export class CertificateIssuer {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
         const certificate = await this.fetchFrom(edges.get(peer)!, host)
-        return old === undefined || certificate.notAfter > old.notAfter ? certificate : undefined
+        // An authority that has shortened its validity issues a replacement that ends sooner.
+        const isNewer = !old || certificate.notAfter > old.notAfter || certificate.notBefore > old.notBefore
+        return isNewer ? certificate : undefined
       } catch (error) {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.

@@ -28,6 +28,7 @@ import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
 import type { ChallengeTable } from './challenge-table.ts'
 import type { SealedCertificate } from './earlier-certificate-route.ts'
+import type { ExposedKeys } from './exposed-keys.ts'
 import { HostRules } from './host-rules.ts'
 import { openCertificateOffers } from './open-certificate-offers.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
@@ -130,6 +131,8 @@ export interface CertificatePart extends Certificates {
   ends(): End[]
   /** Returns the hosts whose first certificate cannot be had. */
   lacking(): string[]
+  /** Absent with a local authority, whose keys never leave their server. */
+  readonly exposedKeys?: ExposedKeys
 }
 
 /** The wait is longer than that of a handshake, and shorter than the time limit of a response. */
@@ -160,6 +163,7 @@ async function openAuthority(
     meter,
     mayHave: createKeyAuthorization(edgesOf, isPending),
     async find(host) {
+      await exposedKeys.beforeSharing(host)
       const found = await manager.findExact(host, shareWaitMs)
       const reason = found ? undefined : manager.failureOf(host)
       if (reason !== undefined) throw new Fault('certificate/refused', reason)
@@ -185,6 +189,7 @@ async function openAuthority(
     isPrivate,
     dnsChallenges,
   })
+  let offer: ReturnType<typeof openCertificateOffers> | undefined
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
@@ -195,16 +200,18 @@ async function openAuthority(
     onStored: certificate => offer?.([certificate]),
     onCheck: () => offer?.(manager.inUse()),
   })
+  const exposedKeys: ExposedKeys = await issuer.account.openExposedKeys(manager)
   // Requests of other edges may start orders, so they are accepted only now.
   const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
   // On an open network, a key reaches only the edges that have visitors for it.
-  const offer = isPrivate
+  offer = isPrivate
     ? openCertificateOffers(overlay, log, {
         edgesOf: host => (isPending(host) ? [] : edgesOf(host)),
         accept: (host, edge) => manager.adopt(host, () => issuer.fetchFrom(edge, host)),
       })
     : undefined
   return {
+    exposedKeys,
     find: name => manager.find(name),
     challenge: name => manager.challenge(name),
     challengeText: awaitChallenge(async (host, token) =>

@@ -3,46 +3,16 @@
 import { type NotificationChange, type Notifications, notificationApi } from '../../base/api/notifications.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
-import { type CallerCheck, serve } from '../../edge/serve-route.ts'
-import {
-  allSites,
-  decodeGrant,
-  notificationsRoot,
-  signerOf,
-} from '../../registry-contract/signed/upload-grant.ts'
-import type { SiteAccess } from '../chain/site-access.ts'
-import { requireHolder } from '../http/check-grant.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { AdministratorCheck } from '../http/check-administrator.ts'
 import type { Failure, Notifier, NotifierOptions } from './notifier.ts'
 
 export interface NotificationRouteOptions
   extends Pick<NotifierOptions, 'self' | 'notices' | 'others' | 'send' | 'beat' | 'date'> {
   readonly notifier: Pick<Notifier, 'survey'>
-  readonly access: Pick<SiteAccess, 'network' | 'caughtUp' | 'confirmRights'>
-  /** Returns why an account may not administer the network, or undefined. */
-  readonly refusalOf: (account: string) => string | undefined
 }
 
-export function notificationRoutes(options: NotificationRouteOptions): Routes {
-  const { access, refusalOf, date } = options
-  const administrators: CallerCheck<'member', void> = {
-    caller: 'member',
-    async check({ fields, peer, route }) {
-      const grant = decodeGrant(fieldValue(fields, 'authorization'), date())
-      requireHolder(grant, access.network, peer)
-      const signer = grant.name === allSites && grant.root === notificationsRoot ? signerOf(grant) : undefined
-      if (signer === undefined)
-        throw new Fault('access/denied', 'the grant is for another purpose, or has no valid signature')
-      await access.caughtUp()
-      if (route.method === 'POST' && refusalOf(signer) === undefined) await access.confirmRights()
-      const refusal = refusalOf(signer)
-      if (refusal === undefined) return
-      throw new Fault('access/denied', refusal, {
-        meaning: 'Only administrators see and change the notifications.',
-        hint: 'Ask one that `inxt network members` lists, or run the command with sudo on a server of the network.',
-      })
-    },
-  }
+export function notificationRoutes(options: NotificationRouteOptions, administrators: AdministratorCheck): Routes {
   return {
     ...serve(notificationApi.show, administrators, async () => {
       await options.notices.fetch()

@@ -8,11 +8,12 @@ import { startInterval } from '../../base/io/interval.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
-import { refusalOf } from '../../registry-contract/names/rights.ts'
+import { notificationsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { RestoredCopy } from '../backup/restored-copy.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Health } from '../health/health.ts'
+import { administratorCheck } from '../http/check-administrator.ts'
 import type { Network } from '../live-network.ts'
 import type { StatementPart } from '../open-statements.ts'
 import { callReceiver } from './io/call-receiver.ts'
@@ -40,7 +41,7 @@ export interface NotifyPart {
 /** Call it before the exchange of statements starts. */
 export async function openNotify(context: ServiceContext, parts: Parts): Promise<NotifyPart> {
   const { settings, log, stack } = context
-  const { network, statements, access, health } = parts
+  const { network, statements, health } = parts
   const { peer, channel } = network.overlay
   const notices = new Notices(await statements.open(noticeKind), Date.now)
   let isRunning = false
@@ -79,7 +80,7 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
     await running
   })
   return {
-    routes: notificationRoutes({ ...options, notifier, access, refusalOf: one => refusalFor(network, one) }),
+    routes: notificationRoutes({ ...options, notifier }, administratorCheck(parts, notificationsRoot, 'Only administrators see and change the notifications.')),
     toldSubjects: kind =>
       [...notices.told().values()].find(one => one.kind === kind && one.isOpen)?.subjects ?? [],
     start() {
@@ -112,12 +113,4 @@ function openReceivers(context: ServiceContext): Pick<NotifierOptions, 'send' | 
       return failure
     },
   }
-}
-
-/** A network that is not converted has no roles, and only its edges administer it. */
-function refusalFor(network: Network, account: string): string | undefined {
-  const team = network.team()
-  if (team.rosterOf(account) !== undefined)
-    return refusalOf(team, account, 'administer', { owner: account }, Date.now())
-  return network.registered().some(({ owner }) => owner === account) ? undefined : `${account} is not an edge`
 }

@@ -5,8 +5,9 @@
 // name, so only its host waits (`PauseFault`). Responses are not trusted: URLs must be https or have the scheme of the
 // directory, JSON is read member by member, and errors become one Fault with the text of the authority.
 
-import type { KeyObject } from 'node:crypto'
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
+import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type ExternalAccount, externalAccountBinding, signedBody } from './jws.ts'
 
@@ -48,8 +49,10 @@ export interface Session {
    * `net/unreachable`.
    */
   post(url: string, payload: object | '', accept?: string): Promise<AcmeResponse>
+  /** Revokes a certificate whose key is compromised, with the signature of that key (§7.6). Faults as `post`. */
+  revoke(certificate: Certificate): Promise<void>
   /** URL of a resource in the directory; undefined if the authority does not have it. */
-  resource(name: 'newOrder' | 'renewalInfo' | 'revokeCert'): Promise<string | undefined>
+  resource(name: 'newOrder' | 'renewalInfo'): Promise<string | undefined>
   /** Sends a request that is not signed. It throws the same Faults. */
   get(url: string): Promise<AcmeResponse>
   /** No signed request is sent before this time. */
@@ -71,8 +74,11 @@ const triesMax = 8
 /** If the authority asks for a longer pause, it is queried again after a day. */
 export const pauseMsMax = 24 * 3_600_000
 const badNonce = 'urn:ietf:params:acme:error:badNonce'
+const alreadyRevoked = 'urn:ietf:params:acme:error:alreadyRevoked'
+/** Reason code of RFC 5280 §5.3.1. */
+const keyCompromise = 1
 
-type SignedPost = (url: string, payload: object | '', kid?: string, accept?: string) => Promise<AcmeResponse>
+type SignedPost = (url: string, payload: object | '', how?: { key?: KeyObject; kid?: string; accept?: string | undefined }) => Promise<AcmeResponse>
 
 export function createSession(options: SessionOptions): Session {
   const { accountKey, directoryUrl, contact, external, now } = options
@@ -122,14 +128,14 @@ export function createSession(options: SessionOptions): Session {
       throw new Fault('certificate/refused', `the authority returned no nonce at ${url}`)
     return fresh
   }
-  const postSigned: SignedPost = async (url, payload, kid, accept) => {
+  const postSigned: SignedPost = async (url, payload, { key = accountKey, kid, accept } = {}) => {
     const pauseS = Math.ceil((pauseEndsAt - now()) / 1000)
     if (pauseS > 0)
       throw new PauseFault(`the authority accepts no requests for another ${pauseS} s`, pauseEndsAt)
     for (let tries = 1; ; tries++) {
-      const body = signedBody(payload, accountKey, { nonce: await nonce(), url, kid })
+      const body = signedBody(payload, key, { nonce: await nonce(), url, kid })
       const answer = await exchange({ url, method: 'POST', body, ...(accept && { accept }) })
-      if (answer.reply.status < 400) return answer
+      if (answer.reply.status < 400 || answer.json['type'] === alreadyRevoked) return answer
       if (answer.json['type'] !== badNonce || tries === triesMax) throw rejection(url, answer)
     }
   }
@@ -146,7 +152,14 @@ export function createSession(options: SessionOptions): Session {
   return {
     post: async (url, payload, accept) => {
       account ??= await register()
-      return postSigned(requireUrl(url, protocol), payload, account, accept)
+      return postSigned(requireUrl(url, protocol), payload, { kid: account, accept })
+    },
+    async revoke({ chain, key }) {
+      const url = await addressIn('revokeCert')
+      if (url === undefined) throw new Fault('certificate/refused', `${directoryUrl} offers no revocation`)
+      const payload = { certificate: new X509Certificate(chain).raw.toString('base64url'), reason: keyCompromise }
+      const { reply, json } = await postSigned(url, payload, { key: createPrivateKey(key) })
+      if (reply.status >= 300 && json['type'] !== alreadyRevoked) throw authorityError(url, reply, json)
     },
     resource: addressIn,
     pauseEndsAt: () => pauseEndsAt,

@@ -222,6 +222,28 @@ export class CertificateManager implements Certificates {
     for (const [host, managed] of due) if (this.#canOrder(managed)) this.#start(host, managed)
   }
 
+  /** Renews this certificate now if it is in use, unless a failed order has to wait. It is served meanwhile. */
+  async replace({ host, chain }: Pick<StoredCertificate, 'host' | 'chain'>): Promise<void> {
+    const managed = this.#hosts.get(host)
+    if (managed?.certificate?.chain !== chain || !this.#needsOwn(host)) return
+    managed.renewAt = 0
+    if (managed.failedOrders === 0) managed.retryAt = 0
+    if (managed.running === undefined && this.#canOrder(managed)) this.#start(host, managed)
+    await managed.running
+  }
+
+  /** Removes this certificate if it is still stored. */
+  async discard({ host, chain }: Pick<StoredCertificate, 'host' | 'chain'>): Promise<void> {
+    await this.#hosts.get(host)?.running
+    if (this.#hosts.get(host)?.certificate?.chain !== chain) return
+    this.#hosts.delete(host)
+    await this.#options.remove(host)
+  }
+
+  all(): StoredCertificate[] {
+    return [...this.#hosts.values()].flatMap(({ certificate }) => certificate ?? [])
+  }
+
   /** `busy`: running orders and requests to the authority. */
   counts(): { certificates: number; waiting: number; failing: number; busy: number } {
     const all = [...this.#hosts.values()]

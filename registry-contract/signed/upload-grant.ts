@@ -44,6 +44,8 @@ export const activityRoot = 'siteactivity'
 export const versionsRoot = 'readversions'
 /** The signer may read and change where a private network sends notifications. The name is `allSites`. */
 export const notificationsRoot = 'notifications'
+/** The signer may replace the TLS keys of a private network. The name is `allSites`. */
+export const tlsKeysRoot = 'replacetlskeys'
 /** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
 export const allSites = '*'
 /** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
@@ -63,6 +65,7 @@ const titlesOfWords = new Map<string, Title>([
   [keyUseRoot, 'INXT use of keys'],
   [versionsRoot, 'INXT read versions'],
   [notificationsRoot, 'INXT notifications'],
+  [tlsKeysRoot, 'INXT replace TLS keys'],
 ])
 
 export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signature'>): string {
@@ -84,7 +87,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
-  return new RegExp(`^INXT (${kinds}|notifications|statements of use)\n`).test(text)
+  return new RegExp(`^INXT (${kinds}|notifications|replace TLS keys|statements of use)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -108,7 +111,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   }
   const { name, root, untilAt, holder, signature } = grant
   const isForAll =
-    name === allSites && [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot].includes(root!)
+    name === allSites && [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

@@ -242,6 +242,7 @@ export const rights: readonly Right[] = [
       'network role guest publisher --site spare',
       'network assign shop guest --yes',
       'network remove guest --yes',
+      { line: 'network replace-keys --yes', ends: /no server was removed/ },
       { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not take the trial/ },
       'network notify show',
       'network notify remove',

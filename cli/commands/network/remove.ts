@@ -14,9 +14,12 @@ import {
   requireShownRemoval,
 } from '../../../client/team/removal-requests.ts'
 import { planRemoval, requireNoTransfers } from '../../../client/team/remove-member.ts'
+import { serverKnowledge } from '../../../client/theft/exposure-sentences.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { canAsk } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { type Administration, type AdministrationOptions, administrator } from './administration.ts'
@@ -59,6 +62,8 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
 /** Fault input/declined. */
 async function approve(removal: Removal, request: RemovalRequest, options: RemoveOptions): Promise<boolean> {
   const { member, heir } = removal
+  const isEdge = member.role === 'edge'
+  if (isEdge && !removal.isTeam) printWarning(serverKnowledge(member.name))
   if (removal.isTeam) await confirmRemoval(removal, { heir, keepsKeys: options.keepKeys }, options.yes)
   else
     await confirmInheritance(
@@ -66,8 +71,12 @@ async function approve(removal: Removal, request: RemovalRequest, options: Remov
       { leaver: member.name, heir: heir?.name, names: removal.names },
       options.yes,
     )
+  const endsNothing = isHarmless(removal, { keepsKeys: options.keepKeys })
+  // Scripts for release 0.4.0 remove a server without --yes.
+  const asksForEdge = isEdge && canAsk() && (removal.isTeam ? endsNothing : removal.names.length === 0)
+  if (asksForEdge) await requireConsent(options.yes)
   // The question may have been open for long.
-  if (!options.yes && !isHarmless(removal, { keepsKeys: options.keepKeys }))
+  if (!options.yes && (asksForEdge || !endsNothing))
     requireShownRemoval(removalDigest(removal), await previewRemoval(request))
   resultTerminal(options).line()
   return true
@@ -76,7 +85,7 @@ async function approve(removal: Removal, request: RemovalRequest, options: Remov
 function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object {
   const { dnsKeys, liveVersions, expiringZones } = removal
   if (!removal.isTeam) return { domains: removal.domains, dnsKeys, liveVersions, expiringZones }
-  const { keys, deployKeys, services } = removal
+  const { keys, deployKeys, services, exposure } = removal
   return {
     domains: [],
     keys,
@@ -86,6 +95,7 @@ function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object 
     liveVersions,
     expiringZones,
     services,
+    exposure,
   }
 }
 

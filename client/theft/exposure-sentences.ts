@@ -1,0 +1,58 @@
+// What a server knew, in sentences: before its removal, and as tasks for people afterwards.
+
+import type { Exposure } from './exposure.ts'
+
+/** Lists are complete, because each entry needs an action. */
+const about = (items: readonly string[], text: (list: string) => string): string[] =>
+  items.length === 0 ? [] : [text(items.join(', '))]
+
+function secretsOf({ secrets }: Exposure): string[] {
+  const sites = [...new Set(secrets.map(({ site }) => site))]
+  return sites.map(site => `${site} (${secrets.flatMap(one => (one.site === site ? one.key : [])).join(', ')})`)
+}
+
+const unreadOf = ({ unread }: Exposure): string[] =>
+  about(unread, list => `No edge has listed the secrets or keys of ${list}. Check them yourself.`)
+
+export const serverKnowledge = (server: string): string =>
+  `${server} keeps what it knew: TLS keys, secrets, passwords of rules, the URLs of the webhook and the heartbeat, ` +
+  'the code of functions, stored data, and the settings of applications.'
+
+export function exposureWarnings(server: string, exposure: Exposure): string[] {
+  return [
+    serverKnowledge(server),
+    ...about(secretsOf(exposure), list => `It could read the secrets of ${list}.`),
+    ...about(exposure.signedDomains, list => `It could get the zone-signing keys of ${list}.`),
+    ...about(exposure.keys, list => `It may have seen these keys: ${list}.`),
+    ...about(exposure.members, list => `These members got their rights through it, and stay: ${list}.`),
+    ...unreadOf(exposure),
+    'If you distrust the server, run `inxt network replace-keys` after the removal.',
+  ]
+}
+
+export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<string>): string[] {
+  return [
+    'Remove the server from the parent zone and from registrars. `inxt doctor` shows the records.',
+    'Run `sudo inxt edge join` on each remaining server, so that its own commands forget the removed one.',
+    ...about(exposure.members, list => `Remove those of these members that you do not know: ${list}.`),
+    'Remove and invite again each member who has used a dashboard of the network since the theft.',
+    'Look for changes by the thief with `inxt network history`.',
+    ...about(secretsOf(exposure), list => `Get new secrets from their issuers, and set them: ${list}.`),
+    ...about(exposure.keys, list => `Revoke these keys, and make new ones: ${list}.`),
+    ...unreadOf(exposure),
+    'Replace the passwords of rules, Redis passwords, purge keys, pinning keys and the links of previews.',
+    'Replace the URLs of the webhook and the heartbeat with `inxt network notify set`.',
+    "Replace credentials in the code of functions, in stored data, in applications and in the server's settings.",
+    ...about(
+      exposure.signedDomains,
+      list =>
+        `Once the zone-signing keys are replaced, replace the key-signing keys and DS records of ${list} with ` +
+        '`inxt domain zone roll --role ksk`. Until then, the thief can replay the old keys.',
+    ),
+    ...(authorities.has('acme')
+      ? ['Search Certificate Transparency logs for other certificates of your hosts, and have those revoked.']
+      : []),
+    ...(authorities.has('local') ? ["Remove the server's local authority from browsers that trust it."] : []),
+    'Make new backups, because earlier ones have the old keys.',
+  ]
+}

@@ -1,0 +1,46 @@
+// Admits only the administrators of a private network to a route.
+
+import { Fault } from '../../base/fault.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
+import type { CallerCheck } from '../../edge/serve-route.ts'
+import { refusalOf } from '../../registry-contract/names/rights.ts'
+import { allSites, decodeGrant, signerOf } from '../../registry-contract/signed/upload-grant.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
+import type { Network } from '../live-network.ts'
+import { requireHolder } from './check-grant.ts'
+
+export type AdministratorCheck = CallerCheck<'member', void>
+
+/** `root` is the purpose that the grant must name, and `meaning` explains a refusal. */
+export function administratorCheck(
+  { network, access }: { readonly network: Network; readonly access: SiteAccess },
+  root: string,
+  meaning: string,
+): AdministratorCheck {
+  return {
+    caller: 'member',
+    async check({ fields, peer, route }) {
+      const grant = decodeGrant(fieldValue(fields, 'authorization'), Date.now())
+      requireHolder(grant, access.network, peer)
+      const signer = grant.name === allSites && grant.root === root ? signerOf(grant) : undefined
+      if (signer === undefined)
+        throw new Fault('access/denied', 'the grant is for another purpose, or has no valid signature')
+      await access.caughtUp()
+      if (route.method === 'POST' && refusalFor(network, signer) === undefined) await access.confirmRights()
+      const refusal = refusalFor(network, signer)
+      if (refusal === undefined) return
+      throw new Fault('access/denied', refusal, {
+        meaning,
+        hint: 'Ask one that `inxt network members` lists, or run the command with sudo on a server of the network.',
+      })
+    },
+  }
+}
+
+/** A network that is not converted has no roles, and only its edges administer it. */
+function refusalFor(network: Network, account: string): string | undefined {
+  const team = network.team()
+  if (team.rosterOf(account) !== undefined)
+    return refusalOf(team, account, 'administer', { owner: account }, Date.now())
+  return network.registered().some(({ owner }) => owner === account) ? undefined : `${account} is not an edge`
+}
