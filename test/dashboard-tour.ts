@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
 import { projectRoot, until } from './e2e/devnet.ts'
-import { confirm, errorCodeOf, expectAccessible, expectSmall, publishFrom, visit } from './e2e/owner-pages.ts'
+import { confirm, errorCodeOf, expectAccessible, expectSmall, inspect, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
 import { fetchSite } from './e2e/reader.ts'
 import { removeFolder } from './remove-folder.ts'
 import { toolsMissing } from './tools.ts'
@@ -101,23 +101,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     request: Parameters<typeof errorCodeOf>[2],
   ): Promise<string | undefined> =>
     errorCodeOf(page.url(), await page.evaluate<string>("sessionStorage['inxt-token']"), request)
-
-  /** With SCREENSHOTS=FOLDER, the tour leaves pictures of all pages there. */
-  async function inspect(page: Page, name: string): Promise<void> {
-    await expectAccessible(page)
-    const pictures = process.env['SCREENSHOTS']
-    if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true })
-  }
-
-  async function inspectWithPhone(page: Page, name: string): Promise<void> {
-    const size = page.viewportSize()!
-    await inspect(page, name)
-    await page.setViewportSize({ width: 375, height: 720 })
-    await inspect(page, `${name}-phone`)
-    const parts = "[...document.querySelectorAll('html, section, dialog')]"
-    assert.ok(await page.evaluate(`${parts}.every(one => one.scrollWidth <= one.clientWidth)`), name)
-    await page.setViewportSize(size)
-  }
 
   const click = (name: string) => owner.getByRole('button', { name, exact: true }).click()
   const statusAt = async (path: string, headers = {}): Promise<number> =>
@@ -359,7 +342,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   })
 
   test('every page is accessible, and fits on a phone', async () => {
-    const parts = 'overview versions traffic logs rules domains dns secrets values services settings publish'
+    const parts = 'overview versions traffic logs rules domains dns secrets values databases objects services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
     const size = owner.viewportSize()!
     // The README shows the overview of this version.
@@ -367,7 +350,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await publishFrom(owner, join(folder, 'site'), 'shop', 'Add the winter offers')
     for (let i = 0; i < 40; i++) await textAt('shop')
     await owner.locator('.toast').waitFor({ state: 'hidden' })
-    for (const place of ['sites', 'sites/_new', ...ofSites, 'network', `network/${edge.address}`]) {
+    for (const place of ['sites', 'sites/_new', ...ofSites, 'monitoring', 'network', `network/${edge.address}`]) {
       const page = place.startsWith('sites') ? owner : operator
       await visit(page, place)
       await page.getByRole('heading', { level: 1 }).waitFor()

@@ -10,6 +10,7 @@ const suites = [
   'upgrade -- --from 49330af7',
   'upgrade:team',
   'dashboard',
+  'test:team-dashboard',
   'rights',
   'test:sign-in',
   'test:recipes',

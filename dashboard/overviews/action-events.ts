@@ -22,6 +22,9 @@ export const consentMethod = 'inxt_consent'
 /** The page signs the parameter, a digest, with the member's key. */
 export const signMethod = 'inxt_signDigest'
 
+/** An object travels in base64, within one request or event. */
+export const objectBytesMax = 5_000_000
+
 /** `lines` are those of a log. The last event is a result or an error. */
 export type ActionEvent =
   | { readonly progress: ProgressEvent }

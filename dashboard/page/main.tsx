@@ -16,12 +16,14 @@ import { Sites } from './sites/sites.tsx'
 import { History } from './team/history.tsx'
 import { Keys } from './team/keys.tsx'
 import { Members } from './team/members.tsx'
+import { Monitoring } from './team/monitoring.tsx'
 import { SignedIn, SignInPage, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
 const titles = {
   sites: 'Sites',
   network: 'Network',
+  monitoring: 'Monitoring',
   members: 'Members',
   keys: 'Keys',
   history: 'History',
@@ -35,7 +37,7 @@ function pagesOf(network: NetworkState | undefined): PageName[] {
   const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
   if (network === undefined) return first
   return first.concat(
-    network.isPrivate ? (isSite ? [] : ['members', 'keys', 'history']) : ['spending', 'earnings'],
+    network.isPrivate ? (isSite ? [] : ['monitoring', 'members', 'keys', 'history']) : ['spending', 'earnings'],
   )
 }
 
@@ -43,7 +45,7 @@ function Content({ page, below }: { readonly page: PageName; readonly below: rea
   if (page === 'spending') return <Spending />
   if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
-  const pages = { sites: <Sites route={below} />, members: <Members />, keys: <Keys />, history: <History /> }
+  const pages = { sites: <Sites route={below} />, monitoring: <Monitoring />, members: <Members />, keys: <Keys />, history: <History /> }
   return <SignedIn>{pages[page]}</SignedIn>
 }
 

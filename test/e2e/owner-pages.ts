@@ -1,6 +1,7 @@
 // What owners of sites and operators of edges do on the pages of the dashboard, with a wallet of their own.
 
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import type { OperationName } from '../../dashboard/server/operations/all-operations.ts'
@@ -119,3 +120,21 @@ export async function collectEarnings(page: Page, visit: () => Promise<unknown>)
     return undefined
   })
 }
+
+/** With SCREENSHOTS=FOLDER, leaves a picture of the page there. */
+export async function inspect(page: Page, name: string): Promise<void> {
+  await expectAccessible(page)
+  const pictures = process.env['SCREENSHOTS']
+  if (pictures) await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true })
+}
+
+export async function inspectWithPhone(page: Page, name: string): Promise<void> {
+  const size = page.viewportSize()!
+  await inspect(page, name)
+  await page.setViewportSize({ width: 375, height: 720 })
+  await inspect(page, `${name}-phone`)
+  const parts = "[...document.querySelectorAll('html, section, dialog')]"
+  assert.ok(await page.evaluate(`${parts}.every(one => one.scrollWidth <= one.clientWidth)`), name)
+  await page.setViewportSize(size)
+}
+

@@ -1,7 +1,7 @@
 // A private network on loopback addresses, set up by its commands. Each person has a folder of settings.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { openChainFor } from '../../cli/open-chain.ts'
@@ -31,6 +31,10 @@ export interface TeamNetwork {
   run(person: string, line: string): Promise<Ran>
   /** Returns the JSON output of a command, which must succeed. */
   json<T>(person: string, line: string): Promise<T>
+  pidOf(edge: TeamEdge): number
+  kill(edge: TeamEdge): Promise<void>
+  /** Starts a killed edge again. */
+  restart(edge: TeamEdge): Promise<void>
   /** Sends a change with the key of the sequencer. */
   change(change: TeamChange): Promise<void>
 }
@@ -70,6 +74,7 @@ export async function startTeamNetwork(
     assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
     return JSON.parse(stdout)
   }
+  const processes = new Map<TeamEdge, ChildProcess>()
   async function start(command: string, edge: TeamEdge): Promise<string> {
     const { address, dnsPort, httpPort, overlayPort, redisPort, data } = edge
     const ports = { dns: dnsPort, http: httpPort, overlay: overlayPort, admin: 0, redis: redisPort }
@@ -78,13 +83,17 @@ export async function startTeamNetwork(
     settings.push(`--set domains.roots=${rootAddress}`)
     settings.push(...(own[edges.indexOf(edge)] ?? []).map(setting => `--set ${setting}`))
     const line = `${command} --address ${address} --listen ${address} --data ${data} --foreground ${settings.join(' ')}`
-    const child = spawn('env', wordsOf('server', line), { stdio: ['ignore', 'pipe', 'pipe'] })
+    return launch(line, edge)
+  }
+  async function launch(command: string, edge: TeamEdge, ready = /the edge serves/): Promise<string> {
+    const child = spawn('env', wordsOf('server', command), { stdio: ['ignore', 'pipe', 'pipe'] })
+    processes.set(edge, child)
     const ended = once(child, 'exit')
     stack.defer(async () => void (child.kill('SIGKILL') && (await ended)))
     let output = ''
     for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
-    const hasReported = async () => /the edge serves/.test(output) || child.exitCode !== null || undefined
-    await until(`${address} serves`, 120_000, hasReported).catch(error => assert.fail(`${error}\n${output}`))
+    const hasReported = async () => ready.test(output) || child.exitCode !== null || undefined
+    await until(`${edge.address} serves`, 120_000, hasReported).catch(error => assert.fail(`${error}\n${output}`))
     assert.equal(child.exitCode, null, output)
     return until('the invitations', 10_000, async () =>
       command.startsWith('edge') || /(inxt1_\S+\s.*){2}/s.test(output) ? output : undefined,
@@ -96,5 +105,14 @@ export async function startTeamNetwork(
   for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
   const chain = stack.use(await openChainFor({ data: edges[0]!.data }))
   const change = async (one: TeamChange) => void (await (await chain.openWallet()).send(teamCall(one)))
-  return { suffix, folder, edges, rootAddress, invitation: invitation!, run, json, change }
+  return { suffix, folder, edges, rootAddress, invitation: invitation!, run, json, change,
+    pidOf: edge => processes.get(edge)!.pid!,
+    async kill(edge) {
+      processes.get(edge)!.kill('SIGKILL')
+      await once(processes.get(edge)!, 'exit')
+    },
+    async restart(edge) {
+      await launch(`edge --data ${edge.data} --config ${join(edge.data, 'edge.json')}`, edge, /edge serves/)
+    },
+  }
 }

@@ -8,6 +8,8 @@ import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Retry } from '../controls/states.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { Databases } from './databases.tsx'
+import { Objects } from './objects.tsx'
 import { Domains } from './domains.tsx'
 import { Logs } from './logs.tsx'
 import { NewSite } from './new-site.tsx'
@@ -40,6 +42,8 @@ const parts = {
   origin: ['Origin and cache', Origin],
   secrets: ['Secrets and keys', Secrets],
   values: ['Stored values', Values],
+  databases: ['Databases', Databases],
+  objects: ['Objects', Objects],
   services: ['Apps and services', Services],
   settings: ['Settings', Settings],
   publish: ['Publish', NewVersion],
@@ -53,6 +57,8 @@ const partNeeds: Partial<Record<PartName, SiteAction>> = {
   rules: 'logs',
   secrets: 'secretNames',
   values: 'values',
+  databases: 'values',
+  objects: 'values',
   settings: 'publish',
   publish: 'publish',
 }

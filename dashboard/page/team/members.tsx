@@ -87,7 +87,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         },
         ...(!isTeam && { server }),
       })}
-      done={({ invitation, role }) => (
+      done={({ invitation, role, link }) => (
         <>
           <p>
             Keep it secret. It is not shown again. The guest{' '}
@@ -95,6 +95,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
             <code>{role === 'edge' ? 'sudo inxt edge' : 'inxt network'} join INVITATION</code>.
           </p>
           <Copyable text={invitation} />
+{link && <><p>A guest with only a browser opens this link instead:</p><Copyable text={link} /></>}
         </>
       )}
     >

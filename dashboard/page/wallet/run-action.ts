@@ -4,7 +4,7 @@ import type { ProgressEvent } from '../../../client/progress.ts'
 import type { Question } from '../../../client/question.ts'
 import { type ActionEvent, consentMethod, signMethod, type WalletRequest } from '../../overviews/action-events.ts'
 import { posting, request, send } from '../api.ts'
-import { signDigest } from '../key-signatures.ts'
+import { signDigest } from '../../overviews/key-signatures.ts'
 import { type BrowserWallet, walletError } from './browser-wallets.ts'
 import { readSession } from './session.ts'
 

@@ -5,10 +5,12 @@ import { domainOperations } from './domains.ts'
 import { edgeOperations } from './edges.ts'
 import { keyOperations } from './keys.ts'
 import { memberOperations } from './members.ts'
+import { monitoringOperations } from './monitoring.ts'
 import type { Operation } from './operation.ts'
 import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
+import { storageOperations } from './storage.ts'
 
 export const operations = {
   ...keyOperations,
@@ -17,6 +19,8 @@ export const operations = {
   ...siteOperations,
   ...ruleOperations,
   ...domainOperations,
+  ...storageOperations,
+  ...monitoringOperations,
   ...edgeOperations,
 } satisfies Record<string, Operation>
 

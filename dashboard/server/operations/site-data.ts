@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { listedKeysMax } from '../../../base/api/values.ts'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
+import { controlApplication } from '../../../client/applications/order-services.ts'
 import { readApplication } from '../../../client/applications/read-application.ts'
 import { scaleApplication } from '../../../client/applications/scale-application.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
@@ -60,6 +61,10 @@ export const siteDataOperations = {
   'app.status': operation({
     input: { site },
     run: (input, { request }) => readApplication(request.network, input.site),
+  }),
+  'app.restart': operation({
+    input: { site },
+    run: (input, { request }) => controlApplication({ ...input, ...request, action: 'restart' }),
   }),
   'app.scale': operation({
     input: { site, count: number },

@@ -2,9 +2,9 @@
 
 import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import { concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
-import { hexOf } from './format-text.ts'
+import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 
+const hexOf = (bytes: Uint8Array): string => `0x${bytesToHex(bytes)}`
 const bytesOf = (hex: string): Uint8Array => hexToBytes(hex.slice(2))
 
 export function addressOf(privateKey: string): string {

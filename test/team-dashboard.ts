@@ -1,0 +1,283 @@
+// `npm run test:team-dashboard`: a colleague with only Chromium works at https://SUFFIX/, on one server and on three.
+// Each connection of the browser goes to the next edge. With SCREENSHOTS=FOLDER, pictures of the pages stay there.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { globSync, readFileSync } from 'node:fs'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer as createHttpServer } from 'node:http'
+import { type AddressInfo, connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream'
+import { after, afterEach, before, describe, test } from 'node:test'
+import { type Browser, chromium, type Page } from 'playwright-core'
+import { writeSchedule } from '../daemon/backup/schedule.ts'
+import { until } from './e2e/devnet.ts'
+import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
+import { fetchSite } from './e2e/reader.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './e2e/team-network.ts'
+import { toolsMissing } from './tools.ts'
+import { useBuild } from './use-build.ts'
+
+const address = 'https://cdn.test'
+const tlsPort = 18_443
+
+/** Sends a request from a page, with its sign-in if it has one. Returns the status and the text. */
+function ask(page: Page, path: string, body?: object): Promise<string> {
+  const init = JSON.stringify(body ? { method: 'POST', body: JSON.stringify(body) } : {})
+  return page.evaluate(`(async () => {
+    const [token, home] = [sessionStorage['inxt-token'], sessionStorage['inxt-home']]
+    const headers = token ? { authorization: 'Bearer ' + token, 'inxt-home-edge': home } : {}
+    const response = await fetch('${path}', { ...${init}, headers })
+    return response.status + ' ' + await response.text()
+  })()`)
+}
+
+for (const count of [1, 3])
+  describe(`the address of a team with ${count === 1 ? 'one server' : 'three servers'}`, { skip: toolsMissing('chromium') }, () => {
+    const stack = new AsyncDisposableStack()
+    const [problems, sent]: [string[], string[]] = [[], []]
+    let network: TeamNetwork
+    let serving: readonly TeamEdge[]
+    let browser: Browser
+    let page: Page
+
+    async function openBrowser(url: string): Promise<Page> {
+      const context = await browser.newContext({ ignoreHTTPSErrors: true, reducedMotion: 'reduce' })
+      context.setDefaultTimeout(60_000)
+      context.on('weberror', error => problems.push(error.error().message))
+      context.on('request', one => sent.push(JSON.stringify([one.url(), one.headers(), one.postData()])))
+      const opened = await context.newPage()
+      await opened.goto(url)
+      return opened
+    }
+
+    before(async () => {
+      useBuild()
+      const settings = ['certificates.authority=local', `http.tlsPort=${tlsPort}`, 'origin.privateNetworks=127.0.0.1/32']
+      network = await startTeamNetwork(count, stack, Array(count).fill(settings))
+      serving = network.edges
+      let connections = 0
+      const front = createServer(socket =>
+        pipeline(socket, connect(tlsPort, serving[connections++ % serving.length]!.address), socket, () => {}),
+      )
+      await once(stack.use(front).listen(0, '127.0.0.1'), 'listening')
+      const rules = `MAP *cdn.test 127.0.0.1:${(front.address() as AddressInfo).port}, MAP * ~NOTFOUND`
+      // With HTTP/2, all requests would share the connection to one edge.
+      const args = ['--no-sandbox', '--no-proxy-server', `--host-resolver-rules=${rules}`, ...(count > 1 ? ['--disable-http2'] : [])]
+      browser = stack.use(await chromium.launch({ executablePath: '/usr/bin/chromium', args }))
+      page = await openBrowser(address)
+    })
+    after(() => stack.disposeAsync())
+    afterEach(async () => {
+      for (const text of await page.getByRole('alert').allTextContents()) console.log(`the page says: ${text}`)
+    })
+
+    const click = (name: string, on = page) => on.getByRole('button', { name, exact: true }).last().click()
+    const onServer = <T>(line: string) => network.json<T>('server', `${line} --data ${network.edges[0]!.data}`)
+    const inspect = (name: string) => inspectWithPhone(page, `team-${count}-${name}`)
+
+    function hasDashboard(edge: TeamEdge): boolean {
+      const children = globSync(`/proc/${network.pidOf(edge)}/task/*/children`).flatMap(file => readFileSync(file, 'utf8').match(/\d+/g) ?? [])
+      return globSync(children.map(pid => `/proc/${pid}/cmdline`)).some(file => readFileSync(file, 'utf8').includes('team-main'))
+    }
+
+    async function joinAs(guest: Page, name: string): Promise<void> {
+      await guest.getByLabel('Your name').fill(name)
+      await click('Join', guest)
+    }
+
+    async function publish(text: string): Promise<void> {
+      const folder = join(network.folder, 'site')
+      await mkdir(folder, { recursive: true })
+      await writeFile(join(folder, 'index.html'), text)
+      await publishFrom(page, folder, 'shop')
+      for (const edge of serving) assert.equal(`${(await fetchSite(edge, 'shop.cdn.test', '/')).body}`, text)
+    }
+
+    async function expectOutside(stranger: Page): Promise<void> {
+      await stranger.getByRole('heading', { name: 'Sign in to cdn.test' }).waitFor()
+      for (const path of 'network why site?name=shop sites site-page publications domain account visitor local-wallet'.split(' '))
+        assert.match(await ask(stranger, `/${path}`), /^403 .*wallet\/refused/, path)
+      for (const path of 'sign-in/local sign-in/member folder plan wallet do/join do/site do/operation'.split(' '))
+        assert.match(await ask(stranger, `/${path}`, {}), /^403 .*wallet\/refused/, path)
+    }
+
+    test('a visitor gets only the sign-in page, which starts no process', async () => {
+      await expectOutside(page)
+      await expectSmall(page)
+      await inspect('sign-in')
+      assert.ok(!network.edges.some(hasDashboard))
+    })
+
+    test('a link admits one colleague, who publishes', async () => {
+      const made = await onServer<{ link: string }>('network invite administrator')
+      const link = made.link.replace(`:${tlsPort}`, '')
+      await page.goto(link)
+      await joinAs(page, 'first')
+      await page.getByRole('heading', { name: 'Publish your first site' }).waitFor()
+      assert.equal(page.url(), `${address}/#sites`)
+      await publish('one')
+      assert.equal(network.edges.filter(hasDashboard).length, 1)
+    })
+
+    test('an edge that dies or restarts costs no sign-in', async () => {
+      const home = network.edges.find(hasDashboard)!
+      await network.kill(home)
+      if (count > 1) {
+        serving = network.edges.filter(edge => edge !== home)
+        await page.reload()
+        await visit(page, 'members')
+        await page.getByText('(you)').waitFor()
+      }
+      await network.restart(home)
+      serving = network.edges
+      await visit(page, 'network')
+      await page.getByText(`${count} of ${count}`, { exact: true }).waitFor()
+      await publish('two')
+    })
+
+    test('the colleague signs in another day, and in another browser with the key file', async () => {
+      await page.close()
+      page = await page.context().newPage()
+      await page.goto(address)
+      await click('Use the key of this browser')
+      const [file] = await Promise.all([page.waitForEvent('download'), click('Download the key')])
+      await using other = await openBrowser(address)
+      await other.locator('input[type=file]').setInputFiles(await file.path())
+      await other.getByRole('heading', { name: 'shop' }).waitFor()
+      await click('Sign out', other)
+      await expectOutside(other)
+    })
+
+    test('even an administrator gets no file or key of the server', async () => {
+      const server = network.edges.find(hasDashboard)!.address
+      for (const [name, input] of Object.entries({
+        'deny.list': { server },
+        'sequencer.invite': { server, role: 'edge' },
+        'service.remove': { name: 'a', under: 'shop', type: 'http' },
+      }))
+        assert.match(await ask(page, '/do/operation', { name, input }), /access\/denied/, name)
+      for (const path of ['/local-wallet', '/account']) assert.match(await ask(page, path), /^403 .*access\/denied/)
+      for (const path of ['/sign-in/local', '/sign-in/member']) assert.match(await ask(page, path, {}), /^403 .*access\/denied/)
+    })
+
+    test('a site cannot read, plant or use a sign-in', async () => {
+      const storage = 'JSON.stringify([localStorage, sessionStorage])'
+      const stored = await page.evaluate<string>(storage)
+      const token = await page.evaluate<string>("sessionStorage['inxt-token']")
+      await using site = await page.context().newPage()
+      await site.goto('https://shop.cdn.test/')
+      assert.deepEqual([await site.evaluate(storage), await page.context().cookies()], ['[{},{}]', []])
+      await site.evaluate(`window.heard = []
+        const tabs = new BroadcastChannel('inxt-session')
+        tabs.onmessage = onmessage = ({ data }) => heard.push(data)
+        for (const word of ['wanted', 'ended']) tabs.postMessage(word)`)
+      const [popup] = await Promise.all([page.context().waitForEvent('page'), site.evaluate(`void (window.popup = open('${address}'))`)])
+      await popup.getByRole('button', { name: 'Sign out' }).waitFor()
+      assert.equal(await site.evaluate('popup.closed'), true, 'the site has lost its handle')
+      await popup.close()
+      await site.evaluate(`new Promise(onload =>
+        document.body.append(Object.assign(document.createElement('iframe'), { src: '${address}', onload })))`)
+      assert.equal(await site.frames()[1]!.locator('script[src="/main.js"]').count(), 0)
+      await assert.rejects(site.evaluate(`fetch('${address}/visitor', { headers: { authorization: 'Bearer ${token}' } })`))
+      await assert.rejects(site.evaluate(`fetch('${address}/sign-out', { method: 'POST', mode: 'no-cors', credentials: 'include' })`))
+      assert.deepEqual(await site.evaluate('heard'), [])
+      assert.equal(await page.evaluate(storage), stored)
+      assert.match(await ask(page, '/visitor'), /^200/)
+
+      // The author of a site has a valid token of their own.
+      await using reader = await openBrowser('https://shop.cdn.test/')
+      await reader.evaluate(`document.cookie = 'inxt-token=${token}; domain=cdn.test'
+        localStorage['inxt-token'] = sessionStorage['inxt-token'] = '${token}'`)
+      await reader.goto(`${address}/?code=${token}`)
+      await expectOutside(reader)
+    })
+
+    test('queries and restores a database, and stores, reads and deletes objects', async () => {
+      const [script, file] = [join(network.folder, 'orders.sql'), join(network.folder, 'invoice.pdf')]
+      for (const sql of [
+        "CREATE TABLE orders (id, item, note, scan); INSERT INTO orders VALUES (1, 'Teapot', NULL, x'0102');",
+        "INSERT INTO orders VALUES (2, 'Kettle', '<b>Deliver to the back door, not before noon</b>', NULL);",
+      ]) {
+        await writeFile(script, sql)
+        await onServer(`db import ${script} shop --database orders`)
+      }
+      await visit(page, 'sites/shop/databases')
+      await click('Run')
+      await page.getByRole('cell', { name: 'CREATE TABLE orders' }).waitFor()
+      await page.getByLabel('SQL').fill('SELECT * FROM orders')
+      await click('Run')
+      await page.getByRole('cell', { name: '<b>Deliver' }).waitFor()
+      await inspect('databases')
+      await page.getByTitle('Restore orders').first().click()
+      await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click()
+      await click('Yes, continue')
+      await page.getByText('The database is restored.').waitFor()
+      await click('Run')
+      await page.getByText('1 row returned').waitFor()
+
+      const bytes = Buffer.alloc(3_000_000, 'ä\0')
+      await writeFile(file, bytes)
+      await visit(page, 'sites/shop/objects')
+      for (const bucket of ['files', 'files-old']) {
+        await click('Upload')
+        await page.locator('input[type=file]').setInputFiles(file)
+        await page.getByRole('dialog').getByLabel('Bucket').fill(bucket)
+        await click('Upload')
+        await page.getByRole('option', { name: bucket, exact: true }).waitFor({ state: 'attached' })
+      }
+      const [download] = await Promise.all([page.waitForEvent('download'), click('Download')])
+      assert.ok(bytes.equals(await readFile(await download.path())))
+      assert.equal(await page.getByRole('option').count(), 2)
+      await inspect('objects')
+      await confirm(page, 'Delete', {}, 'Delete')
+      await page.getByRole('option').nth(1).waitFor({ state: 'detached' })
+    })
+
+    test('sets a webhook, and shows the backups', async t => {
+      const schedule = { folder: '/backups', period: 'daily', keep: 7, hasContent: true, command: '' } as const
+      await writeSchedule(network.edges[0]!.data, { ...schedule, succeededAt: Date.now() })
+      let messages = 0
+      const receiver = createHttpServer((_, response) => response.end(`${++messages}`))
+      await once(receiver.listen(0, '127.0.0.1'), 'listening')
+      t.after(() => receiver.close().closeAllConnections())
+      const origin = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`
+      const isReported = async () => (await ask(page, '/do/operation', { name: 'backup.list', input: {} })).includes('current') || undefined
+      await until('the edge reports its backup', 30_000, isReported)
+      await visit(page, 'monitoring')
+      await page.getByTitle('Set the webhook').click()
+      await page.getByLabel('URL').fill(`${origin}/secret`)
+      await click('Save')
+      await page.getByRole('cell', { name: origin, exact: true }).waitFor()
+      assert.ok(messages > 0)
+      assert.equal(await page.getByText('Not scheduled').count(), count - 1)
+      await inspect('monitoring')
+    })
+
+    test("a viewer's link works once, gives only that role, and ends with the removal", async () => {
+      await visit(page, 'members')
+      await click('Invite')
+      await page.getByRole('dialog').getByLabel('Role').selectOption('viewer')
+      await click('Make the invitation')
+      const link = (await page.getByText('/#join/').textContent())!.replace(`:${tlsPort}`, '')
+      await inspect('invitation')
+      await using viewer = await openBrowser(link)
+      await joinAs(viewer, 'second')
+      await viewer.getByRole('heading', { name: 'shop' }).waitFor()
+      assert.match(await ask(viewer, '/folder', {}), /^403 /)
+      for (const name of ['database.list', 'bucket.list', 'app.restart'])
+        assert.match(await ask(viewer, '/do/operation', { name, input: { site: 'shop' } }), /access\/denied/, name)
+      await using late = await openBrowser(link)
+      await joinAs(late, 'third')
+      await late.getByRole('alert').getByText('used up').waitFor()
+      await onServer('network remove second --yes')
+      await expectOutside(viewer)
+    })
+
+    test('no request has contained the key', async () => {
+      const key = await page.evaluate<string>("sessionStorage['inxt-key']")
+      assert.ok(sent.some(text => text.includes('signature')))
+      assert.deepEqual([sent.filter(text => text.includes(key.slice(2))), problems], [[], []])
+    })
+  })
