@@ -378,7 +378,8 @@ async function openNaming(
   })
   const privacy = openPrivacy({
     siteBytesMax: context.settings['content.siteBytesMax'],
-    isPrivate,
+    builtIn: chain.builtIn,
+    logs: domains.logs,
     network,
     access,
     content,

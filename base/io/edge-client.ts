@@ -1,5 +1,6 @@
 // The client of the edge's HTTP API: it sends the request of a row (base/api/route.ts), and checks the response.
 
+import { proofHeaders } from './key-proofs.ts'
 import { createConnection } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
@@ -57,6 +58,7 @@ export async function callEdge<R extends JsonRoute>(
     method: route.method,
     target: targetOf(route, call),
     headers: {
+      ...(await proofHeaders(edge)),
       ...(authorization !== undefined && { authorization }),
       ...(isJson && { 'content-type': 'application/json' }),
     },

@@ -2,6 +2,8 @@
 //
 // Like an SSH agent, the process offers all its keys, and one valid key is enough. A proof permits only reading.
 
+import type { EdgePlace } from './pinned/dial.ts'
+import { keyText, processKey } from './pinned/key-certificate.ts'
 import { withoutFault } from '../fault.ts'
 import { textToSign } from '../signed-texts.ts'
 
@@ -30,7 +32,9 @@ export function withdrawKeys(ids: Iterable<string> = offered.keys()): void {
 }
 
 /** Never add these headers to a request that is relayed for somebody else. */
-export async function proofHeaders(holder: string): Promise<Record<string, string>> {
+export async function proofHeaders({ peerKey, ownKey }: Pick<EdgePlace, 'peerKey' | 'ownKey'>): Promise<Record<string, string>> {
+  if (peerKey === undefined || offered.size === 0) return {}
+  const holder = keyText(ownKey ?? processKey())
   // The oldest keys always stay, because one of them is an edge's own.
   const keys = [...offered.values()].toSpliced(2, Math.max(0, offered.size - proofsMax))
   for (const { sign, proofs } of keys)

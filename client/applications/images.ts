@@ -181,7 +181,7 @@ async function refuseEnvFile(tool: string, context: string, recipe: string): Pro
   if (ignored.ignores('.env')) return
   throw new Fault(
     'input/invalid',
-    `the image would contain ${join(context, '.env')}, and everybody can read images`,
+    `the image would contain ${join(context, '.env')}, and images are not encrypted`,
     {
       hint: 'Add the line .env to .dockerignore, or write x-inxt: { private-images: true }.',
     },

@@ -1,5 +1,6 @@
 // Reads single blocks from edges, which are not trusted: a block counts only if it has the requested hash.
 
+import { proofHeaders } from '../../base/io/key-proofs.ts'
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
@@ -22,7 +23,7 @@ export interface BlockReader extends Disposable {
 const connectionsMax = 8
 const totalMs = 20_000
 
-/** Without `chain`, a team sends only the blocks of public versions and of zones. */
+/** Without `chain`, a team sends only the blocks of public versions, zones and applications. */
 export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain): BlockReader {
   const client = createHttpClient({ connectionsMax })
   const send = withChannelFallback(client)
@@ -33,7 +34,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
     cid: CID,
   ): Promise<Uint8Array | 'refused' | 'lacking' | undefined> => {
     const url = `${edgeOrigin(edge)}/ipfs/${formatCid(cid)}?format=raw`
-    const request = { bytesMax: blockBytesMax, totalMs }
+    const request = { bytesMax: blockBytesMax, totalMs, headers: await proofHeaders(edge) }
     const answer = await send(url, request, () => chain && wayAsMember(chain, edge)).catch(() => undefined)
     if (answer === undefined) return undefined
     if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body

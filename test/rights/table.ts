@@ -246,6 +246,7 @@ export const rights: readonly Right[] = [
       { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not take the trial/ },
       'network notify show',
       'network notify remove',
+      'network require-keys --yes',
     ],
     protocols: ['invitation'],
   },
@@ -253,7 +254,7 @@ export const rights: readonly Right[] = [
 
 /** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
 export const otherCommands = {
-  'Anybody can read this.': [
+  'Every member and valid key can read this.': [
     'sites',
     'domain check',
     'domain dns list',

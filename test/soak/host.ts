@@ -75,6 +75,11 @@ export class Host {
     return callEdge({ address: this.address, httpPort: 80 }, edgeApi.status, { timeoutMs: 10_000 })
   }
 
+  /** Also has the stored versions, which a stranger does not see. */
+  async ownStatus(): Promise<EdgeStatus> {
+    return JSON.parse((await this.run(`curl -sm 10 http://${this.address}/inxt/status`)).stdout)
+  }
+
   /** Gives the machine an address that no machine has had. Call it while the power is off. */
   renumber(): void {
     this.address = this.#premises.bed.renumber(this.machine)

@@ -67,7 +67,7 @@ export class Reader {
       return this.#report(new Violation(1, `without a fault, a reader of ${host} got the replaced ${found}`))
     }
     for (const edge of this.#network.edges) {
-      const status = await edge.status().catch(() => undefined)
+      const status = await edge.ownStatus().catch(() => undefined)
       if (status?.content.holds.includes(root) && this.#troubles.hasSpared(edge, startedAt - returnMs))
         return this.#report(
           new Violation(2, `a reader of ${host} got ${found}, although ${edge} has the site`),

@@ -1,5 +1,7 @@
 // The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
 
+import { keyFileIn } from './server-files.ts'
+import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-keys.ts'
 import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -70,6 +72,7 @@ export async function reportSetup(
 ): Promise<void> {
   const { suffix } = addresses
   const own = ownEndpoint(settings)
+  await offerWalletFile(addresses, keyFileIn(paths.data))
   const records = isRunning ? await recordChangesAt(settings, addresses) : undefined
   if (offer?.diskBytes === 0) printWarning(`this machine refuses applications with volumes. ${volumesHint}`)
   if (json) {

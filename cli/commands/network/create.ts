@@ -56,6 +56,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
   const changes: TeamChange[] = [
     { kind: 'founded', administrators: [] },
+    { kind: 'keysRequired' },
     { kind: 'invited', key: first.key, role: 'administrator', sites: 'all' },
   ]
   const place = edgePlaceOf(settings, peerKeyOf(key))

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
+import { test } from 'node:test'
+import { fromHex } from '../../base/bytes.ts'
+import { offerKey, proofField, proofHeaders, proofsMax, proofText, withdrawKeys } from '../../base/io/key-proofs.ts'
+import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import { peerIdOf } from '../../overlay/peer-id.ts'
+import { Roster } from '../../registry-contract/names/roster.ts'
+import type { TeamChange } from '../../registry-contract/names/team-change.ts'
+import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
+import { keyAuthor } from '../../resolver/changes/change-key.ts'
+import { type Caller, KeyCheck } from './key-check.ts'
+
+const holder = keyText(processKey())
+const text = proofText(holder)
+let count = 0
+
+function newKey() {
+  const proof = signText(`0x${`${++count}`.padStart(64, '0')}`, text)
+  return { proof, account: signerOfText(text, proof)! }
+}
+
+function callerWith(...proofs: string[]): Caller {
+  return { client: '192.0.2.1', peer: peerIdOf(fromHex(holder)!), fields: [[proofField, proofs.join(',')]] }
+}
+
+function setUp() {
+  const [roster, ada] = [new Roster(), newKey()]
+  const state = { now: 0, open: [] as string[], catchUp() {} }
+  const change = (one: TeamChange) => roster.apply({ kind: 'changed', change: one, by: ada.account, block: 1 })
+  roster.apply({ kind: 'joined', account: ada.account, name: 'ada', block: 1 })
+  change({ kind: 'keysRequired' })
+  const keys = new KeyCheck({
+    roster: () => roster,
+    isEdge: peer => peer === 'edge',
+    delegatesOf: () => state.open,
+    isOpenInvitation: async key => state.open.includes(key),
+    refusalOfDomainKey: ({ id }) => (state.open.includes(id) ? undefined : 'revoked'),
+    catchUp: async () => state.catchUp(),
+    countSignature() {},
+    now: () => state.now,
+  })
+  const outcome = async (...proofs: string[]) => (await keys.refusalOf(callerWith(...proofs)))?.what ?? 'reads'
+  return { roster, ada, state, change, keys, outcome }
+}
+
+test('each kind of key reads until it ends, and is then told why', async () => {
+  const { roster, ada, state, change, outcome } = setUp()
+  const [key, deployKey, invitation] = [newKey(), newKey(), newKey()]
+  const { account: by } = ada
+  change({ kind: 'key', account: key.account, name: 'ci', sites: [], domains: [], scopes: ['purge'], untilAt: 5 })
+  roster.apply({ kind: 'delegated', label: 'shop', account: deployKey.account, by, block: 1 })
+  roster.apply({ kind: 'opened', key: invitation.account, by, block: 1 })
+  state.open = [deployKey.account, invitation.account]
+  for (const { proof } of [ada, key, deployKey, invitation]) assert.equal(await outcome(proof), 'reads')
+  Object.assign(state, { now: 5, open: [] })
+  assert.match(await outcome(key.proof), /the key ci expired/)
+  assert.match(await outcome(deployKey.proof), /the deploy key of shop was revoked/)
+  assert.match(await outcome(newKey().proof, invitation.proof), /is used up/)
+  assert.equal(await outcome(invitation.proof, ada.proof), 'reads')
+  state.open = [deployKey.account, invitation.account]
+  roster.apply({ kind: 'removed', account: by, block: 2 })
+  for (const { proof } of [ada, key, deployKey, invitation]) assert.match(await outcome(proof), /was removed/)
+})
+
+test('a proof counts only on the connection of its holder', async () => {
+  const { ada, keys, outcome } = setUp()
+  const other = peerIdOf(fromHex(keyText(generateKeyPairSync('ed25519').privateKey))!)
+  assert.equal(await outcome(ada.proof), 'reads')
+  for (const peer of [other, undefined]) assert.ok(await keys.isStranger({ ...callerWith(ada.proof), peer }))
+  assert.ok(!(await keys.isStranger({ client: '', fields: [], peer: 'edge' })))
+  for (const proof of ['', '0x', ':::', `0x${'0'.repeat(130)}`, ','.repeat(proofsMax) + ada.proof])
+    assert.match(await outcome(proof), /needs a key/)
+})
+
+test('a new edge is waited for, finishes its own departure, and then reads up to that block', async () => {
+  const { roster, state, keys, outcome } = setUp()
+  const { proof, account } = newKey()
+  state.catchUp = () => roster.apply({ kind: 'joined', account, isEdge: true, block: 2 })
+  assert.equal(await outcome(proof), 'reads')
+  state.catchUp = () => {}
+  roster.apply({ kind: 'removed', account, by: account, block: 7, at: 0 })
+  assert.equal(await outcome(proof), 'reads')
+  state.now = 120_000
+  assert.equal((await keys.refusalOf(callerWith(proof)))?.lastBlock, 7)
+})
+
+test('the key of a domain does not read the records of another one', async () => {
+  const { ada, state, keys, outcome } = setUp()
+  const { by, sign } = keyAuthor(Uint8Array.of(1))
+  const proofOf = async (signed: string) => `${await sign(signed)}:${by}:${ada.account}:a.test`
+  const proof = await proofOf(text)
+  assert.equal(await outcome(proof), 'revoked')
+  state.open = [by]
+  await keys.require(callerWith(proof), 'a.test')
+  await assert.rejects(keys.require(callerWith(proof), 'b.test'), { code: 'access/denied' })
+  assert.match(await outcome(await proofOf('another text')), /needs a key/)
+})
+
+test('a process with many keys offers its first and its newest ones', async t => {
+  t.after(() => withdrawKeys())
+  withdrawKeys()
+  for (let i = 0; i < 40; i++) offerKey(`${i}`, async () => `${i}`)
+  const proofs = (await proofHeaders({ peerKey: holder }))[proofField]!.split(',')
+  assert.deepEqual([proofs.length, proofs[0], proofs.at(-1)], [proofsMax, '0', '39'])
+})
