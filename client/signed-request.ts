@@ -4,6 +4,7 @@ import { Fault } from '../base/fault.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { readWalletAddress } from '../registry-contract/io/wallet/wallet-file.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
+import { PrivateEdges } from './io/private-edges.ts'
 import { openChainOf, type SessionOptions } from './publish/publication-session.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
@@ -26,15 +27,13 @@ export async function withWallet<T>(
   return await use(chain, await chain.openWallet())
 }
 
-/** Opens the encrypted channel to all edges, for grants of the signer. Faults as `withWallet`. */
+/** Opens the private way to all edges, for grants of the signer. Faults as `withWallet`. */
 export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposableStack) {
-  const { network, onWarning = () => {} } = request
+  const { network } = request
   const chain = stack.use(await openChainOf(request, network.edges))
   const wallet = await chain.openWallet()
-  // Loading libp2p takes a third of a second, and most commands that import this file do not need it.
-  const { PrivateEdges } = await import('./io/private-edges.ts')
   const channel = stack.use(await PrivateEdges.open(chain))
-  return { wallet, ...(await channel.wayTo(network.edges, onWarning)) }
+  return { wallet, ...(channel.wayTo(network.edges)) }
 }
 
 /** Needs no passphrase if the wallet file states its address. Faults: wallet/*. */

@@ -4,7 +4,7 @@ import type { JsonRoute } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
 import { valueBytesMax, valuesApi } from '../base/api/values.ts'
 import { Fault } from '../base/fault.ts'
-import { callEdge, type EdgeCall, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import { callEdge, type EdgeCall, type EdgeEndpoint, endpointOf } from '../base/io/edge-client.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
 import { valuesRoot } from '../registry-contract/signed/upload-grant.ts'
 import { askInTurn } from './ask-in-turn.ts'
@@ -43,7 +43,7 @@ export async function openValueAccess(
   let grant = { renewAt: 0, text: '' }
   return {
     name,
-    edges: edges.map(({ addresses: [address = ''], httpPort }) => channel.encrypted({ address, httpPort })),
+    edges: edges.map(edge => channel.encrypted(endpointOf(edge))),
     async authorize() {
       const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
       if (Date.now() > grant.renewAt)

@@ -7,6 +7,7 @@
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
 
+import { ignoreProxy } from '../base/io/https-proxy.ts'
 import { resolve } from 'node:path'
 import { toHex } from '../base/bytes.ts'
 import { realClock } from '../base/io/clock.ts'
@@ -120,6 +121,7 @@ export const handoverMsMax = 60_000
 
 /** Throws the Faults of every part; nothing is left open then. */
 export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptions): Promise<Edge> {
+  ignoreProxy()
   const options = { ...given, folder: resolve(given.folder) }
   const stack = new AsyncDisposableStack()
   const settings = { ...options.settings }

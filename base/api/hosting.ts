@@ -261,13 +261,20 @@ export const hostingApi = defineRoutes({
     method: 'POST',
     path: '/inxt/apps/<name>/sessions',
     summary:
-      'Returns a ticket for one stream on the channel. The grant names its holder and the SHA-256 of the body.',
+      'Returns a ticket for the stream of one session. The grant names its holder and the SHA-256 of the body.',
     caller: 'publisher',
     action: 'command',
     rate: { perS: 2, burst: 20 },
     bytesMax: 64 * 1024,
     body: sessionRequest,
     response: v.object({ ticket: v.string() }),
+  },
+  sessionStream: {
+    method: 'GET',
+    path: '/inxt/sessions/<ticket>',
+    summary: 'Opens the stream of a session. The holder of the ticket proves its key in pinned TLS.',
+    caller: 'anybody',
+    upgrade: 'inxt-session',
   },
 })
 

@@ -155,7 +155,7 @@ export async function requestEdge(
   const isPrivate = options.body?.length || options.headers?.['authorization'] || options.headers?.['cookie']
   if (edge.lacksKey && peerKey === undefined && edge.connect === undefined && isPrivate)
     throw new Error('the key of this edge is unknown, because the registry could not be read')
-  return through.request(url, { ...options, stream: await edge.connect?.() })
+  return through.request(url, { ...options, stream: options.stream ?? (await edge.connect?.()) })
 }
 
 /** False means that the edge has proved its key in a handshake. Fault net/unreachable. */

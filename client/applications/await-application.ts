@@ -86,6 +86,6 @@ async function readLog(name: string, options: SessionOptions) {
   await using chain = await openChainOf(options, edges)
   const wallet = await chain.openWallet()
   await using channel = await PrivateEdges.open(chain)
-  const way = await channel.wayTo(edges, () => {})
+  const way = channel.wayTo(edges)
   return await openFunctionLog({ ...way, wallet, name, now: Date.now, onMissing() {} })()
 }

@@ -1,10 +1,11 @@
 // The owner's private way to a machine that runs an application: signed requests, and sessions with streams.
 
+import { targetOf } from '../../base/api/route.ts'
 import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'
 import { hostingApi, type SessionRequest } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint, isEarlierEdge, upgradeAt } from '../../base/io/edge-client.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { write } from '../../services/hosting/io/write-stream.ts'
 import { encodeFrame, kinds, readFrames, sessionService } from '../../services/hosting/session-frames.ts'
@@ -44,7 +45,7 @@ export async function withMachine<T>(
   request: MachineRequest,
   use: (access: MachineAccess) => Promise<T>,
 ): Promise<T> {
-  const { network, onWarning = () => {} } = request
+  const { network } = request
   const name = await labelOf(request.site)
   await refuseEarly(request, 'command', name)
   const { machines } = await readApplication(network, name)
@@ -61,7 +62,7 @@ export async function withMachine<T>(
   await using chain = await openChainOf(request, network.edges)
   const wallet = await chain.openWallet()
   await using channel = await PrivateEdges.open(chain)
-  const { edges, holder } = await channel.wayTo([found], onWarning)
+  const { edges, holder } = channel.wayTo([found])
   const edge = edges[0]!
   const sign: MachineAccess['sign'] = async fields => {
     const body = { machine: machine.peer, ...fields }
@@ -74,7 +75,10 @@ export async function withMachine<T>(
       params: { name },
       ...(await sign({ task })),
     })
-    const stream = await channel.connect(machine.peer, sessionService, ticket)
+    const route = hostingApi.sessionStream
+    const stream = (await isEarlierEdge(edge))
+ ? await channel.connect(machine.peer, sessionService, ticket)
+ : await upgradeAt(edge, targetOf(route, { params: { ticket } }), route.upgrade)
     const send = async (): Promise<void> => {
       for await (const bytes of input()) await write(stream, encodeFrame(kinds.input, bytes))
       await write(stream, encodeFrame(kinds.inputEnd))

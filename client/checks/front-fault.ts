@@ -1,5 +1,6 @@
 // Finds a proxy that keeps an edge's start page from browsers, before the other edges have reached their verdict.
 
+import { proxyFor } from '../../base/io/https-proxy.ts'
 import { edgeApi, probePath } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -17,6 +18,8 @@ export async function findFrontFault(
   suffix: string,
   host = `${site}.${suffix}`,
 ): Promise<FrontFault | undefined> {
+  // The cache of this machine's own proxy could be taken for the edge's.
+  if (proxyFor(address, 443) !== undefined) return undefined
   const own = await callEdge(edge, edgeApi.probe, { query: { site }, timeoutMs: 2000 }).catch(withoutFault)
   // An edge of release 0.4.0 lacks this route, and would pass the probes to the site.
   if (own?.state !== 'served') return undefined

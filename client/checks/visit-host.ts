@@ -1,7 +1,8 @@
 // Visits a host at one edge as a browser does: the handshake, the certificate, and the start page.
 
 import type { X509Certificate } from 'node:crypto'
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
+import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -40,7 +41,7 @@ export async function visitHost(
   const request = async (stream?: TLSSocket) => {
     const startedAt = performance.now()
     const limits = { stream, totalMs, connectMs }
-    const page = await requestStartPage({ ...edge, address }, host, '/', '', limits)
+    const page = await requestStartPage({ ...edge, address, peerKey: undefined }, host, '/', '', limits)
     return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }
@@ -79,32 +80,22 @@ export async function usesLocalAuthority(address: string, port: number): Promise
   return hasLocalIssuer({ issuer })
 }
 
-function shakeHands(
+async function shakeHands(
   servername: string,
   host: string,
   port: number,
 ): Promise<TLSSocket | { why: string; isConnected: boolean }> {
-  return new Promise(resolve => {
+  let isConnected = false
+  try {
+    const socket = await openTcp(host, port, AbortSignal.timeout(connectMs))
+    isConnected = true
     // The certificate is judged afterwards, so that the result can say what is wrong with it.
-    const socket = connect({ host, port, servername, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false })
-    let isConnected = false
-    const fail = (why: string): void => {
-      clearTimeout(timer)
-      socket.destroy()
-      resolve({ why, isConnected })
-    }
-    let timer = setTimeout(fail, connectMs, 'no answer')
-    socket.on('error', ({ code = 'the connection ended' }: NodeJS.ErrnoException) => fail(code))
-    socket.once('connect', () => {
-      isConnected = true
-      clearTimeout(timer)
-      timer = setTimeout(fail, handshakeMs, 'the handshake did not end')
-    })
-    socket.once('secureConnect', () => {
-      clearTimeout(timer)
-      resolve(socket)
-    })
-  })
+    const options = { host, servername, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }
+    return await startTls(socket, options, AbortSignal.timeout(handshakeMs))
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    return { why: code ?? message, isConnected }
+  }
 }
 
 const orderHint = 'Edges order it again by themselves. `inxt status` shows why their last order failed.'

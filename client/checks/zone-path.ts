@@ -1,9 +1,8 @@
 // Takes a resolver's path to one zone: the parent's delegation, every name server, DNSSEC, and the CAA records.
 
-import { domainApi } from '../../base/api/domains.ts'
-import { fromHex } from '../../base/bytes.ts'
+import { parentFromEdge } from '../io/edge-dns.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
@@ -99,12 +98,7 @@ export class ZonePath implements Disposable {
       : ({ kind: 'unclear', why: 'no root server answers' } as const)
     this.#reachesRoots ??= own.kind !== 'unclear'
     const edge = own.kind === 'unclear' ? await helper : undefined
-    const call = { params: { domain: zone }, timeoutMs: lookupMs }
-    const told = edge && (await callEdge(edge, domainApi.delegation, call).catch(withoutFault))
-    if (!told?.isClear) return own
-    if (told.hosts.length === 0) return { kind: 'undelegated' }
-    const hosts = told.hosts.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
-    return { kind: 'delegated', hosts, ttlS: 0, ds: told.ds.map(text => fromHex(text)!) }
+    return (edge && (await parentFromEdge(edge, zone, lookupMs))) ?? own
   }
 
   /** Returns the addresses that resolvers get for the name servers. Only `edges` may have private ones. */

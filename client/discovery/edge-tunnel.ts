@@ -1,6 +1,7 @@
 // The machine's side of a service behind a router: connections to an edge, over which the edge sends the requests of
 // visitors (services/discovery/io/tunnels.ts).
 
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { connect, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { targetOf } from '../../base/api/route.ts'
@@ -14,7 +15,7 @@ import { connectChannel } from '../../services/io/secure-socket.ts'
 
 export interface CarriedOptions {
   readonly identity: Identity
-  readonly edge: { readonly peer: string; readonly address: string; readonly httpPort: number }
+  readonly edge: EdgeEndpoint & { readonly peer: string }
   /** The host has no suffix, as in `demo.lab.mysite`. */
   readonly host: string
   /** The first byte of the edge only announces a client. */
@@ -48,12 +49,8 @@ export async function carryRequests(
   }
   const open = async (): Promise<void> => {
     const { authorization, key } = requestChannel(channelKeys, edge.peer, host)
-    const at = {
-      host: edge.address,
-      port: edge.httpPort,
-      path: targetOf(discoveryApi.tunnel, { params: { host } }),
-    }
-    const socket = await connectChannel({ ...at, authorization, key, timeoutMs: connectMs })
+    const path = targetOf(discoveryApi.tunnel, { params: { host } })
+    const socket = await connectChannel({ edge, path, authorization, key, timeoutMs: connectMs })
     const timer = setTimeout(() => socket.destroy(), unusedMs)
     socket.allowHalfOpen = isTcp
     all.add(socket)

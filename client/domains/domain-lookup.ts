@@ -1,5 +1,8 @@
 // Looks a domain up at its parent and at the edges.
 
+import { endpointOf } from '../../base/io/edge-client.ts'
+import { proxyFor } from '../../base/io/https-proxy.ts'
+import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
@@ -15,7 +18,7 @@ import {
 } from '../../resolver/delegation/evaluate-claims.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
-import { type DnsQuery, queryDns } from '../../resolver/io/dns-client.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { flagBits } from '../../resolver/wire/header.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
@@ -42,30 +45,27 @@ async function keysAtAny(
   edges: readonly RegisteredEdge[],
   domain: string,
 ): Promise<Uint8Array[] | undefined> {
-  const asked = edges.slice(0, askedMax).flatMap(({ addresses, dnsPort }) => {
-    const [server] = addresses
-    return server === undefined ? [] : keysAt({ server, port: dnsPort, name: domain })
-  })
+  const asked = edges.slice(0, askedMax).map(edge => keysAt(edge, domain))
   return Promise.any(asked).catch(() => undefined)
 }
 
 /** Whether an edge has a zone for exactly this domain. Edges refuse a query for CAA while it is only claimed. */
 export async function answersFor(edges: readonly RegisteredEdge[], domain: string): Promise<boolean> {
-  const asked = edges.slice(0, askedMax).map(async ({ addresses, dnsPort }) => {
-    const at = { server: addresses[0] ?? '', port: dnsPort, name: domain }
-    const { answers, authorities } = await queryDns({ ...at, type: types.CAA, timeoutMs: keysTimeoutMs })
+  const asked = edges.slice(0, askedMax).map(async edge => {
+    const { answers, authorities } = await queryEdge(endpointOf(edge), domain, types.CAA, keysTimeoutMs)
     return [...answers, ...authorities].some(({ name }) => nameText(name) === `${domain}.`)
   })
   return (await Promise.allSettled(asked)).some(result => result.status === 'fulfilled' && result.value)
 }
 
-/** Returns the addresses of the name servers that send no answer of any kind to this machine. */
+/** Returns the addresses of the name servers that send no answer of any kind to this machine, if it can ask. */
 export async function silentServers(
   domain: string,
   servers: readonly NameServer[],
   edges: readonly RegisteredEdge[],
 ): Promise<string[]> {
   const asked = servers.map(async ({ addresses: [server = ''] }) => {
+    if (proxyFor(server, 443) !== undefined) return []
     const port = edges.find(({ addresses }) => addresses[0] === server)?.dnsPort ?? 53
     const query = { server, port, name: domain, type: types.SOA, timeoutMs: keysTimeoutMs }
     return (await queryDns(query).catch(withoutFault)) === undefined ? [server] : []
@@ -74,11 +74,20 @@ export async function silentServers(
 }
 
 /** The RDATA of the DNSKEY set of a server. Throws if the server is not authoritative for the zone. */
-async function keysAt(at: Pick<DnsQuery, 'server' | 'port' | 'name'>): Promise<Uint8Array[]> {
-  const { flags, answers } = await queryDns({ ...at, type: types.DNSKEY, timeoutMs: keysTimeoutMs })
+async function keysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[]> {
+  const { flags, answers } = await queryEdge(endpointOf(edge), domain, types.DNSKEY, keysTimeoutMs)
   if ((flags & flagBits.AA) === 0)
-    throw new Fault('net/unreachable', `${at.server} does not serve ${at.name}`)
+    throw new Fault('net/unreachable', `${edge.addresses[0]} does not serve ${domain}`)
   return answers.filter(({ type }) => type === types.DNSKEY).map(({ data }) => dataOctets(data))
+}
+
+/** Without port 53, a team's own edges read the parent zone. Those of an open network are strangers. */
+export async function findParent(chain: OpenChain, domain: string, roots: readonly string[]): Promise<LookupResult> {
+  const own = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 15_000 }).find(domain)
+  if (own.kind !== 'unclear' || chain.addresses.builtIn === undefined) return own
+  const edges = (await listEdges(chain)).slice(0, askedMax)
+  const told = await Promise.all(edges.map(edge => parentFromEdge(endpointOf(edge), domain, keysTimeoutMs)))
+  return told.find(Boolean) ?? own
 }
 
 export interface DomainState {
@@ -98,10 +107,9 @@ export async function domainState(
   domain: string,
   roots: readonly string[],
 ): Promise<DomainState> {
-  const lookUp = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 15_000 })
   const [claims, finding, edges] = await Promise.all([
     listClaims(chain, domain),
-    lookUp.find(domain),
+    findParent(chain, domain, roots),
     listEdges(chain),
   ])
   const result = evaluateClaims(

@@ -1,15 +1,16 @@
-// Lets a command read what a team keeps from strangers: it sends the grant of its wallet over the encrypted channel.
+// Lets a command read what a team keeps from strangers: it sends the grant of its wallet.
 
 import type { JsonRoute } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
-import type { ChannelWay } from '../../base/io/channel-fallback.ts'
+import { PrivateEdges } from './private-edges.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, grantLifeMsMax, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { signedGrant } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-type WayTo = (edge: EdgeEndpoint) => Required<ChannelWay>
+type Way = { readonly edge: EdgeEndpoint; readonly authorization: string }
+type WayTo = (edge: EdgeEndpoint) => Way
 
 /** One grant serves a whole command. */
 const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
@@ -18,7 +19,7 @@ const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
 export async function wayAsMember(
   chain: OpenChain,
   edge: EdgeEndpoint,
-): Promise<Required<ChannelWay> | undefined> {
+): Promise<Way | undefined> {
   if (chain.addresses.builtIn === undefined) return undefined
   if (!ways.has(chain)) ways.set(chain, openWay(chain))
   return (await ways.get(chain))?.(edge)
@@ -27,8 +28,6 @@ export async function wayAsMember(
 async function openWay(chain: OpenChain): Promise<WayTo | undefined> {
   const wallet = await chain.usedWallet().catch(withoutFault)
   if (wallet === undefined) return undefined
-  // The encrypted channel takes time to load, and most commands need none.
-  const { PrivateEdges } = await import('./private-edges.ts')
   const edges = chain.stack.use(await PrivateEdges.open(chain))
   const terms = {
     name: allSites,
@@ -38,7 +37,7 @@ async function openWay(chain: OpenChain): Promise<WayTo | undefined> {
   }
   const authorization = await signedGrant(wallet, terms).catch(withoutFault)
   if (authorization === undefined) return undefined
-  return edge => ({ connect: edges.encrypted(edge).connect, authorization })
+  return edge => ({ edge: edges.encrypted(edge), authorization })
 }
 
 /** Calls a route with `isForTeam`. Faults as `callEdge`. */
@@ -54,6 +53,6 @@ export async function callAsMember<R extends JsonRoute>(
   } catch (error) {
     const way = isFault(error, 'access/denied') ? await wayAsMember(chain, edge) : undefined
     if (way === undefined) throw error
-    return send({ ...edge, connect: way.connect }, route, { ...call, authorization: way.authorization })
+    return send(way.edge, route, { ...call, authorization: way.authorization })
   }
 }

@@ -1,14 +1,14 @@
-// Connects commands to edges over the encrypted channel (overlay/io/peer-channel.ts), for everything that is private.
+// The way to edges for everything that is private. Only keys that the chain confirms count.
 //
-// The key of each edge comes from the chain. The command has a new key of its own. Its grants name that key, so an edge
-// that receives a grant cannot use it at other edges.
+// Grants name the key of this process, so an edge that receives one cannot use it at other edges. An edge of 0.4.0 has
+// no pinned TLS, and is reached over libp2p (overlay/io/peer-channel.ts).
 
 import type { Duplex } from 'node:stream'
 import { fromHex } from '../../base/bytes.ts'
-import { Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
-import { openClientNode } from '../../overlay/io/libp2p-host.ts'
-import { EarlierEdgeFault, PeerChannel } from '../../overlay/io/peer-channel.ts'
-import type { Address } from '../../overlay/peer-address.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { type EdgeEndpoint, endpointOf, isEarlierEdge } from '../../base/io/edge-client.ts'
+import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { GrantHolder } from '../../registry-contract/signed/upload-grant.ts'
@@ -21,82 +21,90 @@ export interface ProvenEdge {
   readonly peer: PeerId
 }
 
-type Edge = { readonly address: string }
-type ClientNode = Awaited<ReturnType<typeof openClientNode>>
+type Edge = Pick<EdgeEndpoint, 'address' | 'peerKey'>
+type Registered = EdgeEndpoint & { readonly peerKey: string; readonly overlayPort: number }
+type Encrypted<E> = E & Edge & { readonly connect: () => Promise<Duplex> }
 
-/** Requests to these edges are encrypted if they have `connect`. Grants for them name `holder`, if there is one. */
+/** Grants for these edges name `holder`, if there is one. */
 export interface PrivateWay<E> {
   readonly edges: readonly (E & { readonly connect?: () => Promise<Duplex> })[]
   readonly holder: GrantHolder | undefined
 }
 
+const peerOf = (peerKey: string): PeerId => peerIdOf(fromHex(peerKey)!)
+
 export class PrivateEdges implements AsyncDisposable {
   readonly holder: GrantHolder
-  readonly #addresses: ReadonlyMap<PeerId, Address>
-  readonly #channel: PeerChannel
-  readonly #node: ClientNode
+  readonly #registered: readonly Registered[]
+  readonly #proven = new Set<Registered>()
+  readonly #stack = new AsyncDisposableStack()
+  #channel: Promise<PeerChannel> | undefined
 
-  private constructor(network: string, addresses: ReadonlyMap<PeerId, Address>, node: ClientNode) {
-    this.holder = { network, key: `${node.peerId}` }
-    this.#addresses = addresses
-    this.#channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
-    this.#node = node
+  constructor(network: string, registered: readonly Registered[]) {
+    this.holder = { network, key: peerOf(keyText(processKey())) }
+    this.#registered = registered
   }
 
   /** Throws the Faults of the chain. */
   static async open(chain: OpenChain): Promise<PrivateEdges> {
-    const registered = (await provenEdges(chain)).map(({ peerKey, addresses: [host = ''], overlayPort }) => {
-      return [peerIdOf(fromHex(peerKey)!), { host, port: overlayPort }] as const
-    })
-    return PrivateEdges.of(networkIdOf(chain.addresses), new Map(registered))
-  }
-
-  static async of(network: string, addresses: ReadonlyMap<PeerId, Address>): Promise<PrivateEdges> {
-    const edges = new PrivateEdges(network, addresses, await openClientNode())
-    await edges.#channel.attach(edges.#node)
-    return edges
+    return new PrivateEdges(networkIdOf(chain.addresses), (await provenEdges(chain)).map(endpointOf))
   }
 
   /** Finds the registered key that answers at the address of an edge. Fault net/unreachable. */
-  async prove({ address }: Edge): Promise<ProvenEdge> {
-    return this.#tryKeys(address, async peer => {
-      ;(await this.#channel.connect(peer, 'api')).destroy()
+  prove({ address }: Edge): Promise<ProvenEdge> {
+    return this.#tryKeys(address, async edge => {
+      const peer = peerOf(edge.peerKey)
+      if (await isEarlierEdge(edge)) (await this.connect(peer, 'api')).destroy()
+      this.#proven.add(edge)
       return { peer }
     })
   }
 
-  /** A request to an edge older than 0.3.0 fails. If all are that old, `warn` says what to do. */
-  async wayTo<E extends Edge>(edges: readonly E[], warn: (text: string) => void): Promise<PrivateWay<E>> {
-    const errors: unknown[] = await Promise.any(edges.map(edge => this.prove(edge))).then(
-      () => [],
-      (all: AggregateError) => all.errors,
-    )
-    if (errors.some(error => error instanceof EarlierEdgeFault))
-      warn(`No edge has the encrypted channel. ${upgradeFirstHint}`)
+  wayTo<E extends Edge>(edges: readonly E[]): PrivateWay<E> {
     return { edges: edges.map(edge => this.encrypted(edge)), holder: this.holder }
   }
 
-  encrypted<E extends Edge>(edge: E): E & { readonly connect: () => Promise<Duplex> } {
-    return { ...edge, connect: () => this.#tryKeys(edge.address, peer => this.#channel.connect(peer, 'api')) }
+  /** Requests to the result never use plain HTTP. */
+  encrypted<E extends Edge>(edge: E): Encrypted<E> {
+    const claims = this.#claimsTo(edge.address)
+    const known =
+      claims.find(one => this.#proven.has(one)) ??
+      claims.find(({ peerKey }) => claims.length === 1 || peerKey === edge.peerKey)
+    const connect = () => this.#tryKeys(edge.address, ({ peerKey }) => this.connect(peerOf(peerKey), 'api'))
+    return { ...known, ...edge, peerKey: known?.peerKey, connect }
   }
 
-  /** Opens a stream to a public service of an edge. Throws the Fault with which the edge refuses. */
-  connect(peer: PeerId, service: string, subject: string): Promise<Duplex> {
-    return this.#channel.connect(peer, service, subject)
+  /** Opens a stream to a public service of an edge of 0.4.0. Throws the Fault with which the edge refuses. */
+  async connect(peer: PeerId, service: string, subject = ''): Promise<Duplex> {
+    if (this.#stack.disposed) throw new Fault('net/unreachable', 'the operation has ended')
+    return (await (this.#channel ??= this.#openChannel())).connect(peer, service, subject)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#node.stop()
+    await this.#channel
+    await this.#stack.disposeAsync()
+  }
+
+  async #openChannel(): Promise<PeerChannel> {
+    const [{ identityOf }, { openClientNode }, { PeerChannel }] = await Promise.all([
+      import('../../overlay/io/identity.ts'),
+      import('../../overlay/io/libp2p-host.ts'),
+      import('../../overlay/io/peer-channel.ts'),
+    ])
+    const addresses = new Map(this.#registered.map(edge => [peerOf(edge.peerKey), { host: edge.address, port: edge.overlayPort }]))
+    const channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
+    await channel.attach(this.#stack.adopt(await openClientNode(identityOf(processKey())), node => node.stop()))
+    return channel
   }
 
   /** Anybody can register any address, so several keys may claim one. */
-  async #tryKeys<T>(address: string, use: (peer: PeerId) => Promise<T>): Promise<T> {
-    const peers = [...this.#addresses].flatMap(([peer, { host }]) => (host === address ? [peer] : []))
-    if (peers.length === 0) throw new Fault('net/unreachable', `no edge is registered at ${address}`)
-    return askInTurn(
-      peers,
-      use,
-      error => isFault(error, 'net/unreachable') && !(error instanceof EarlierEdgeFault),
-    )
+  #claimsTo(address: string): Registered[] {
+    return this.#registered.filter(edge => edge.address === address)
+  }
+
+  async #tryKeys<T>(address: string, use: (edge: Registered) => Promise<T>): Promise<T> {
+    const claims = this.#claimsTo(address)
+    if (claims.length === 0) throw new Fault('net/unreachable', `no edge is registered at ${address}`)
+    return askInTurn(claims, use, error => isFault(error, 'net/unreachable'))
   }
 }

@@ -4,14 +4,12 @@ import { proofHeaders } from '../../base/io/key-proofs.ts'
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
-import { withChannelFallback } from '../../base/io/channel-fallback.ts'
-import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { createHttpClient } from '../../base/io/http-client.ts'
+import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
-import { edgeOrigin } from '../edge-origin.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { wayAsMember } from './as-member.ts'
 
@@ -26,16 +24,23 @@ const totalMs = 20_000
 /** Without `chain`, a team sends only the blocks of public versions, zones and applications. */
 export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain): BlockReader {
   const client = createHttpClient({ connectionsMax })
-  const send = withChannelFallback(client)
+  /** After a refusal, all requests have the grant: the blocks of a version come together. */
+  let needsGrant = false
+  const send = async (edge: EdgeEndpoint, target: string, hasGrant = needsGrant): Promise<HttpResponse> => {
+    const way = hasGrant && chain ? await wayAsMember(chain, edge) : undefined
+    const headers = way ? { authorization: way.authorization } : {}
+    const answer = await requestEdge(way?.edge ?? edge, target, { headers, bytesMax: blockBytesMax, totalMs }, client)
+    if (answer.status !== 403 || hasGrant) return answer
+    needsGrant = true
+    return send(edge, target)
+  }
   /** The edge that had the last block is queried first. */
   let first = 0
   const ask = async (
     edge: EdgeEndpoint,
     cid: CID,
   ): Promise<Uint8Array | 'refused' | 'lacking' | undefined> => {
-    const url = `${edgeOrigin(edge)}/ipfs/${formatCid(cid)}?format=raw`
-    const request = { bytesMax: blockBytesMax, totalMs, headers: await proofHeaders(edge) }
-    const answer = await send(url, request, () => chain && wayAsMember(chain, edge)).catch(() => undefined)
+    const answer = await send(edge, `/ipfs/${formatCid(cid)}?format=raw`).catch(() => undefined)
     if (answer === undefined) return undefined
     if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body
     return answer.status === 403 ? 'refused' : 'lacking'

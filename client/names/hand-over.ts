@@ -2,7 +2,7 @@
 
 import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -64,9 +64,9 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
   let isShared = false
   const waiting = edges.values()
   const send = async (): Promise<void> => {
-    for (const { addresses, httpPort } of waiting) {
-      const address = addresses[0]!
-      const answer = await callEdge({ address, httpPort }, handoverApi.offer, {
+    for (const edge of waiting) {
+      const address = edge.addresses[0]!
+      const answer = await callEdge(endpointOf(edge), handoverApi.offer, {
         params: { name: label },
         body,
         timeoutMs,

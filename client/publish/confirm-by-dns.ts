@@ -5,7 +5,7 @@ import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
-import { queryDns } from '../../resolver/io/dns-client.ts'
+import { queryEdge } from '../io/edge-dns.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { askForShares } from '../checks/named-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -109,7 +109,7 @@ export async function answersWithSerial(edge: NetworkEdge, zone: string, serial:
   return records.some(data => data.kind === 'authority' && data.serial === serial)
 }
 
-async function recordsAt({ address, dnsPort }: NetworkEdge, name: string, type: number) {
-  const { answers } = await queryDns({ server: address, port: dnsPort, name, type, timeoutMs })
+async function recordsAt(edge: NetworkEdge, name: string, type: number) {
+  const { answers } = await queryEdge(edge, name, type, timeoutMs)
   return answers.map(({ data }) => data)
 }

@@ -20,7 +20,7 @@ export async function requestPages(
   { urls: [url], holders, serverCode, unnamedEdges = [] }: Version,
 ): Promise<RequestedPages> {
   const holder = holders.find(address => !unnamedEdges.includes(address)) ?? holders[0]
-  const edge = atBrowserPorts(network.edges).find(({ address }) => address === holder)
+  const edge = network.edges.find(({ address }) => address === holder)
   if (edge === undefined || url === undefined) return {}
   const { hostname, search } = new URL(url)
   const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))

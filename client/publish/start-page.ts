@@ -2,7 +2,8 @@
 
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { notPublic } from '../../base/io/public-address.ts'
-import { edgeOrigin } from '../edge-origin.ts'
+import { requestEdge } from '../../base/io/edge-client.ts'
+import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface StartPage {
@@ -38,7 +39,15 @@ export async function requestStartPage(
   try {
     const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
     const request = { headers: sent, bytesMax, totalMs: startPageMs, ...options }
-    const { status, headers, body } = await client.request(edgeOrigin(edge) + path, request)
+    let response = await requestEdge(edge, path, request, client)
+    // Through a proxy that ends TLS, pinned TLS reaches no site. An authority must vouch for the host then.
+    if (response.status === 421 && edge.peerKey !== undefined) {
+      const signal = AbortSignal.timeout(request.totalMs)
+      const socket = await openTcp(edge.address, edge.httpsPort || 443, signal)
+      const stream = await startTls(socket, { servername: host }, signal)
+      response = await client.request(`http://${host}${path}`, { ...request, stream })
+    }
+    const { status, headers, body } = response
     if (status === 503 && headers['x-inxt-maintenance'])
       return { status, about: 'a rule shows the maintenance page', isMaintenance: true }
     const text = body?.toString() ?? ''

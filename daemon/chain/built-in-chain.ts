@@ -1,5 +1,7 @@
 // The built-in chain in an edge of a private network: its copy, the exchange with other edges, and its routes.
 
+import { plainQuestion } from '../../base/io/pinned/plain-consent.ts'
+import { needsPlainCalls } from '../http/plain-calls.ts'
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { answerRead } from './client-reads.ts'
 import type { Caller, KeyCheck } from '../privacy/key-check.ts'
@@ -286,6 +288,8 @@ export class BuiltIn implements Rpc {
 
   async #answer({ method, params }: RpcRequest, client: string, read: () => Promise<RpcAnswer>): Promise<RpcAnswer> {
     const { addresses, ledger, copy, replica } = this.#parts
+    if (params[0] === plainQuestion && !(await needsPlainCalls(this.#parts.context)))
+      throw new Fault('net/unreachable', 'this edge is called over TLS')
     if (method === 'inxt_addresses') return { result: addresses }
     const outdated = replica.outdated()
     // Commands try the next edge after this Fault.

@@ -1,4 +1,4 @@
-// Serves the HTTP API over the encrypted channel, for commands that send grants or receive private data.
+// Serves the HTTP API over the encrypted channel, for other edges and for the commands of release 0.4.0.
 
 import type { Log } from '../../base/io/log.ts'
 import { networkOf } from '../../base/ip-address.ts'

@@ -3,6 +3,8 @@
 // Reader threads have the connections and serve the sites (daemon/readers/). The pipeline of this thread answers what
 // they pass on, the encrypted channel, and the edge's own checks.
 
+import { pinnedRoute } from './pinned-route.ts'
+import type { Answer } from '../../edge/semantics/message.ts'
 import { join } from 'node:path'
 import type { HoldersResponse, RecordsResponse } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
@@ -81,7 +83,14 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     file: join(context.folder, 'registry.bin'),
   })
   const stored = contentFor(context, content)
+  // Load balancers and health checks may use the address where the edge listens.
+  const ownHosts = [
+    ...addressesOf(settings),
+    ...expandWildcards(listenAddresses(settings)),
+    serverHost(`0x${toHex(network.overlay.publicKey)}`, settings['edge.suffix']),
+  ]
   const routes = combineRoutes({
+    'pinned TLS': pinnedRoute(network.overlay.key, [...ownHosts, settings['edge.suffix']], (request): Answer => ingress(request), log),
     'the edge': ownRoutes,
     'the registry': registryRoutes,
     'the port check': createPortCheck(),
@@ -92,12 +101,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const served = services.functions?.withGuardedFiles?.(stored) ?? stored
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())
-  // Load balancers and health checks may use the address where the edge listens.
-  const ownHosts = [
-    ...addressesOf(settings),
-    ...expandWildcards(listenAddresses(settings)),
-    serverHost(`0x${toHex(network.overlay.publicKey)}`, settings['edge.suffix']),
-  ]
   const { group } = readers
   const confirmed = shareSites(context, sources, sites)
   const variants = variantsFrom(context)
@@ -182,7 +185,7 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
   // The threads end after the listeners and the background work of functions, and before the parts that they use.
   stack.use(readers)
   stack.defer(() => services.functions?.drain())
-  const listeners = new HttpListeners(context, readers.serve)
+  const listeners = new HttpListeners(context, options => readers.serve({ ...options, identity: sources.network.overlay.key }))
   context.onReload(() => listeners.applySettings())
   const secure = certificates && {
     certificates: gateway?.beside(certificates) ?? certificates,

@@ -1,6 +1,9 @@
 // GET /inxt/load: what other edges need to share clients with this one. GET /inxt/why: the explanation of a DNS
-// answer.
+// answer. GET /inxt/dns: the answer itself.
 
+import { transportApi } from '../../base/api/transport.ts'
+import { queryFor } from '../../resolver/io/dns-client.ts'
+import { encodeMessage } from '../../resolver/wire/message.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -38,6 +41,10 @@ export function selectionRoutes(
   }
   return {
     ...serve(peerApi.load, () => clients.loads.answer()),
+    ...serve(transportApi.dns, ({ query, client }) => {
+      const packet = respond(encodeMessage(queryFor(query)), { address: client, port: 53 }, 'tcp')
+      return { message: Buffer.from(packet ?? []).toString('base64url') }
+    }),
     ...serve(edgeApi.why, async ({ query, client }) => {
       await awaitPolicy(query.name.split('.')[0]!)
       const answer = explainAnswer(sources, query.name, query.client ?? client)

@@ -1,6 +1,10 @@
 // The overlay of an edge: its identity, gossip over UDP, and the P-Grid over libp2p, in which all edges store
 // records.
 
+import type { KeyObject } from 'node:crypto'
+import { askOpenEdgesWith, plainQuestion } from '../../base/io/pinned/plain-consent.ts'
+import { allowsPlain } from '../../overlay/io/allows-plain.ts'
+import { needsPlainCalls } from '../http/plain-calls.ts'
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -24,6 +28,8 @@ import { type Grid, openGrid } from './pgrid.ts'
 export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
   readonly peer: PeerId
   readonly publicKey: Uint8Array
+  /** The private key, for pinned TLS. */
+  readonly key: KeyObject
   self(): Member
   /**
    * Members that routes can be built on: alive and not flapping, without this peer. Returns the same array
@@ -64,6 +70,12 @@ export async function openOverlay(
   const identity = await openIdentity(join(folder, 'identity.pem'))
   const verify = createVerify()
   const channel = createChannel(context, registry)
+  askOpenEdgesWith(allowsPlain)
+  // Before the host starts: an edge without this service counts as one of 0.4.0.
+  channel.listen(plainQuestion, {
+    isPublic: true,
+    accept: () => async stream => stream.resume().end(new Uint8Array(Number(await needsPlainCalls(context)))),
+  })
   const listenHost = overlayListenAddress(settings)
   const host = await openHost({ identity, ...at, listenHost, prepare: node => channel.attach(node) })
   stack.defer(() => host.close())
@@ -97,6 +109,7 @@ export async function openOverlay(
     ...commands,
     peer: identity.id,
     publicKey: identity.publicKey,
+    key: identity.key,
     self: () => membership.self(),
     routable: () => membership.routable(),
     coordinateOf: peer => coordinates.of(peer, realClock.now()),

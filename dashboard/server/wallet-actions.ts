@@ -73,7 +73,7 @@ export const actions: Readonly<Record<string, Action>> = {
     await using chain = await openChainFor(context.options, walletOf(context))
     const site = await siteLabel(textOf(name))
     await using channel = await PrivateEdges.open(chain)
-    const way = await channel.wayTo(network.edges, printWarning)
+    const way = channel.wayTo(network.edges)
     const request = { ...way, wallet: await chain.openWallet(), name: site }
     return await createSteps(page.onProgress).step('the edges report the requests of the site', () =>
       siteStatistics({ ...request, days: statisticsDays, now: Date.now() }),

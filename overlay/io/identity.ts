@@ -83,7 +83,7 @@ function parse(text: string, path: string): KeyObject {
   throw broken(path)
 }
 
-function identityOf(key: KeyObject): Identity {
+export function identityOf(key: KeyObject): Identity {
   const { d, x } = key.export({ format: 'jwk' })
   const publicKey = Uint8Array.from(Buffer.from(x!, 'base64url'))
   const privateKey = privateKeyFromRaw(concatBytes([Buffer.from(d!, 'base64url'), publicKey]))

@@ -44,10 +44,11 @@ const transportOptions = (connectionsMax: number) =>
     streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
   }) satisfies Libp2pOptions
 
-/** A node with a new key that only opens connections. Commands use it. */
-export function openClientNode(): Promise<Libp2p> {
+/** A node that only opens connections, by default with a new key. Commands use it for edges of 0.4.0. */
+export function openClientNode(identity?: Identity): Promise<Libp2p> {
   const connectionsMax = 10_000
   return createLibp2p({
+    ...(identity && { privateKey: identity.privateKey }),
     ...transportOptions(connectionsMax),
     connectionManager: { maxConnections: connectionsMax, maxDialQueueLength: connectionsMax },
     connectionMonitor: { enabled: false },

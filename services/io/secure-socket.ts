@@ -2,8 +2,7 @@
 
 import { type Duplex, duplexPair } from 'node:stream'
 import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tls'
-import { reasonIn } from '../../base/api/response.ts'
-import { http } from '../../base/io/node-http.ts'
+import { type EdgeEndpoint, upgradeAt } from '../../base/io/edge-client.ts'
 
 export const channelProtocol = 'inxt-app'
 /** These ciphers use a pre-shared key, which has 32 random bytes and is used once. */
@@ -14,8 +13,7 @@ const tls = {
 } as const
 
 export interface ChannelTarget {
-  readonly host: string
-  readonly port: number
+  readonly edge: EdgeEndpoint
   readonly path: string
   readonly authorization: string
   readonly key: Uint8Array
@@ -23,37 +21,13 @@ export interface ChannelTarget {
 }
 
 export async function connectChannel(target: ChannelTarget): Promise<TLSSocket> {
-  const socket = await upgrade(target)
+  const { edge, path, authorization, timeoutMs } = target
+  const socket = await upgradeAt(edge, path, channelProtocol, { authorization }, timeoutMs)
   return new Promise((resolve, reject) => {
     const pskCallback = () => ({ psk: target.key, identity: channelProtocol })
     const secure = connectTls({ socket, ...tls, pskCallback, checkServerIdentity: () => undefined })
     secure.once('secureConnect', () => resolve(secure.off('error', reject)))
     secure.once('error', reject)
-  })
-}
-
-function upgrade({ host, port, path, authorization, timeoutMs }: ChannelTarget): Promise<Duplex> {
-  const headers = { connection: 'upgrade', upgrade: channelProtocol, authorization }
-  const request = http.request({ host, port, path, headers, timeout: timeoutMs, agent: false })
-  return new Promise((resolve, reject) => {
-    request.once('upgrade', (_, socket, head) => {
-      socket.setTimeout(0)
-      if (head.length > 0) socket.unshift(head)
-      resolve(socket)
-    })
-    request.once('response', response => {
-      const refuse = (body = ''): void =>
-        reject(new Error(reasonIn(body) ?? `the machine answers with status ${response.statusCode}`))
-      // A refusal is short, and arrives in one piece.
-      response.once('data', chunk => {
-        refuse(`${chunk}`)
-        request.destroy()
-      })
-      response.once('close', refuse).on('error', () => {})
-    })
-    request.once('timeout', () => request.destroy(new Error('the machine does not answer')))
-    request.once('error', reject)
-    request.end()
   })
 }
 

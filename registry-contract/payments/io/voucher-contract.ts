@@ -7,7 +7,7 @@ import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { paymentApi, type Voucher } from '../../../base/api/payments.ts'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint, endpointOf } from '../../../base/io/edge-client.ts'
 import { signerOfHash } from '../../signed/signed-text.ts'
 import { type Due, least, periodStart, total, weekPeriods, withoutBonus } from '../bills.ts'
 import { availableEdges, type ReportedCharge, type Reports, reportedCharges } from '../reported-earnings.ts'
@@ -48,10 +48,6 @@ const voucherTypes = {
   Bill: fieldsOf('address payer, uint96 amount'),
 }
 
-const endpointOf = ({ addresses, httpPort }: RegisteredEdge): EdgeEndpoint => ({
-  address: addresses[0] ?? '',
-  httpPort,
-})
 
 /** Returns the reports of one edge that have a valid signature and are not `known`. Faults of `callEdge`. */
 export async function fetchReports(

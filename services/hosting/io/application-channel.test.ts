@@ -39,8 +39,7 @@ test('an edge reaches an application over the channel, and one of release 0.2.0 
   const overHttp = (name: string) =>
     connectChannel({
       ...requestChannel({ ...edge.host.peers, now: Date.now }, peer, name),
-      host: address,
-      port: httpPort,
+      edge: { address, httpPort },
       path: targetOf(hostingApi.connection, { params: { name } }),
       timeoutMs: 20_000,
     })

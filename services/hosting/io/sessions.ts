@@ -2,6 +2,7 @@
 //
 // A signed request gives a ticket, with which the same key opens one stream (session-frames.ts).
 
+import { acceptTunnel } from '../../../edge/io/accept-tunnel.ts'
 import { randomUUID } from 'node:crypto'
 import { type Duplex, PassThrough, type Readable } from 'node:stream'
 import { LRUCache } from 'lru-cache'
@@ -39,10 +40,8 @@ const ticketMs = 60_000
 
 export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: PrepareSession): Routes {
   const tickets = new LRUCache<string, Ticket>({ max: ticketsMax, ttl: ticketMs })
-  peers.channel.listen(sessionService, {
-    isPublic: true,
-    accept({ peer }, ticket) {
-      const found = tickets.get(`${peer} ${ticket}`)
+  const redeem = (peer: string | undefined, ticket: string): ((stream: Duplex) => void) => {
+      const found = peer === undefined ? undefined : tickets.get(`${peer} ${ticket}`)
       if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
       tickets.delete(`${peer} ${ticket}`)
       requireValid(found)
@@ -53,9 +52,11 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
           stream.destroy()
         })
       }
-    },
-  })
-  return serve(hostingApi.session, publishers, async ({ params, body, caller: { grant, isValid, record } }) => {
+  }
+  // The command of release 0.4.0 comes this way.
+  peers.channel.listen(sessionService, { isPublic: true, accept: ({ peer }, ticket) => redeem(peer, ticket) })
+  const streams = serve(hostingApi.sessionStream, ({ peer, params }) => acceptTunnel(redeem(peer, params.ticket)))
+  const requests = serve(hostingApi.session, publishers, async ({ params, body, caller: { grant, isValid, record } }) => {
     if (grant.holder === undefined || body.machine !== peers.self)
       throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
     const ticket = randomUUID()
@@ -63,6 +64,7 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
     await record('command', `${describeTask(body.task)} ${params.name}`)
     return { ticket }
   })
+  return { ...requests, ...streams }
 }
 
 /** Leaves out the words of a command, which may contain a password. */
