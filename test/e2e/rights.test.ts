@@ -2,6 +2,7 @@
 //
 // A command takes long, so `npm run test:system` tries each with some callers, and `npm run rights` with all.
 
+import { administratorPaths } from '../rights/routes.ts'
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -12,7 +13,7 @@ import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
-import { type Place, tryProtocol, tryRoute } from '../rights/requests.ts'
+import { type Place, tryProtocol, tryRoute, tryWithKey } from '../rights/requests.ts'
 import { type Command, commandOf, type Right, rights } from '../rights/table.ts'
 import { toolsMissing } from '../tools.ts'
 import { projectRoot, type Ran, ran, until } from './devnet.ts'
@@ -173,6 +174,25 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   }
 
   for (const right of rights) test(right.what, () => requireTable([right], callers.all))
+
+  test('members, sites and zones need a valid key, and some routes an administrator', async () => {
+    const ended = ['key-expired', 'key-revoked', 'key-of-a-removed-member', 'founder', 'stranger']
+    const some = [...ended, 'administrator', 'viewer-of-another-site', 'key-scope-purge']
+    for (const caller of callers.all.filter(({ name }) => triesAll || some.includes(name))) {
+      const isValid = !ended.includes(caller.name)
+      for (const route of routes) {
+        const root = administratorPaths[route.path]
+        if (!root && !route.needsKey && route.path !== '/inxt/chain/rpc') continue
+        const found = (await tryWithKey(place, route, caller, root)) ?? 'allowed'
+        const isAllowed = root ? caller.name === 'administrator' : isValid
+        assert.match(found, isAllowed ? /^allowed$/ : refusal, `${route.path} for ${caller.name}: ${found}`)
+      }
+      for (const line of ['network members', ...(triesAll ? ['sites', 'network history', 'domain dns export shop.test'] : [])]) {
+        const { code, stderr } = await callers.run(caller, line)
+        assert.ok(isValid ? code === 0 : code !== 0 && refusal.test(stderr), `${line} for ${caller.name}: ${stderr}`)
+      }
+    }
+  })
 
   test('a key for previews reaches no origin, and the history shows what keys did', async () => {
     const named = (name: string): Caller => callers.all.find(caller => caller.name === name)!

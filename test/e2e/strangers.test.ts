@@ -1,5 +1,12 @@
 // What a stranger can read from a private network. Each thing that must stay private contains a marker.
 
+import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
+import { strangersStatus } from '../../daemon/health/public-status.ts'
+import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
+import { noHash } from '../../registry-contract/built-in/blocks.ts'
+import { openIdentity } from '../../overlay/io/identity.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
+import { selector } from '../../registry-contract/built-in/call-data.ts'
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -19,7 +26,7 @@ import type { Publication } from '../../client/publish/publish.ts'
 import type { SitePreview } from '../../client/publish/version-history.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { blockOf } from '../../content/dag/block.ts'
-import { formatCid, rawCodec } from '../../content/dag/cid.ts'
+import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { openSiteGateway } from '../../local-resolver/io/site-gateway.ts'
@@ -52,6 +59,7 @@ const folders = {
     'inner/a.html': `inner ${marker}`,
     _redirects: '/go/* /inner/:splat 200\n',
   },
+  hosted: { '_app.json': '{}', 'images/layer': `layer ${marker}`, _redirects: '/* app:hosted 200!\n' },
   readable: {
     '_functions.json': '{}',
     'functions/inner/_middleware.js': middleware,
@@ -66,6 +74,7 @@ const paths = [
   'plan.html',
   'lost',
   'a.css',
+  'images/layer',
   'inner/a',
   'functions/inner/_middleware.js',
 ]
@@ -130,6 +139,7 @@ describe('a stranger at a private network', () => {
     await publish('open')
     closed = await publish('closed')
     await publish('sealed')
+    await publish('hosted')
     await publish('readable', ' --public-code')
     await network.json('ada', 'secret import users closed')
     preview = await network.json('ada', `publish draft open --preview --branch next -m ${marker}`)
@@ -184,12 +194,41 @@ describe('a stranger at a private network', () => {
         assert.equal((await ask(edge, `/ipfs/${cid}?format=raw`, way)).status, 403, cid)
   })
 
+  test('the chain shows a stranger the edges and a known name, and neither blocks nor members', async () => {
+    await using chain = await openChainFor({ data: network.edges[0]!.data })
+    const { contracts, suffixNode, builtIn } = chain.addresses
+    const { address: names } = contracts.NameRegistry
+    const post = (path: string, body: object) =>
+      ask(network.edges[0]!, `/inxt/chain/${path}`, { method: 'POST', body: JSON.stringify(body) })
+    const call = (method: string, ...params: unknown[]) => post('rpc', { id: 1, method, params })
+    for (const refused of [
+      call('inxt_teamEvents', 'latest'),
+      call('eth_getLogs', { fromBlock: '0x0' }),
+      call('eth_getLogs', { fromBlock: '0x0', address: [contracts.EdgeRegistry.address, names] }),
+      call('eth_getBlockByNumber', '0x1', true),
+      call('eth_getProof', names, ['0x0'], 'latest'),
+      call('eth_call', { to: builtIn!.members, data: selector('members()') }),
+    ])
+      assert.equal((await refused).status, 403)
+    assert.deepEqual(JSON.parse((await call('eth_getBlockByNumber', '0x1')).text).result.transactions, [])
+    assert.ok(JSON.parse((await call('inxt_name', childNode(suffixNode, 'open'))).text).result.sequence > 0)
+    // A removed server has such requests, with the signatures of the other edges.
+    const { key } = await openIdentity(join(network.edges[1]!.data, 'identity.pem'))
+    const request = { id: '1', terms: [], promise: { number: 1, sequencer: noHash }, hash: noHash, holdMs: 0, blocks: [] }
+    const { text } = await post('sync', sealEnvelope(key, 'sync-request', request))
+    assert.deepEqual(JSON.parse(JSON.parse(text).text).blocks, [])
+    const status = await callEdge(network.edges[0]!, edgeApi.status)
+    assert.doesNotMatch(JSON.stringify(strangersStatus(status)), /baf|hosted/)
+    using blocks = readBlocksFrom(chain.edges)
+    assert.match(`${await blocks.get(parseCid(cidOf(folders.hosted['images/layer'])))}`, /^layer/)
+  })
+
   test('the gateway sends public versions, and no block, CAR or listing of the others', async () => {
     for (const edge of network.edges) {
       assert.match((await ask(edge, `/ipfs/${roots['open']}?format=car`)).text, /for everybody/)
       const sealed = await ask(edge, `/ipfs/${roots['sealed']}?format=car`)
       assert.deepEqual([sealed.status, sealed.text.includes(marker)], [200, false])
-      const hidden = [roots['closed'], roots['readable'], roots['draft'], ...markedBlocks]
+      const hidden = [roots['hosted'], roots['closed'], roots['readable'], roots['draft'], ...markedBlocks]
       for (const target of [...hidden, `${roots['closed']}/plan.html`, cidOf('a guess')])
         for (const format of ['raw', 'car']) {
           const headers = { 'inxt-root': roots['open']! }
@@ -225,7 +264,7 @@ describe('a stranger at a private network', () => {
       assert.match(JSON.stringify(await network.json('ada', line)), new RegExp(marker), line)
       const { stdout, stderr } = await network.run('eve', `${line} --network ${network.suffix}`)
       assert.doesNotMatch(stdout + stderr, new RegExp(marker))
-      assert.match(stdout + stderr, /only to (its|their) team/)
+      assert.match(stdout + stderr, /needs a key of the network/)
     }
     assert.match((await network.run('ada', 'publish open closed --yes')).stderr, /^password .*\/staging/m)
     await network.json('ada', 'publish open closed --weaken-protection')

@@ -2,6 +2,11 @@
 //
 // Each function returns the text of the error, or nothing after a success.
 
+import { requestEdge } from '../../base/io/edge-client.ts'
+import { teamMethod } from '../../registry-contract/io/read-team.ts'
+import { chainApi } from '../../base/api/chain.ts'
+import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { hash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -62,6 +67,29 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
     const options = { method: route.method, headers, body, stream, bytesMax: 2 ** 20, totalMs: 60_000 }
     const response = await http.request(`http://${address}:${httpPort}${path}`, options)
     if (response.status !== 429) return { status: response.status, text: `${response.body}` }
+    await delay(200)
+  }
+}
+
+/** Sends the proof of the caller's key, and for `root` also a grant. Returns the refusal, or undefined. */
+export async function tryWithKey(place: Place, { method, path }: RouteDefinition, caller: Caller, root?: string) {
+  const wallet = await walletOf(place, caller)
+  const signed = (id: string, sign: () => Promise<string>): Promise<string> =>
+    signedGrants.get(id) ?? signedGrants.set(id, sign()).get(id)!
+  const terms = { name: grants.allSites, untilAt: Date.now() + grants.grantLifeMsMax, holder: place.channel.holder }
+  const headers = {
+    [proofField]: await signed(caller.name, () => wallet.sign(proofText(keyText(processKey())))),
+    ...(root && { authorization: await signed(`${caller.name} ${root}`, () => signedGrant(wallet, { ...terms, root })) }),
+  }
+  // Only the chain accepts this body, so no other route changes anything.
+  const body = method === 'GET' ? '' : path === chainApi.rpc.path ? JSON.stringify({ id: 1, method: teamMethod }) : '!'
+  const options = { method, headers, body, bytesMax: 2 ** 24, totalMs: 60_000 }
+  for (;;) {
+    const response = await requestEdge(place.chain.edges[0]!, path.replace(/<\w+>/, name), options)
+    const text = `${response.body}`
+    if (response.status !== 429) return response.status === 403 ? text : undefined
+    // A route's own limit comes after the check of a proof, and before that of a grant.
+    if (root === undefined && text.includes(path)) return undefined
     await delay(200)
   }
 }
