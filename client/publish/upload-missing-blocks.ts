@@ -20,6 +20,8 @@ import { type Delivery, type StoredSite, storeCopies } from './store-copies.ts'
 
 /** One CAR stream is large compared with a round trip, and small enough to be sent again. */
 const streamBytes = 4 * 1024 * 1024
+/** One stream travels while the edge stores the end of the other, and its response returns. */
+const streamsMax = 2
 const uploadTimeoutMs = 600_000
 /** An edge has this time to read the block with a new registration. */
 const registrationDelayMaxMs = 60_000
@@ -99,7 +101,7 @@ class Upload {
   async #sendAll(missing: ReadonlySet<string>, advance: (bytes: number) => void): Promise<void> {
     let batch: Block[] = []
     let batchBytes = 0
-    let sending: Promise<void> = Promise.resolve()
+    const sending: Promise<void>[] = []
     const send = async (blocks: readonly Block[], bytes: number): Promise<void> => {
       const parts: Uint8Array[] = []
       for await (const part of writeCar([this.#imported.root], blocks)) parts.push(part)
@@ -107,10 +109,10 @@ class Upload {
       advance(bytes)
     }
     const flush = async (): Promise<void> => {
-      await sending
-      if (batch.length > 0) sending = send(batch, batchBytes)
+      if (sending.length === streamsMax) await sending.shift()
+      if (batch.length > 0) sending.push(send(batch, batchBytes))
       // The error is thrown when the promise is awaited.
-      sending.catch(() => {})
+      sending.at(-1)?.catch(() => {})
       batch = []
       batchBytes = 0
     }
@@ -120,7 +122,7 @@ class Upload {
       if (batchBytes >= streamBytes) await flush()
     })
     await flush()
-    await sending
+    await Promise.all(sending)
   }
 }
 

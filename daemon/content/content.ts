@@ -116,7 +116,7 @@ export async function openContent(
     connectMs: 2000,
     idleMs: settings['content.fetchTimeoutMs'],
     connectionsMax: settings['content.requestsPerProviderMax'],
-    connect: ({ id }) => network.overlay.channel.connect(id, 'api'),
+    connect: ({ id }) => network.overlay.channel.connect(id, 'api', '', { isBulk: true }),
   })
   stack.defer(async () => gateway.close())
   const suppliers = createReverseConnections()

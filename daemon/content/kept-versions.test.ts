@@ -187,3 +187,15 @@ test('notes from a time when the clocks were ahead give way to later ones, and c
     assert.throws(() => kept.add('shop', note), { code: 'publish/refused' })
   assert.deepEqual(kept.notesOf('shop'), later)
 })
+
+test('a key for previews makes isolated previews, and cannot list kept versions', async () => {
+  const { kept, name, find, revoke } = await start()
+  name.previewers.push(revoke()!)
+  assert.throws(() => kept.add('shop', noteOf(builder, false, live, draft)), { code: 'publish/refused' })
+  kept.add('shop', noteOf(builder, true, draft))
+  kept.add('shop', noteOf(owner, true, earlier))
+  assert.deepEqual(await find(draft), { root: draft, isPreview: true })
+  assert.deepEqual([kept.isIsolated('shop', draft), kept.isIsolated('shop', earlier)], [true, false])
+  name.previewers.pop()
+  assert.equal(await find(draft), undefined)
+})

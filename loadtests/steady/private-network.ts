@@ -1,4 +1,4 @@
-// A private network on loopback addresses, set up by its commands. The sequencer has core 0. The other edges, the
+// A private network on loopback or a test bed, set up by its commands. The sequencer has core 0. The other edges, the
 // commands and this process share core 1 with the probe.
 
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process'
@@ -11,6 +11,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
+import type { Testbed } from '../../test/bed/testbed.ts'
 import { inxtPath } from '../devnet.ts'
 import { stop } from '../server-process.ts'
 import { nowUs, type Target } from './probe.ts'
@@ -19,7 +20,9 @@ export const suffix = 'cdn.test'
 /** The edges ask this address in place of the root servers. */
 export const rootAddress = '127.0.96.53'
 const [dnsPort, httpPort] = [5396, 8096]
-const addressOf = (edge: number): string => `127.0.96.${edge}`
+
+type Machines = Pick<Testbed, 'address' | 'inside'>
+const loopback: Machines = { address: edge => `127.0.96.${edge}`, inside: () => [] }
 
 /** All load comes from one address. */
 const settings = [
@@ -47,14 +50,16 @@ export class PrivateNetwork implements AsyncDisposable {
   readonly sequencerData = join(this.folder, 'edge-1')
   sequencer!: ChildProcess
   readonly #sequencerNode: readonly string[]
+  readonly #machines: Machines
   readonly #children: ChildProcess[] = []
   #edgeCount = 1
   #edgeInvitation = ''
   #earlierPeakMib = 0
 
-  constructor(profileFolder: string | undefined) {
+  constructor(profileFolder: string | undefined, machines = loopback) {
+    this.#machines = machines
     const flags = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]
-    this.#sequencerNode = [...onCore0, ...flags]
+    this.#sequencerNode = [...machines.inside(1), ...onCore0, ...flags]
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(this.folder, 'user')
     execFileSync('taskset', ['-a', '-c', '-p', '1', `${process.pid}`])
     process.once('SIGINT', () => void this[Symbol.asyncDispose]().finally(() => process.exit(130)))
@@ -73,7 +78,7 @@ export class PrivateNetwork implements AsyncDisposable {
 
   async addEdge(): Promise<void> {
     const words = ['edge', 'join', this.#edgeInvitation, ...this.#setUpFlags(++this.#edgeCount)]
-    await this.#serve(inBackground, words, /the edge serves/)
+    await this.#serve([...this.#machines.inside(this.#edgeCount), ...inBackground], words, /the edge serves/)
   }
 
   async restartSequencer(setting: string): Promise<void> {
@@ -102,7 +107,7 @@ export class PrivateNetwork implements AsyncDisposable {
   /** In this process, the publication would have the priority of the probe, and delay it. */
   publishElsewhere(folder: string, name: string): Promise<{ root: string; uploadedTo: string }> {
     const program = join(import.meta.dirname, 'publish-elsewhere.ts')
-    return this.#run(inBackground, [program, suffix, folder, name, addressOf(1)])
+    return this.#run(inBackground, [program, suffix, folder, name, this.#machines.address(1)])
   }
 
   /** Runs a command as the operator of the sequencer does, on its core. */
@@ -125,12 +130,12 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   target(site: string): Target {
-    return { address: addressOf(1), dnsPort, httpPort, host: `${site}.${suffix}` }
+    return { address: this.#machines.address(1), dnsPort, httpPort, host: `${site}.${suffix}` }
   }
 
   /** The sequencer is edge 1. */
   status(edge = 1): Promise<EdgeStatus> {
-    return callEdge({ address: addressOf(edge), httpPort }, edgeApi.status, { timeoutMs: 30_000 })
+    return callEdge({ address: this.#machines.address(edge), httpPort }, edgeApi.status, { timeoutMs: 30_000 })
   }
 
   /**
@@ -165,7 +170,7 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   #setUpFlags(edge: number): string[] {
-    const [address, data] = [addressOf(edge), join(this.folder, `edge-${edge}`)]
+    const [address, data] = [this.#machines.address(edge), join(this.folder, `edge-${edge}`)]
     const place = ['--address', address, '--listen', address, '--data', data, '--foreground']
     return [...place, ...settings.flatMap(setting => ['--set', setting])]
   }

@@ -3,7 +3,7 @@
 import { Duplex } from 'node:stream'
 import type { Libp2p } from 'libp2p'
 
-export type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
+type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
 
 /** The package does not export these members of its streams. */
 interface YamuxStream {
@@ -23,7 +23,12 @@ function gatherWindowUpdates(stream: YamuxStream): void {
   }
 }
 
-export class ChannelStream extends Duplex {
+/** A `MuxedStream`, or the TLS socket of a bulk stream. */
+export interface ChannelStream extends Duplex {
+  setTimeout(ms: number, onTimeout?: () => void): this
+}
+
+export class MuxedStream extends Duplex implements ChannelStream {
   readonly #stream: Libp2pStream
   /** The peer has ended its side. Without this, the end of the data means that the connection broke. */
   #isComplete = false

@@ -1,6 +1,7 @@
-// The encrypted, authenticated channel between edges: streams on their libp2p connections (Noise, Yamux).
+// The encrypted, authenticated channel between edges: streams on their libp2p connections (Noise, Yamux), or for bulk
+// transfers on TLS connections beside them.
 //
-// Noise proves the key of each side. An edge counts as one only if it also has a connection at its registered address:
+// Both prove the key of each side. An edge counts as one only if it also has a connection at its registered address:
 // a registry entry and gossip are the edge's own word, and a TCP connection is not. Every stream begins with a message
 // that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
 //
@@ -17,8 +18,10 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
+import { BulkStreams, tlsProtocol } from './bulk-streams.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
-import { ChannelStream, type Libp2pStream } from './channel-stream.ts'
+import { type ChannelStream, MuxedStream } from './channel-stream.ts'
+import type { OverlayPort } from './overlay-port.ts'
 
 /** The other side of a stream. */
 export interface Caller {
@@ -32,6 +35,12 @@ export interface ChannelService {
   readonly isPublic?: boolean
   /** Returns the function that takes over the stream, or throws a Fault to refuse it. */
   accept(from: Caller, subject: string): (stream: ChannelStream) => void
+}
+
+interface StreamOptions {
+  readonly timeoutMs?: number | undefined
+  /** Prefers a TLS connection. Only for protocols that mark the end of their data, since a break may look like an end. */
+  readonly isBulk?: boolean | undefined
 }
 
 export interface PeerChannelOptions {
@@ -77,18 +86,24 @@ export class PeerChannel {
   readonly #publicStreams = new FairShare(publicStreamsMax)
   readonly #edgeStreams = new FairShare(edgeStreamsMax)
   #node: Libp2p | undefined
+  #bulk: BulkStreams | undefined
 
   constructor(options: PeerChannelOptions) {
     this.#options = options
   }
 
   /** Call this before the node starts. A peer that finds the protocol missing takes this edge for an earlier one. */
-  async attach(node: Libp2p): Promise<void> {
+  async attach(node: Libp2p, port?: OverlayPort): Promise<void> {
     this.#node = node
-    await node.handle(protocol, (stream, connection) => void this.#accept(stream, connection), {
-      maxInboundStreams: 2 * streamsMax,
-      maxOutboundStreams: 2 * streamsMax,
-    })
+    await node.handle(
+      protocol,
+      (stream, from) => void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
+      { maxInboundStreams: 2 * streamsMax, maxOutboundStreams: 2 * streamsMax },
+    )
+    if (port === undefined) return
+    this.#bulk = new BulkStreams(port)
+    port.onTls = (socket, peer) => void this.#accept(socket, { peer, address: socket.remoteAddress ?? '' })
+    await node.handle(tlsProtocol, stream => stream.close())
   }
 
   /** A second service with the same name fails an assertion. */
@@ -98,11 +113,12 @@ export class PeerChannel {
   }
 
   /** Opens a stream to a service of an edge. Faults: net/unreachable, and those with which the service refuses. */
-  connect(peer: PeerId, service: string, subject = '', timeoutMs = openingMs): Promise<ChannelStream> {
-    return this.#open(peer, utf8(`${service} ${subject}`), AbortSignal.timeout(timeoutMs))
+  connect(peer: PeerId, service: string, subject = '', options: StreamOptions = {}): Promise<ChannelStream> {
+    const { timeoutMs = openingMs, isBulk = false } = options
+    return this.#open(peer, utf8(`${service} ${subject}`), isBulk, AbortSignal.timeout(timeoutMs))
   }
 
-  async #open(peer: PeerId, opening: Uint8Array, signal: AbortSignal): Promise<ChannelStream> {
+  async #open(peer: PeerId, opening: Uint8Array, isBulk: boolean, signal: AbortSignal): Promise<ChannelStream> {
     const connection = await this.#connectionTo(peer, signal)
     const host = hostOf(connection)
     if (this.#earlier.has(connection)) throw new EarlierEdgeFault(host)
@@ -110,7 +126,10 @@ export class PeerChannel {
     const abort = (): void => void stream?.destroy(signal.reason)
     signal.addEventListener('abort', abort)
     try {
-      stream = new ChannelStream(await connection.newStream(protocol, { signal }))
+      const address = this.#options.addressOf(peer)
+      if (isBulk && address !== undefined) stream = await this.#bulk?.open(connection, address)
+      signal.throwIfAborted()
+      stream ??= new MuxedStream(await connection.newStream(protocol, { signal }))
       writeMessage(stream, 0, opening)
       const reply = await readMessage(stream, 4 * openingBytesMax)
       if (reply.isError) throw refusalIn(reply, host)
@@ -122,7 +141,7 @@ export class PeerChannel {
       if (name === 'ConnectionClosedError' && !signal.aborted) {
         // The connection has just broken, and libp2p still lists it.
         this.#broken.add(connection)
-        return this.#open(peer, opening, signal)
+        return this.#open(peer, opening, isBulk, signal)
       }
       if (name !== 'UnsupportedProtocolError') throw unreachable(host, cause)
       this.#earlier.add(connection)
@@ -160,9 +179,7 @@ export class PeerChannel {
     }
   }
 
-  async #accept(opened: Libp2pStream, connection: Connection): Promise<void> {
-    const stream = new ChannelStream(opened)
-    const from = { peer: `${connection.remotePeer}`, address: hostOf(connection) }
+  async #accept(stream: ChannelStream, from: Caller): Promise<void> {
     stream.setTimeout(openingMs, () => stream.destroy())
     const isAllowed = this.#admit(stream, from)
     const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))

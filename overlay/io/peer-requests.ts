@@ -15,6 +15,8 @@ export interface RequestService {
   readonly bytesMax: number
   /** The time counts from the moment when the stream is open. */
   readonly timeoutMs: number
+  /** Whether the requests are large or many enough for a TLS connection of their own. */
+  readonly isBulk?: boolean
   /** Answers a registered edge. A Fault reaches the edge that asks. */
   answer(request: Uint8Array, from: PeerId): Uint8Array | Promise<Uint8Array>
   readonly onBug: (error: unknown) => void
@@ -48,10 +50,10 @@ export class PeerRequests {
   }
 
   #open(peer: PeerId): Promise<RequestStream> {
-    const { name, bytesMax } = this.#service
+    const { name, bytesMax, isBulk } = this.#service
     const forget = (): void => void this.#streams.delete(peer)
     const opening = this.#channel
-      .connect(peer, name)
+      .connect(peer, name, '', { isBulk })
       .then(stream => new RequestStream(stream, `edge ${peer.slice(-8)}`, bytesMax, forget))
     opening.catch(forget)
     this.#streams.set(peer, opening)

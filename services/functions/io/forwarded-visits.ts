@@ -50,7 +50,7 @@ export function connectForVisits(
   peer: string,
   connectMs: number,
 ): Promise<Duplex> {
-  return channel.connect(peer, service, '', connectMs)
+  return channel.connect(peer, service, '', { timeoutMs: connectMs })
 }
 
 export function wayTo(

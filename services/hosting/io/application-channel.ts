@@ -34,7 +34,7 @@ export function connectToApplication(
   name: string,
   timeoutMs: number,
 ): Promise<Duplex> {
-  return host.peers.channel.connect(peer, service, name, timeoutMs)
+  return host.peers.channel.connect(peer, service, name, { timeoutMs })
 }
 
 export function connectLocally(path: string): Duplex {

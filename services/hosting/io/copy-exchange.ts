@@ -90,10 +90,11 @@ export class CopyExchange {
   async request(tenure: string, peer: string, ids: readonly string[]): Promise<CopyStream & Disposable> {
     if (!this.#host.tenures.isCurrent(tenure))
       throw new Fault('content/missing', 'the name has another owner')
-    const spare = this.#spares.get(peer)
-    this.#spares.delete(peer)
+    const spare = ids.length > 0 ? this.#spares.get(peer) : undefined
+    if (spare !== undefined) this.#spares.delete(peer)
+    // A first copy is large. Later ones are small and awaited, so their spare stream uses the warm connection.
     const stream =
-      spare?.destroyed === false ? spare : await this.#host.peers.channel.connect(peer, copyService)
+      spare?.destroyed === false ? spare : await this.#host.peers.channel.connect(peer, copyService, '', { isBulk: true })
     stream.setTimeout(silentMs, () => stream.destroy())
     const parts = async function* () {
       for (let part = await next(stream); part.length > 0; part = await next(stream)) yield part

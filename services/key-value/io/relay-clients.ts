@@ -59,7 +59,7 @@ export class ClientRelay {
       return (await this.#stores.local.leaderOf(space)?.engine().catch(withoutFault))?.connect()
     const { site, owner } = aboutOf(this.#host, space)
     const subject = `${site} ${owner} ${leader.epoch}`
-    const opening = this.#host.peers.channel.connect(leader.peer, service, subject, connectMs)
+    const opening = this.#host.peers.channel.connect(leader.peer, service, subject, { timeoutMs: connectMs })
     const stream = await opening.catch(withoutFault)
     if (stream === undefined) return undefined
     const key = `${leader.peer} ${subject}`

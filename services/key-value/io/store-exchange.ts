@@ -49,6 +49,7 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
       name,
       bytesMax,
       timeoutMs,
+      isBulk: true,
       onBug,
       async answer(bytes, from) {
         const { request, ...about } = decode(storeRequest, bytes)
@@ -150,7 +151,7 @@ function openMessages(
       const link: { stream?: Duplex; waiting: Uint8Array[] } = { waiting: [bytes] }
       const forget = (): void => void outgoing.delete(peer)
       outgoing.set(peer, link)
-      channel.connect(peer, service).then(
+      channel.connect(peer, service, '', { isBulk: true }).then(
         stream => {
           link.stream = stream
             .once('close', forget)
