@@ -155,6 +155,13 @@ assert.match(
   /"ada","what":"set the secret PASSWORD/,
 )
 
+begin('the network requires keys')
+await inxt(present, 'ada', `dns list ${domain}`)
+assert.equal((await inxt(present, 'eve', 'network require-keys --yes')).isChanged, true)
+await refused(present, 'ada', `dns list ${domain}`, /ada was removed/)
+await refused(earlier, 'ben', 'network members', /needs a key/)
+await inxt(present, 'ben', `dns list ${domain}`)
+
 over.abort()
 await Promise.all(readers)
 console.log(

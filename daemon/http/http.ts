@@ -137,7 +137,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       openTeamDashboard({
         peer: network.overlay.peer,
         channel: network.overlay.channel,
-        isOn: () => certificates !== undefined && privacy.isClosed(),
+        isOn: () => certificates !== undefined && privacy.keys.isOn(),
         answer: sources.dashboard,
         onBug: err => log.error({ err }, 'a request to the dashboard failed because of a bug'),
       }),
