@@ -85,7 +85,7 @@ export class Health {
     const { overlay } = this.#parts.network
     return serve(edgeApi.condition, async request => ({
       peer: overlay.peer,
-      withdrawal: { ...this.#published, ...((await keys.isStranger(request)) && noSites) },
+      withdrawal: { ...this.#published, ...((await keys.refusalOf(request)) && noSites) },
       now: Date.now(),
     }))
   }
