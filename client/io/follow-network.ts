@@ -31,8 +31,8 @@ export async function followNetwork(network: Network, { suffix, chainId, builtIn
   return { ...network, rpc, edges, block }
 }
 
-async function newestBlock(url: string): Promise<Network['block']> {
-  const header = await new EdgeRpc(url).call('eth_getBlockByNumber', ['latest', false]).catch(withoutFault)
+export async function newestBlock(urls: string): Promise<Network['block']> {
+  const header = await new EdgeRpc(urls).call('eth_getBlockByNumber', ['latest', false]).catch(withoutFault)
   const { number, hash } = (header ?? {}) as Record<string, unknown>
   const block = { number: typeof number === 'string' && Number(number), hash }
   return v.is(knownBlock, block) ? (block as Network['block']) : undefined

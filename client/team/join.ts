@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os'
 import { parseInvitation, type Role } from '../../registry-contract/built-in/invitation.ts'
+import { newestBlock } from '../io/follow-network.ts'
 import { InvitingNetwork, type Membership } from '../io/join-network.ts'
 import { memberKeyFile, requireNetworkName, saveNetwork } from '../io/network-list.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -38,6 +39,7 @@ export async function joinNetwork(request: JoinRequest): Promise<JoinedNetwork> 
   const keyFile = memberKeyFile(addresses)
   const usual = `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
   const membership = await network.join(keyFile, 'publisher', { chosen: request.member, usual })
-  await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '' })
+  const block = await newestBlock(network.urls)
+  await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '', block })
   return { name, suffix, keyFile, edges, membership, invitedAs: invitation.role }
 }

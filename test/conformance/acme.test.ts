@@ -14,7 +14,7 @@ import { createSession } from '../../edge/acme/acme-session.ts'
 import { openAcmeTransport } from '../../edge/acme/io/acme-http-client.ts'
 import { thumbprint } from '../../edge/acme/jws.ts'
 import { type Challenge, type ChallengeType, orderCertificate } from '../../edge/acme/order-certificate.ts'
-import { challengeCertificate, createCsr, parseCertificate } from '../../edge/acme/x509.ts'
+import { challengeCertificate, createCsr, createKey, parseCertificate } from '../../edge/acme/x509.ts'
 import { toolsMissing } from '../tools.ts'
 import { type Pebble, startPebble } from './pebble.ts'
 
@@ -109,6 +109,21 @@ describe('certificates from an authority', skip || {}, () => {
       assert.equal(shown.size, 0, 'nothing is left of the challenge')
     })
   }
+
+  test('a certificate is revoked with its own key, without the account that ordered it', async t => {
+    const issued = await order(['example.test'], ['http-01'])
+    const talk = openAcmeTransport({ authorities: pebble.authorities })
+    t.after(() => talk.close())
+    const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
+    const { directoryUrl } = pebble
+    const session = createSession({ directoryUrl, accountKey, send: talk.request, contact: [], now: Date.now })
+    await assert.rejects(session.revoke({ ...issued, key: await createKey() }), { code: 'certificate/refused' })
+    await session.revoke(issued)
+    const { Status, Reason } = await pebble.statusOf(new X509Certificate(issued.chain).serialNumber)
+    assert.deepEqual([Status, Reason], ['Revoked', 1])
+    // Every edge that had the key asks for the revocation.
+    await session.revoke(issued)
+  })
 
   test('an unanswered challenge is refused with the reason, and removed', async () => {
     let takenBack = 0

@@ -31,6 +31,8 @@ export interface Pebble {
   readonly dnsPort: number
   /** Returns the root, in PEM, of the certificates that Pebble issues. */
   root(): Promise<string>
+  /** Returns what Pebble knows of the certificate with this hexadecimal serial number. */
+  statusOf(serial: string): Promise<{ Status: string; Reason?: number }>
   /** Kills Pebble, as a failure of its machine would. */
   stop(): Promise<void>
 }
@@ -89,9 +91,11 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
     return code === 0 || undefined
   })
   const own = { certificateFile: certificate.file, keyFile: key }
-  const root = async (): Promise<string> =>
-    (await ran('curl', ['-sS', '--cacert', certificate.file, `https://127.0.0.1:${manage}/roots/0`])).stdout
-  return { directoryUrl, authorities: certificate.text, own, httpPort, tlsPort, dnsPort, root, stop }
+  const read = async (path: string): Promise<string> =>
+    (await ran('curl', ['-sS', '--cacert', certificate.file, `https://127.0.0.1:${manage}${path}`])).stdout
+  const root = () => read('/roots/0')
+  const statusOf = async (serial: string) => JSON.parse(await read(`/cert-status-by-serial/${serial}`))
+  return { directoryUrl, authorities: certificate.text, own, httpPort, tlsPort, dnsPort, root, statusOf, stop }
 }
 
 /** Pebble follows no delegation itself. Returns the port of the relay. */

@@ -18,7 +18,7 @@ interface Printed {
 
 /** The manual says of these codes that nothing was changed. After any other, the change may have been made. */
 const refusals =
-  /^(publish\/(too-few-copies|refused)|chain\/reverted|access\/denied|input\/|name\/|store\/full)/
+  /^(publish\/(too-few-copies|refused)|chain\/(reverted|disputed)|access\/denied|input\/|name\/|store\/full)/
 
 /** `causes` are the faults that may explain a failure. `ran` is undefined if the command's machine lost power. */
 export function judgeCommand<T>(

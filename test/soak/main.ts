@@ -62,6 +62,7 @@ try {
           names,
           hasRestores: true,
           variesThreads: true,
+          hasThefts: true,
           changesRules: true,
           hasApplication: values.application,
         })),

@@ -16,8 +16,6 @@ export interface Member extends Holder {
 export interface Key extends Holder {
   readonly token: string
   readonly maker: Member
-  /** So many servers had left when the token was made. It names edges that may be gone since. */
-  readonly leftBefore: number
 }
 
 export type Actor = Member | Key

@@ -24,6 +24,7 @@ import { serverEvents, threadEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
+import { theftEvents } from './theft.ts'
 
 export interface SoakOptions {
   readonly servers: number
@@ -40,6 +41,8 @@ export interface SoakOptions {
   readonly hasRestores?: boolean
   /** Whether edges also restart with other numbers of reader threads. */
   readonly variesThreads?: boolean
+  /** Whether servers are also stolen, and keep running after their removal. */
+  readonly hasThefts?: boolean
   /** Whether members also add and remove rules. One page has a password in any case. */
   readonly changesRules?: boolean
   /** The servers also run an application with a volume. */
@@ -88,7 +91,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
-      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents) }).filter(
+      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents), ...(options.hasThefts && theftEvents) }).filter(
         ([name]) => only.test(name),
       ),
     ),

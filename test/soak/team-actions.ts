@@ -43,7 +43,7 @@ export const teamActions: Steps = {
   'make a key': {
     weight: 3,
     async run(soak) {
-      const { team, network } = soak
+      const { team } = soak
       const site = soak.pick(team.sitesOf('app', 'files', 'proxy'))
       if (site === undefined || team.validKeys.length >= keysMax) return impossible
       const [name, maker] = [soak.unique('key'), soak.memberFor(site)]
@@ -57,7 +57,6 @@ export const teamActions: Steps = {
         sites,
         token: json.token,
         maker,
-        leftBefore: network.leftCount,
       })
     },
   },

@@ -11,6 +11,8 @@ import { chainApi } from '../../../base/api/chain.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { dialEdge } from '../../../base/io/pinned/dial.ts'
+import { remoteKeyOf } from '../../../base/io/pinned/key-certificate.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { parseEdgeUrls } from '../edge-urls.ts'
@@ -28,6 +30,7 @@ export interface Search {
 }
 
 const placesMax = 8
+const handshakeMs = 3000
 const answerMs = 5000
 const proofMs = 180_000
 
@@ -68,8 +71,13 @@ export async function findEdges(search: Search): Promise<ChainPeer[]> {
 /** Returns what a server says of itself. An edge lists itself first. */
 export async function greet(place: Place, signal?: AbortSignal): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
-  const { result, edges } = await callEdge(place, chainApi.rpc, { body, timeoutMs: answerMs, ...(signal && { signal }) })
-  const peer = { ...place, peerKey: parseEdgeUrls(edges)[0]!.peerKey }
+  const limit = AbortSignal.timeout(handshakeMs)
+  const socket = await dialEdge(place, signal ? AbortSignal.any([signal, limit]) : limit).catch(() => undefined)
+  // An edge of 0.4.0 shows no key, and is greeted over plain HTTP.
+  const peerKey = socket && remoteKeyOf(socket)
+  socket?.destroy()
+  const { result, edges } = await callEdge({ ...place, peerKey }, chainApi.rpc, { body, timeoutMs: answerMs, ...(signal && { signal }) })
+  const peer = { ...place, peerKey: peerKey ?? parseEdgeUrls(edges)[0]!.peerKey }
   return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
 }
 
