@@ -61,12 +61,16 @@ export type FetchRequest = {
   readonly root: CID
   /** Whether responsible edges may be asked to fetch the block. False for a request of another edge. */
   readonly queriesResponsible: boolean
+  /** No reader waits for the block. */
+  readonly isBulk?: boolean
 }
 
 /** At most this many requests wait for one provider. */
 const waitingMax = 256
 /** Timeouts are this many times as long while this edge's own connection is the suspect. */
 const suspectFactor = 2
+/** A hedge transfers a block twice, and closes the connection of the loser. Copies of sites therefore hedge late. */
+const bulkHedgeMsMin = 1000
 /** A request that exceeds its timeout is aborted with this reason. */
 const timedOut = new Error('another provider takes the place of this one')
 
@@ -87,10 +91,10 @@ export class BlockFetcher {
   }
 
   /** Throws `content/missing` after the last provider failed, or the reason of the signal. */
-  block({ cid, root, queriesResponsible }: FetchRequest, signal: AbortSignal): Promise<Delivery> {
+  block({ cid, root, queriesResponsible, isBulk }: FetchRequest, signal: AbortSignal): Promise<Delivery> {
     const { clock, providers, timeoutMs } = this.#options
     const factor = this.#localFaults.excused(clock.now()).length > 0 ? suspectFactor : 1
-    const hedgeMs = (id: string): number => factor * this.#stats.hedgeMs(id)
+    const hedgeMs = (id: string): number => factor * Math.max(this.#stats.hedgeMs(id), isBulk ? bulkHedgeMsMin : 0)
     let isCommon = false
     return run(createProviderFailover({ ...this.#options, hedgeMs, timeoutMs: factor * timeoutMs }), {
       clock,

@@ -107,9 +107,8 @@ export function createBlocks(options: BlocksOptions): Blocks {
     request: FetchRequest,
     position: PathPosition | undefined,
     signal: AbortSignal,
-    isBulk: boolean,
   ): Promise<Found> => {
-    const { cid } = request
+    const { cid, isBulk } = request
     const found = await here.find(cid, isBulk)
     if (found !== undefined) return found
     const prefetched = await prefetcher.get(cid, request.root, position, signal)
@@ -141,7 +140,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     // By block and site, because sites have different providers.
     const key = `${formatCid(cid)} ${site} ${usesResponsible}`
     const work = (stop: AbortSignal) =>
-      load({ cid, root, queriesResponsible: usesResponsible }, position, stop, isBulk).catch(async error => {
+      load({ cid, root, queriesResponsible: usesResponsible, isBulk }, position, stop).catch(async error => {
         // A publisher uploads to an edge that takes too long to copy a site, and then waits for this fetch.
         const uploaded = isFault(error, 'content/missing') ? await here.find(cid, isBulk) : undefined
         if (uploaded === undefined) throw error

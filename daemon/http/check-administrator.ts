@@ -1,13 +1,11 @@
 // Admits only the administrators of a private network to a route.
 
 import { Fault } from '../../base/fault.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck } from '../../edge/serve-route.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
-import { allSites, decodeGrant, signerOf } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { Network } from '../live-network.ts'
-import { requireHolder } from './check-grant.ts'
+import { checkMember } from './check-member.ts'
 
 export type AdministratorCheck = CallerCheck<'member', void>
 
@@ -19,14 +17,9 @@ export function administratorCheck(
 ): AdministratorCheck {
   return {
     caller: 'member',
-    async check({ fields, peer, route }) {
-      const grant = decodeGrant(fieldValue(fields, 'authorization'), Date.now())
-      requireHolder(grant, access.network, peer)
-      const signer = grant.name === allSites && grant.root === root ? signerOf(grant) : undefined
-      if (signer === undefined)
-        throw new Fault('access/denied', 'the grant is for another purpose, or has no valid signature')
-      await access.caughtUp()
-      if (route.method === 'POST' && refusalFor(network, signer) === undefined) await access.confirmRights()
+    async check(request) {
+      const signer = await checkMember({ access, now: Date.now }, root).check(request)
+      if (request.route.method === 'POST' && refusalFor(network, signer) === undefined) await access.confirmRights()
       const refusal = refusalFor(network, signer)
       if (refusal === undefined) return
       throw new Fault('access/denied', refusal, {

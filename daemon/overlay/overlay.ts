@@ -77,7 +77,7 @@ export async function openOverlay(
     accept: () => async stream => stream.resume().end(new Uint8Array(Number(await needsPlainCalls(context)))),
   })
   const listenHost = overlayListenAddress(settings)
-  const host = await openHost({ identity, ...at, listenHost, prepare: node => channel.attach(node) })
+  const host = await openHost({ identity, ...at, listenHost, prepare: (node, port) => channel.attach(node, port) })
   stack.defer(() => host.close())
   let grid: Grid | undefined
   const gossip = await openGossip(context, at, identity, verify, () => {

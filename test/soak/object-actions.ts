@@ -1,6 +1,7 @@
 // People write and delete objects. Rule 1 checks that the function of the site reads each of them at every edge.
 
-import { absent, type Fact } from './model.ts'
+import type { History } from '../../client/team/history.ts'
+import { absent, type Fact, Violation } from './model.ts'
 import { pageText } from './requests.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { hostOf, type Site } from './team.ts'
@@ -18,6 +19,20 @@ export const objectActions: Steps = {
         return fact.change(absent, () => soak.as(by, `bucket delete files/${key} ${site.name}`))
       const input = soak.unique('object')
       return fact.change(input, () => soak.as(by, `bucket put files/${key} - ${site.name}`, { input }))
+    },
+  },
+  'find a deletion in the history': {
+    weight: 1,
+    async run(soak) {
+      const site = soak.pick(soak.team.sitesOf('app'))
+      if (site === undefined || !soak.isBetweenFaults) return impossible
+      const [member, bucket] = [soak.memberFor(site), soak.unique('bucket')]
+      const deletion = await soak.as(member, `bucket delete ${bucket}/private ${site.name}`)
+      const { result, json } = await soak.as<History>(member, `network history ${site.name} --limit 1000`)
+      if (deletion.result !== 'confirmed' || result !== 'confirmed' || json.gaps.length > 0) return undefined
+      const expected = `deleted objects in the bucket ${bucket} of ${site.name}`
+      if (!soak.isBetweenFaults || json.changes.some(({ what }) => what === expected)) return undefined
+      throw new Violation(14, `the history lacks "${member.name} ${expected}"`)
     },
   },
 }
