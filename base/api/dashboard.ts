@@ -2,6 +2,3 @@
 
 /** Header with the peer id of the edge that holds a sign-in. The page repeats it, and other edges forward by it. */
 export const homeEdgeField = 'inxt-home-edge'
-
-/** Only a fragment keeps the invitation out of requests and logs. */
-export const invitationLink = (origin: string, invitation: string): string => `${origin}/#join/${invitation}`

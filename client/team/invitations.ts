@@ -11,6 +11,7 @@ import {
   noEdgeDefaults,
 } from '../../registry-contract/built-in/new-edge-defaults.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
@@ -40,6 +41,8 @@ export interface InvitationRequest {
 export interface MadeInvitation {
   /** This is the secret word for the guest. */
   readonly invitation: string
+  /** Opens the invitation in the team's dashboard. Only one for a single person has it. */
+  readonly link?: string
   readonly id: string
   readonly role: MemberRole
   /** It is undefined unless the network is a team. */
@@ -72,6 +75,8 @@ export async function invite(
     'number' | 'hash',
     string
   >
+  // A link stays in the browser's history, so it must be worthless after one use.
+  const dashboard = role !== 'edge' && uses === 1 ? await dashboardUrl(chain) : undefined
   const made = newInvitation(role === 'edge' ? role : 'publisher', hours, uses)
   const contract = new Members(chain.reader, addresses)
   await freePlace(contract, wallet, list)
@@ -86,7 +91,13 @@ export async function invite(
     edges: await edgesForGuests(chain),
   })
   const { expiresAt } = made
-  return { invitation, id: invitationId(made), role, sites: list.isTeam ? sites : undefined, expiresAt, uses }
+  return { invitation, id: invitationId(made), role, sites: list.isTeam ? sites : undefined, expiresAt, uses, ...(dashboard && { link: `${dashboard}#join/${invitation}` }) }
+}
+
+async function dashboardUrl({ rpc, addresses }: TeamChain): Promise<string | undefined> {
+  if (!(await readTeam(rpc, addresses))?.rosterOf()?.requiresKeys) return undefined
+  const edge = (await edgesOn(rpc, addresses)).find(({ httpsPort }) => httpsPort !== 0)
+  return edge && new URL(`https://${addresses.suffix}:${edge.httpsPort}`).href
 }
 
 /** The contract still counts the invitations of former administrators against its limit. */

@@ -27,6 +27,7 @@ export async function networkInvite(
   process.stdout.write(`${made.invitation}\n`)
   const { line } = createTerminal(process.stderr)
   line(`\n  The guest runs: ${role === 'edge' ? 'sudo inxt edge' : 'inxt network'} join INVITATION`)
+  if (made.link !== undefined) line(`  A guest with only a browser opens: ${made.link}`)
   if (made.sites !== undefined) line(`  The guest becomes ${roleText(made)}.`)
   line(`  Keep it secret. It is valid until ${timeText(made.expiresAt)}, for ${counted(made.uses, 'use')}.`)
   line(`  \`inxt network revoke ${made.id}\` ends it earlier.\n`)
