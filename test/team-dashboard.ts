@@ -12,6 +12,7 @@ import { pipeline } from 'node:stream'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { writeSchedule } from '../daemon/backup/schedule.ts'
+import { containerTools, writeImage, writeStorage } from './e2e/container-image.ts'
 import { until } from './e2e/devnet.ts'
 import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
 import { fetchSite } from './e2e/reader.ts'
@@ -34,7 +35,7 @@ function ask(page: Page, path: string, body?: object): Promise<string> {
 }
 
 for (const count of [1, 3])
-  describe(`the address of a team with ${count === 1 ? 'one server' : 'three servers'}`, { skip: toolsMissing('chromium') }, () => {
+  describe(`the address of a team with ${count === 1 ? 'one server' : 'three servers'}`, { skip: toolsMissing('chromium', ...containerTools) }, () => {
     const stack = new AsyncDisposableStack()
     const [problems, sent]: [string[], string[]] = [[], []]
     let network: TeamNetwork
@@ -55,6 +56,7 @@ for (const count of [1, 3])
     before(async () => {
       useBuild()
       const settings = ['certificates.authority=local', `http.tlsPort=${tlsPort}`, 'origin.privateNetworks=127.0.0.1/32']
+      if (count === 1) settings.push('hosting.run=on')
       network = await startTeamNetwork(count, stack, Array(count).fill(settings))
       serving = network.edges
       let connections = 0
@@ -254,6 +256,26 @@ for (const count of [1, 3])
       assert.equal(await page.getByText('Not scheduled').count(), count - 1)
       await inspect('monitoring')
     })
+
+    if (count === 1)
+      test('restarts an application', async t => {
+        await writeImage(network.folder)
+        process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(network.folder)
+        const command = ['/bin/sh', '-c', 'cat /proc/sys/kernel/random/uuid >/www/run; exec httpd -f -p 8000 -h /www']
+        const web = { build: './image', command, ports: ['8000'], stop_signal: 'SIGKILL' }
+        await writeFile(join(network.folder, 'compose.yaml'), JSON.stringify({ services: { web } }))
+        await onServer('app deploy compose.yaml wiki')
+        t.after(() => onServer('app stop wiki'))
+        const runOf = async (query: string) => `${(await fetchSite(network.edges[0]!, 'wiki.cdn.test', `/run?${query}`)).body}`
+        const first = await runOf('before')
+        await visit(page, 'sites/wiki/services')
+        await confirm(page, 'Restart', {}, 'Restart')
+        await page.getByText('The application is restarted.').waitFor()
+        const second = await runOf('after')
+        for (const run of [first, second]) assert.match(run, /^[-0-9a-f]{36}\n$/)
+        assert.notEqual(second, first)
+        await inspect('application')
+      })
 
     test("a viewer's link works once, gives only that role, and ends with the removal", async () => {
       await visit(page, 'members')

@@ -49,7 +49,7 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #findNetwork: () => Promise<Network>
   readonly #options: DashboardOptions
   readonly #signIn: SignIn
-  readonly #folders = new ReceivedFolders()
+  readonly #folders: ReceivedFolders
   readonly #requests = new PageRequests()
   readonly #onAction: () => void
   readonly #actions: Readonly<Record<string, Action>>
@@ -59,6 +59,8 @@ export class VisitorRoutes implements AsyncDisposable {
   constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, network: NetworkAnswers, onAction: () => void) {
     this.#findNetwork = findNetwork
     this.#options = options
+    // Uploads at the address of a team take the disk of a server.
+    this.#folders = new ReceivedFolders(options.isTeamAddress ? { bytesMax: 5e8 } : {})
     this.#signIn = new SignIn(() => readMembership(options))
     this.#onAction = onAction
     // A key in the page signs only during an action, so these two reads are actions too.
