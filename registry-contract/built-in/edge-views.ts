@@ -19,7 +19,7 @@ export interface EdgeView {
 export const listedEdgesMax = 16
 
 /** Returns whether the view counts the peer as an edge. A full list may have been cut off, so it excludes nobody. */
-export function accepts({ edges }: EdgeView, { peerKey }: ChainPeer): boolean {
+export function accepts({ edges }: Pick<EdgeView, 'edges'>, { peerKey }: ChainPeer): boolean {
   return edges.length >= listedEdgesMax || edges.some(edge => edge.peerKey === peerKey)
 }
 

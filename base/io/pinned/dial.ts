@@ -59,8 +59,8 @@ export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Atte
 }
 
 /** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
-export async function keyAt(place: EdgePlace, timeoutMs = 5000): Promise<string | undefined> {
-  const socket = await dialEdge({ ...place, peerKey: undefined }, AbortSignal.timeout(timeoutMs)).catch(() => undefined)
+export async function keyAt(place: EdgePlace, signal = AbortSignal.timeout(5000)): Promise<string | undefined> {
+  const socket = await dialEdge({ ...place, peerKey: undefined }, signal).catch(() => undefined)
   const key = socket && remoteKeyOf(socket)
   socket?.destroy()
   return key

@@ -21,6 +21,7 @@ import {
   isEdgeUrls,
   parseEdgeUrls,
 } from '../../../registry-contract/built-in/edge-urls.ts'
+import { accepts } from '../../../registry-contract/built-in/edge-views.ts'
 import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
@@ -128,6 +129,16 @@ export async function deriveSettings(
   const changes = Object.fromEntries(changed.map(name => [name, settings[name]]))
   const own = { text: derived, settings, changes, last, warnings }
   return withOwnEdge(own, member.peerKey, knownEdges(settings))
+}
+
+/** Commands on this server fall back to the other entries of chain.rpc, so a stolen server must not stay there. */
+export async function withoutRemovedEdges(derived: DerivedSettings): Promise<DerivedSettings> {
+  const [own, ...others] = knownEdges(derived.settings)
+  if (own === undefined || others.length === 0) return derived
+  const limits = { timeoutMs: 5000, signal: new AbortController().signal }
+  const view = await askEdge(own, 'eth_chainId', [], limits).catch(withoutFault)
+  if (view === undefined || others.every(edge => accepts(view, edge))) return derived
+  return withOwnEdge(derived, own.peerKey, view.edges)
 }
 
 /** Commands ask the first entry of chain.rpc first, so that is the edge of this server. */

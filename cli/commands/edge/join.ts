@@ -7,6 +7,7 @@ import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
+import { withoutRemovedEdges } from './derive-settings.ts'
 import { confirmReplacing, ghostText, takenPlace } from './ghost.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 
@@ -81,6 +82,6 @@ async function setUpAgain(options: SetupOptions): Promise<void> {
     )
   }
   server.requireSettingsFile()
-  const derived = await server.derive({ suffix: joined.suffix, edges: [] })
+  const derived = await withoutRemovedEdges(await server.derive({ suffix: joined.suffix, edges: [] }))
   await server.finish(joined, await server.prepare(derived, []), false)
 }

@@ -11,8 +11,7 @@ import { chainApi } from '../../../base/api/chain.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { dialEdge } from '../../../base/io/pinned/dial.ts'
-import { remoteKeyOf } from '../../../base/io/pinned/key-certificate.ts'
+import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { parseEdgeUrls } from '../edge-urls.ts'
@@ -72,10 +71,8 @@ export async function findEdges(search: Search): Promise<ChainPeer[]> {
 export async function greet(place: Place, signal?: AbortSignal): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
   const limit = AbortSignal.timeout(handshakeMs)
-  const socket = await dialEdge(place, signal ? AbortSignal.any([signal, limit]) : limit).catch(() => undefined)
   // An edge of 0.4.0 shows no key, and is greeted over plain HTTP.
-  const peerKey = socket && remoteKeyOf(socket)
-  socket?.destroy()
+  const peerKey = await keyAt(place, signal ? AbortSignal.any([signal, limit]) : limit)
   const { result, edges } = await callEdge({ ...place, peerKey }, chainApi.rpc, { body, timeoutMs: answerMs, ...(signal && { signal }) })
   const peer = { ...place, peerKey: peerKey ?? parseEdgeUrls(edges)[0]!.peerKey }
   return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
