@@ -20,7 +20,8 @@ export async function requireHealth(edges: readonly Host[]): Promise<void> {
     if (dead !== undefined) return { dead }
     const heights = new Set<number>()
     for (const edge of edges) {
-      const { serving, problems: all = [], chain } = await edge.status()
+      const { serving, problems: all = [], chain, isWithheld } = await edge.status()
+      if (!isWithheld) throw new Error(`${edge} shows its sites to a stranger`)
       const problems = all.filter(({ kind }) => !slowKinds.includes(kind))
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
