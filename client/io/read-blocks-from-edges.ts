@@ -28,7 +28,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
   let needsGrant = false
   const send = async (edge: EdgeEndpoint, target: string, hasGrant = needsGrant): Promise<HttpResponse> => {
     const way = hasGrant && chain ? await wayAsMember(chain, edge) : undefined
-    const headers = way ? { authorization: way.authorization } : {}
+    const headers = { ...(await proofHeaders(way?.edge ?? edge)), ...(way && { authorization: way.authorization }) }
     const answer = await requestEdge(way?.edge ?? edge, target, { headers, bytesMax: blockBytesMax, totalMs }, client)
     if (answer.status !== 403 || hasGrant) return answer
     needsGrant = true

@@ -1,5 +1,6 @@
 // What a stranger can read from a private network. Each thing that must stay private contains a marker.
 
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import { strangersStatus } from '../../daemon/health/public-status.ts'
 import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
@@ -219,7 +220,7 @@ describe('a stranger at a private network', () => {
     assert.deepEqual(JSON.parse(JSON.parse(text).text).blocks, [])
     const status = await callEdge(network.edges[0]!, edgeApi.status)
     assert.doesNotMatch(JSON.stringify(strangersStatus(status)), /baf|hosted/)
-    using blocks = readBlocksFrom(chain.edges)
+    using blocks = readBlocksFrom(parseEdgeUrls(chain.rpc.url))
     assert.match(`${await blocks.get(parseCid(cidOf(folders.hosted['images/layer'])))}`, /^layer/)
   })
 

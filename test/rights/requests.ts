@@ -2,6 +2,7 @@
 //
 // Each function returns the text of the error, or nothing after a success.
 
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
 import { teamMethod } from '../../registry-contract/io/read-team.ts'
 import { chainApi } from '../../base/api/chain.ts'
@@ -85,7 +86,7 @@ export async function tryWithKey(place: Place, { method, path }: RouteDefinition
   const body = method === 'GET' ? '' : path === chainApi.rpc.path ? JSON.stringify({ id: 1, method: teamMethod }) : '!'
   const options = { method, headers, body, bytesMax: 2 ** 24, totalMs: 60_000 }
   for (;;) {
-    const response = await requestEdge(place.chain.edges[0]!, path.replace(/<\w+>/, name), options)
+    const response = await requestEdge(parseEdgeUrls(place.chain.rpc.url)[0]!, path.replace(/<\w+>/, name), options)
     const text = `${response.body}`
     if (response.status !== 429) return response.status === 403 ? text : undefined
     // A route's own limit comes after the check of a proof, and before that of a grant.
