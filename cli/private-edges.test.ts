@@ -1,4 +1,9 @@
 import assert from 'node:assert/strict'
+import { askOpenEdgesWith, plainQuestion } from '../base/io/pinned/plain-consent.ts'
+import { keyText } from '../base/io/pinned/key-certificate.ts'
+import { allowsPlain } from '../overlay/io/allows-plain.ts'
+import { generateKeyPairSync } from 'node:crypto'
+import { identityOf } from '../overlay/io/identity.ts'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { publisherApi } from '../base/api/publisher.ts'
@@ -32,8 +37,11 @@ function createNetwork(t: TestContext, scopes = '') {
   const records = { read: async () => scopes, version: async () => '' }
   const access = accessFor(() => [owner, deployKey], { records })
   const plainRequests: string[] = []
-  const add = async (isEarlier = false) => {
-    const { channel, host, peer } = await edges.add({ isEarlier })
+  const registered: { address: string; httpPort: number; overlayPort: number; peerKey: string }[] = []
+  askOpenEdgesWith(allowsPlain)
+  const add = async (release: 'current' | 'TLS blocked' | '0.4.0' | '0.2.0' = 'current') => {
+    const { channel, host, identity } = await edges.add({ isEarlier: release === '0.2.0' })
+    if (release !== '0.4.0') channel.listen(plainQuestion, { isPublic: true, accept: () => stream => stream.end() })
     const address = host.address.host
     const granted = createGrantCheck({ access, now: Date.now }, { countSignature() {} })
     const routes = createLogRoute(
@@ -52,27 +60,29 @@ function createNetwork(t: TestContext, scopes = '') {
     })
     serveApiOverChannel(channel, address, ingress, silentLog)
     const plain: typeof ingress = request => {
-      plainRequests.push(address)
+      if (request.peer === undefined && request.target.includes('shop')) plainRequests.push(address)
       return ingress(request)
     }
-    const server = await serveHttp({ address, port: 0, ingress: plain, log: silentLog, meter })
+    const server = await serveHttp({ address, port: 0, ingress: plain, log: silentLog, meter, identity: release === 'current' ? identity.key : undefined })
     t.after(() => server.close(0))
-    return { address, httpPort: server.port, peer }
+    const edge = { address, httpPort: server.port }
+    registered.push({ ...edge, overlayPort: host.address.port, peerKey: keyText(identity.key) })
+    return edge
   }
   const connect = async (): Promise<PrivateEdges> => {
-    const channel = await PrivateEdges.of(network, edges.addresses)
+    const channel = new PrivateEdges(network, registered)
     t.after(() => channel[Symbol.asyncDispose]())
     return channel
   }
   const readLogs = async (asked: readonly EdgeEndpoint[]) => {
     const warnings: string[] = []
-    const way = await (await connect()).wayTo(asked, text => warnings.push(text))
+    const way = (await connect()).wayTo(asked)
     const wallet = { sign: (text: string) => owner.signMessage(text) }
     const onMissing = ({ message }: Error) => warnings.push(message)
     const lines = await openFunctionLog({ ...way, wallet, name: 'shop', now: Date.now, onMissing })()
     return { from: lines.map(({ edge }) => edge), warnings }
   }
-  return { add, connect, readLogs, plainRequests, addresses: edges.addresses }
+  return { add, connect, readLogs, plainRequests, registered }
 }
 
 function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = owner, sent = holder) {
@@ -87,19 +97,19 @@ function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = o
 
 test('logs travel encrypted, and an edge older than 0.3.0 is named instead of asked', async t => {
   const { add, readLogs, plainRequests } = createNetwork(t)
-  const [current, earlier] = [await add(), await add(true)]
-  const mixed = await readLogs([earlier, current])
-  assert.deepEqual([mixed.from, plainRequests], [[current.address], []])
+  const [current, previous, earlier] = [await add(), await add('0.4.0'), await add('0.2.0')]
+  const mixed = await readLogs([earlier, current, previous])
+  assert.deepEqual([mixed.from.sort(), plainRequests], [[current.address, previous.address], []])
   assert.match(mixed.warnings.join(), /before 0\.3\.0/)
   await assert.rejects(readLogs([earlier]), { hint: /Upgrade all edges to release 0\.3\.0 first/ })
   assert.deepEqual(plainRequests, [])
 })
 
 test('nothing is sent to an address where the registered key does not answer', async t => {
-  const { add, readLogs, plainRequests, addresses } = createNetwork(t)
-  const [registered, other] = [await add(), await add()]
-  addresses.set(registered.peer, addresses.get(other.peer)!)
-  addresses.delete(other.peer)
+  const { add, readLogs, plainRequests, registered } = createNetwork(t)
+  const [other] = [await add(), await add('TLS blocked')]
+  await assert.rejects(askLogs(registered[1]!, undefined), { code: 'net/unreachable' })
+  registered[0]!.peerKey = registered[1]!.peerKey
   await assert.rejects(readLogs([other]), { code: 'net/unreachable' })
   assert.deepEqual(plainRequests, [])
 })
@@ -107,13 +117,15 @@ test('nothing is sent to an address where the registered key does not answer', a
 test('a grant works only for its holder and in its network', async t => {
   const { add, connect } = createNetwork(t)
   const edge = await add()
-  const [command, thief] = [await connect(), await connect()]
+  const command = await connect()
+  const thief = identityOf(generateKeyPairSync('ed25519').privateKey)
+  const asThief = { ...command.encrypted(edge), ownKey: thief.key }
   const { holder } = command
   await askLogs(command.encrypted(edge), holder)
-  await assert.rejects(askLogs(thief.encrypted(edge), holder), denied)
+  await assert.rejects(askLogs(asThief, holder), denied)
   await assert.rejects(askLogs(edge, holder), denied)
   await assert.rejects(
-    askLogs(thief.encrypted(edge), holder, owner, thief.holder),
+    askLogs(asThief, holder, owner, { network, key: thief.id }),
     /shop belongs to 0x\w+, and not to/,
   )
   await assert.rejects(askLogs(command.encrypted(edge), { ...holder, network: '5:0xaa' }), denied)

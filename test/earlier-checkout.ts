@@ -8,6 +8,8 @@ import { withRegistries } from './private-network.ts'
 
 /** Unpacks the commit into a new folder. If its packages differ from ours, installing them takes a minute or two. */
 export function checkOutEarlier(commit: string, folder: string): void {
+  const ready = process.env['INXT_EARLIER']
+  if (ready) return void symlinkSync(ready, folder)
   mkdirSync(folder)
   const archive = execFileSync('git', ['archive', commit], { cwd: projectRoot, maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })

@@ -9,6 +9,8 @@ import { searchPath } from './tools.ts'
 const suites = [
   'upgrade -- --from 49330af7',
   'upgrade:team',
+  'test:upgrade-clients',
+  'test:behind-proxy',
   'dashboard',
   'test:team-dashboard',
   'rights',

@@ -88,7 +88,7 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
   )
   if (edges.length > 0) return edges
   throw new Fault('net/unreachable', 'no edge of this site accepts Redis clients', {
-    hint: 'Operators switch it on with the setting redis.port. The command also needs the overlay port of the edge.',
+    hint: 'Operators switch it on with the setting redis.port.',
   })
 }
 

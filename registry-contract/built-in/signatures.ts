@@ -1,5 +1,4 @@
-// Signatures of edges on the built-in chain. Its messages travel over plain HTTP, because an edge has no certificate
-// for its address, and a new edge needs the chain before it can use the encrypted channel.
+// Signatures of edges on the built-in chain. Messages have their own, because release 0.4.0 sends them over plain HTTP.
 
 import { createPublicKey, type KeyObject, sign } from 'node:crypto'
 import type { Envelope } from '../../base/api/chain.ts'

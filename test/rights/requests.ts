@@ -56,7 +56,7 @@ function walletOf({ chain: { rpc, addresses } }: Place, { token }: Caller): Prom
 
 /** The body is valid only where it carries the signature. The edge checks other callers before it reads one. */
 export async function tryRoute(place: Place, route: RouteDefinition, caller: Caller) {
-  const { address, httpPort } = place.network.edges[0]!
+  const edge = place.channel.encrypted(place.network.edges[0]!)
   const { body, authorization } = await credentialsFor(place, route, caller)
   const path = route.path
     .replace('<name>', name)
@@ -64,9 +64,8 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
     .replace('/trial/<root>', `/trial/${place.cid}`)
   const headers = { ...(authorization && { authorization }), 'content-type': 'application/json' }
   for (;;) {
-    const stream = await place.channel.encrypted({ address }).connect()
-    const options = { method: route.method, headers, body, stream, bytesMax: 2 ** 20, totalMs: 60_000 }
-    const response = await http.request(`http://${address}:${httpPort}${path}`, options)
+    const options = { method: route.method, headers, body, bytesMax: 2 ** 20, totalMs: 60_000 }
+    const response = await requestEdge(edge, path, options, http)
     if (response.status !== 429) return { status: response.status, text: `${response.body}` }
     await delay(200)
   }

@@ -33,7 +33,19 @@ export function edgeOrigin({ address, httpPort }: EdgePlace): string {
   return `http://${listenAddressText({ address, port: httpPort })}`
 }
 
-class WrongKey extends Error {}
+class WrongKey extends Error {
+  readonly key: string | undefined
+
+  constructor(key: string | undefined) {
+    super('the server does not have the key that is known for it')
+    this.key = key
+  }
+}
+
+/** Returns the key that answered in place of the expected one, if that made a call fail. */
+export function otherKeyIn({ cause }: Error): string | undefined {
+  return cause instanceof DialError ? cause.errors.find(error => error instanceof WrongKey)?.key : undefined
+}
 
 /** Has the message and the code of the most telling attempt. */
 export class DialError extends AggregateError {
@@ -83,9 +95,10 @@ async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Pro
       throw new Error(`the server at port ${port} did not prove the key of the edge`, { cause })
     }
   }
-  if (peerKey !== undefined && remoteKeyOf(socket) !== peerKey) {
+  const shown = remoteKeyOf(socket)
+  if (peerKey !== undefined && shown !== peerKey) {
     socket.destroy()
-    throw new WrongKey('the server does not have the key that is known for it')
+    throw new WrongKey(shown)
   }
   workingPorts.set(edgeOrigin(edge), port)
   return socket

@@ -50,7 +50,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     const { watchDomain } = await import('./watch.ts')
     await using chain = await openChainFor(options)
     await watchDomain(
-      { claim, servers: records ? [] : servers, edges: await listEdges(chain), roots },
+      { chain, claim, servers: records ? [] : servers, edges: await listEdges(chain), roots },
       terminal,
     )
   }

@@ -2,15 +2,16 @@
 
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { answersFor, delegationOf } from '../../../client/domains/domain-lookup.ts'
+import { answersFor, delegationOf, findParent } from '../../../client/domains/domain-lookup.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
 import { evaluateClaims } from '../../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../../resolver/delegation/explain-domain-problem.ts'
-import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Terminal } from '../../terminal.ts'
 
 export interface WatchedDomain {
+  readonly chain: OpenChain
   readonly claim: ClaimEntry
   /** The owner enters these name servers at the registrar. There are none if a TXT record confirms the claim. */
   readonly servers: readonly NameServer[]
@@ -22,12 +23,10 @@ export interface WatchedDomain {
 const pauseMs = { first: 2000, max: 30_000 }
 
 export async function watchDomain(
-  { claim, servers, edges, roots }: WatchedDomain,
+  { chain, claim, servers, edges, roots }: WatchedDomain,
   terminal: Terminal,
 ): Promise<void> {
-  const lookUp = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 15_000 })
   let printed = ''
-  try {
     for (let pause = pauseMs.first; ; pause = Math.min(1.5 * pause, pauseMs.max)) {
       if (servers.length === 0) {
         if (await answersFor(edges, claim.name)) break
@@ -36,7 +35,7 @@ export async function watchDomain(
         await delay(pause)
         continue
       }
-      const finding = await lookUp.find(claim.name)
+      const finding = await findParent(chain, claim.name, roots)
       const result = evaluateClaims([claim], finding)
       if (result.kind === 'served' && (await answersFor(edges, claim.name))) break
       const now = new Set(delegationOf(finding).hosts.map(({ host }) => host))
@@ -56,8 +55,5 @@ export async function watchDomain(
       printed = text
       await delay(pause)
     }
-  } finally {
-    lookUp.close()
-  }
   terminal.line(`\n  ${terminal.paint('green', '✔')} ${claim.name} shows the site\n`)
 }

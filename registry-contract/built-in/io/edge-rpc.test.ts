@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { createServer as createTlsServer } from 'node:https'
+import { keyCertificate, pinnedProtocol, processKey } from '../../../base/io/pinned/key-certificate.ts'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -13,6 +15,7 @@ import { EdgeRpc } from './edge-rpc.ts'
 async function startEdge(t: TestContext, name: string) {
   const { privateKey } = generateKeyPairSync('ed25519')
   const server = createServer(async (request, response) => {
+    if (request.method !== 'POST') return void response.writeHead(404).end()
     const body = (await json(request)) as RpcRequest
     const [answer, edges] = [{ result: name }, edge.listed]
     const signature = signText(privateKey, 'rpc', rpcText(body, answer, edges))
@@ -55,13 +58,14 @@ test('a client passes a silent and a removed edge, and keeps the present ones', 
 
 test('a request above the rate limit of an edge is repeated until the edge reads it', async t => {
   const codes = [...Array(13).fill('net/limited'), 'access/denied']
-  const server = createServer((_, response) => {
+  const { chain: cert, key } = keyCertificate(processKey())
+  const server = createTlsServer({ cert, key, ALPNProtocols: [pinnedProtocol] }, (_, response) => {
     response.writeHead(429, { connection: 'close' }).end(JSON.stringify({ code: codes.shift(), what: 'no' }))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
   const httpPort = (server.address() as AddressInfo).port
-  const rpc = new EdgeRpc(edgeUrls([{ peerKey: `0x${'11'.repeat(32)}`, address: '127.0.0.1', httpPort }]))
+  const rpc = new EdgeRpc(edgeUrls([{ peerKey: peerKeyOf(processKey()), address: '127.0.0.1', httpPort }]))
   await assert.rejects(rpc.call('eth_blockNumber', []), { code: 'access/denied' })
   assert.deepEqual(codes, [])
 })

@@ -133,7 +133,7 @@ function unanswered(failures: readonly string[]): Fault {
     {
       meaning: 'The edges keep the names of a private network.',
       hint:
-        'Check that they run, and that their HTTP port is open. ' +
+        'Check that they run, and that this machine reaches their port 443 or has HTTPS_PROXY set. ' +
         'If the network has other servers now, run `inxt network add DOMAIN`.',
     },
   )

@@ -3,6 +3,7 @@
 // A request says how far its sender's copy reaches and which term it has promised; the response has the missing blocks.
 // A request to the sequencer also confirms the sender's newest block. Version 0.3.0 lacks the optional fields.
 
+import { otherKeyIn } from '../../../base/io/pinned/dial.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
@@ -464,6 +465,7 @@ export class Exchange {
         return { ...response, peer: { ...peer, peerKey: envelope.key } }
       } catch (error) {
         if (!isFault(error) || signal.aborted) throw error
+        answerer ??= otherKeyIn(error)
         failure = error
       } finally {
         if (isKnown && isSamePlace(place, peer) && !signal.aborted)

@@ -1,0 +1,136 @@
+// Pinned TLS from the client to the server: directly, through fronts and proxies, and past a relay that blocks it.
+
+import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { createServer as createTlsServer } from 'node:tls'
+import * as v from 'valibot'
+import { chainApi } from '../../base/api/chain.ts'
+import { defineRoutes } from '../../base/api/route.ts'
+import { fromHex } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { createHttpClient } from '../../base/io/http-client.ts'
+import { silentLog } from '../../base/io/log.ts'
+import { edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
+import { keyCertificate, keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import { createMeter } from '../../base/meter.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import type { Content } from '../../edge/dependencies.ts'
+import { createIngress } from '../../edge/ingress.ts'
+import { serveHttp } from '../../edge/io/server.ts'
+import type { Handler } from '../../edge/semantics/message.ts'
+import { serve } from '../../edge/serve-route.ts'
+import { peerIdOf } from '../../overlay/peer-id.ts'
+import { rpcText, signText } from '../../registry-contract/built-in/signatures.ts'
+import { pinnedRoute } from './pinned-route.ts'
+import { needsPlainCalls } from './plain-calls.ts'
+
+const [address, distant, secret] = ['127.0.0.1', '192.0.2.1', 'a private text']
+const unreachable = { code: 'net/unreachable' }
+const newKey = () => generateKeyPairSync('ed25519').privateKey
+const peerOf = (key = processKey()): string => peerIdOf(fromHex(keyText(key))!)
+const api = defineRoutes({
+  who: { method: 'POST', path: '/inxt/who', summary: '', caller: 'anybody', bytesMax: 2 ** 21, body: v.string(), response: v.string() },
+})
+const who = (edge: EdgeEndpoint, body = secret) => callEdge(edge, api.who, { body, timeoutMs: 60_000 })
+
+async function startEdge(t: TestContext, isEarlier = false) {
+  const [key, meter, ownHosts] = [newKey(), createMeter(), [address, distant]]
+  const routes = {
+    ...serve(api.who, ({ peer = 'in clear' }) => peer),
+    ...serve(chainApi.rpc, ({ body }) => {
+      if (!isEarlier) throw new Fault('net/unreachable', 'no consent')
+      const signature = signText(key, 'rpc', rpcText(body, { result: {} }, ''))
+      return { jsonrpc: '2.0', id: body.id, result: {}, edges: '', signature }
+    }),
+    ...(!isEarlier && pinnedRoute(key, ownHosts, request => ingress(request), silentLog)),
+  }
+  const sites = { find: () => 'unknown' as const }
+  const ingress: Handler = createIngress({ suffixes: ['inxt'], ownHosts, routes, meter, sites, content: {} as Content })
+  const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter, identity: isEarlier ? undefined : key })
+  t.after(() => server.close(0))
+  return { address, httpPort: server.port, peerKey: keyText(key) }
+}
+
+async function listen(t: TestContext, server: Server): Promise<number> {
+  server.on('connection', socket => t.after(() => void socket.destroy()))
+  t.after(() => void server.close())
+  await once(server.listen(0, address), 'listening')
+  return (server.address() as AddressInfo).port
+}
+
+/** Passes a connection on, and notes what the client sends. */
+function relayTo(port: number, seen: string[], alter = (text: string) => text) {
+  return (client: Socket): void => {
+    const edge = connect(port, address).on('error', () => client.destroy())
+    edge.pipe(client.on('error', () => {}).on('close', () => edge.destroy()))
+    client.on('data', bytes => {
+      seen.push(bytes.toString('latin1'))
+      edge.write(alter(seen.at(-1)!), 'latin1')
+    })
+  }
+}
+
+test('both sides prove their keys, and a relay reads nothing', async t => {
+  const [edge, seen, ownKey] = [await startEdge(t), [] as string[], newKey()]
+  const relayed = { ...edge, httpPort: await listen(t, createServer(relayTo(edge.httpPort, seen))) }
+  assert.equal(await who(relayed), peerOf())
+  assert.equal(await who({ ...relayed, ownKey }), peerOf(ownKey))
+  await assert.rejects(who({ ...relayed, peerKey: keyText(ownKey) }), /does not have the key/)
+  await assert.rejects(who({ ...relayed, peerKey: undefined, lacksKey: true }), unreachable)
+  assert.equal(await keyAt(relayed), edge.peerKey)
+  assert.ok(!seen.join('').includes(secret))
+  assert.equal(await who({ ...relayed, peerKey: undefined }), 'in clear')
+  assert.ok(seen.join('').includes(secret))
+})
+
+test('only the edge itself can ask for plain HTTP', async t => {
+  const [edge, earlier, seen] = [await startEdge(t), await startEdge(t, true), [] as string[]]
+  const withoutTls = (text: string) => (text[0] === '\x16' ? '?\r\n\r\n' : text.replace(/upgrade: .*\r\n/, ''))
+  const httpPort = await listen(t, createServer(relayTo(edge.httpPort, seen, withoutTls)))
+  await assert.rejects(who({ ...edge, httpPort }), unreachable)
+  assert.ok(!seen.join('').includes(secret))
+  await assert.rejects(who({ ...earlier, peerKey: edge.peerKey }), unreachable)
+  assert.equal(await who(earlier), 'in clear')
+
+  const needsPlainAt = (port: number) =>
+    needsPlainCalls({ log: silentLog, settings: { 'edge.address': address, 'http.port': port, 'http.tlsPort': 0 } as Settings })
+  assert.deepEqual([await needsPlainAt(edge.httpPort), await needsPlainAt(httpPort)], [false, true])
+})
+
+test('a front that ends TLS carries the API, but cannot read it', async t => {
+  const [edge, seen] = [await startEdge(t), [] as string[]]
+  const { chain: cert, key } = keyCertificate(newKey())
+  const httpsPort = await listen(t, createTlsServer({ cert, key }, relayTo(edge.httpPort, seen)))
+  const fronted = { ...edge, httpsPort, httpPort: await listen(t, createServer(socket => socket.destroy())) }
+  assert.equal(await who(fronted, secret.repeat(50_000)), peerOf())
+  assert.equal((await requestEdge(fronted, '/', { headers: { host: 'shop.inxt' }, bytesMax: 9 })).status, 421)
+  assert.ok(seen.join('').includes('/inxt/pinned') && !seen.join('').includes(secret))
+})
+
+test('connections go through HTTPS_PROXY, whose password stays out of errors', async t => {
+  const [edge, targets] = [await startEdge(t), [] as unknown[]]
+  const proxy = createHttpServer().on('connect', ({ url, headers }, socket) => {
+    targets.push(url)
+    if (headers['proxy-authorization'] !== `Basic ${btoa('ada:p@ss')}`) return void socket.end('HTTP/1.1 407 \r\n\r\n')
+    socket.write('HTTP/1.1 200 \r\n\r\n')
+    relayTo(edge.httpPort, [])(socket as Socket)
+  })
+  const port = await listen(t, proxy)
+  const env = { ...process.env, no_proxy: 'none', https_proxy: `ada:p%40ss@${address}:${port}` }
+  t.mock.property(process, 'env', env)
+  assert.equal(await keyAt({ address: distant, httpPort: 80 }, 60_000), edge.peerKey)
+  assert.equal(targets[0], `${distant}:443`)
+  env.https_proxy = `http://ada:wrong@${address}:${port}`
+  const request = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })
+  await assert.rejects(request, ({ message }: Error) => /status 407/.test(message) && !/wrong/.test(message))
+})
+
+test('the URL of an edge is valid for both kinds of addresses', () => {
+  const origins = [distant, '2001:db8::1'].map(one => edgeOrigin({ address: one, httpPort: 8080 }))
+  assert.deepEqual(origins, ['http://192.0.2.1:8080', 'http://[2001:db8::1]:8080'])
+})
