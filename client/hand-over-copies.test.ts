@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
@@ -14,14 +14,14 @@ const copies = [
 /** The edge has the live version, and stores what it is asked to if it has space. */
 async function edgeWith(t: TestContext, hasSpace: boolean): Promise<StoringEdge> {
   const stored = ['bliveversion']
-  const server = createServer(async (request, response) => {
+  const server = createPinnedServer(async (request, response) => {
     const asked = request.method === 'POST' ? ((await json(request)) as { roots: string[] }).roots : []
     if (hasSpace) stored.push(...asked)
     response.setHeader('connection', 'close').end(JSON.stringify({ copies: stored.map(root => ({ root })) }))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
-  return { peerKey: `${hasSpace}`, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  return { peerKey: server.peerKey, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
 }
 
 test('the hand-over ends when another edge has fetched what it lacked', async t => {
@@ -39,12 +39,12 @@ test('versions that no other edge takes are named', async t => {
 
 test('an edge stays until it has passed its values on', async t => {
   const answers = [['shop'], ['shop'], []]
-  const server = createServer((_, response) => {
+  const server = createPinnedServer((_, response) => {
     response.setHeader('connection', 'close').end(JSON.stringify({ sites: answers.shift() }))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
-  const edge = { peerKey: '', address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const edge = { peerKey: server.peerKey, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
   await assert.rejects(awaitSharedValues(edge, 0), /no other edge has the secrets or values of shop/)
   await awaitSharedValues(edge)
   assert.deepEqual(answers, [])
@@ -53,11 +53,11 @@ test('an edge stays until it has passed its values on', async t => {
 })
 
 test('an edge of release 0.3.0 is not asked for its values again', async t => {
-  const server = createServer((_, response) => {
+  const server = createPinnedServer((_, response) => {
     response.writeHead(404, { connection: 'close' }).end()
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
   const httpPort = (server.address() as AddressInfo).port
-  await assert.doesNotReject(awaitSharedValues({ peerKey: '', address: '127.0.0.1', httpPort }))
+  await assert.doesNotReject(awaitSharedValues({ peerKey: server.peerKey, address: '127.0.0.1', httpPort }))
 })

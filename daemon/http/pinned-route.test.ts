@@ -123,7 +123,7 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
   const port = await listen(t, proxy)
   const env = { ...process.env, no_proxy: 'none', https_proxy: `ada:p%40ss@${address}:${port}` }
   t.mock.property(process, 'env', env)
-  assert.equal(await keyAt({ address: distant, httpPort: 80 }, 60_000), edge.peerKey)
+  assert.equal(await keyAt({ address: distant, httpPort: 80 }, t.signal), edge.peerKey)
   assert.equal(targets[0], `${distant}:443`)
   env.https_proxy = `http://ada:wrong@${address}:${port}`
   const request = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })

@@ -59,15 +59,21 @@ export class DialError extends AggregateError {
   }
 }
 
-/** Takes any key if the edge names none. `lastResort` races with the ports, and starts last. Throws a DialError. */
+/** Takes any key if the edge names none. `lastResort` runs if the HTTP port is open, but shows no key. Throws a DialError. */
 export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Attempt<undefined>): Promise<TLSSocket | undefined> {
   const { httpPort, httpsPort } = edge
   const known = workingPorts.get(edgeOrigin(edge))
   // A port that has been closed since then loses its head start.
   workingPorts.delete(edgeOrigin(edge))
   const ports = new Set([known, httpsPort, httpPort === 80 && httpsPort === undefined && 443, httpPort, 443])
-  const attempts = [...ports].flatMap(port => (port ? (stop: AbortSignal) => dialPort(edge, port, stop) : []))
-  return race(lastResort ? [...attempts, lastResort] : attempts, headStartMs[known ? 'known' : 'unknown'], signal)
+  const attemptAt = (port: number) => (stop: AbortSignal) =>
+    dialPort(edge, port, stop).catch(error => {
+      const isFinal = port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
+      if (isFinal || lastResort === undefined) throw error
+      return lastResort(stop).catch(() => Promise.reject(error))
+    })
+  const attempts = [...ports].flatMap(port => (port ? attemptAt(port) : []))
+  return race(attempts, headStartMs[known ? 'known' : 'unknown'], signal)
 }
 
 /** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
@@ -81,7 +87,9 @@ export async function keyAt(place: EdgePlace, signal = AbortSignal.timeout(5000)
 async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Promise<TLSSocket> {
   const { address, peerKey, ownKey = processKey() } = edge
   const options = pinnedOptions(ownKey)
-  let socket = await startTls(await openTcp(address, port, signal), options, signal).catch(() => undefined)
+  // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
+  const ALPNProtocols = port === edge.httpPort ? [pinnedProtocol, '\r\n\r\n\n\n'] : [pinnedProtocol]
+  let socket = await startTls(await openTcp(address, port, signal), { ...options, ALPNProtocols }, signal).catch(() => undefined)
   if (socket?.alpnProtocol !== pinnedProtocol) {
     socket?.destroy()
     if (signal.aborted) throw new Error('no handshake in time')

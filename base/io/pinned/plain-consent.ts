@@ -39,6 +39,7 @@ export async function requirePlainConsent(edge: EdgePlace, peerKey: string, sign
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(question),
     bytesMax: 64 * 1024,
+    connectMs: 2000,
     signal,
   })
   const note = (hasConsented: boolean): void => {

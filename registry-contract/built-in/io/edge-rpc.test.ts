@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
-import { createServer as createTlsServer } from 'node:https'
-import { keyCertificate, pinnedProtocol, processKey } from '../../../base/io/pinned/key-certificate.ts'
+import { createPinnedServer } from '../../../base/io/pinned/testing-server.ts'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -58,14 +57,13 @@ test('a client passes a silent and a removed edge, and keeps the present ones', 
 
 test('a request above the rate limit of an edge is repeated until the edge reads it', async t => {
   const codes = [...Array(13).fill('net/limited'), 'access/denied']
-  const { chain: cert, key } = keyCertificate(processKey())
-  const server = createTlsServer({ cert, key, ALPNProtocols: [pinnedProtocol] }, (_, response) => {
+  const server = createPinnedServer((_, response) => {
     response.writeHead(429, { connection: 'close' }).end(JSON.stringify({ code: codes.shift(), what: 'no' }))
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
   const httpPort = (server.address() as AddressInfo).port
-  const rpc = new EdgeRpc(edgeUrls([{ peerKey: peerKeyOf(processKey()), address: '127.0.0.1', httpPort }]))
+  const rpc = new EdgeRpc(edgeUrls([{ peerKey: server.peerKey, address: '127.0.0.1', httpPort }]))
   await assert.rejects(rpc.call('eth_blockNumber', []), { code: 'access/denied' })
   assert.deepEqual(codes, [])
 })

@@ -7,7 +7,7 @@ import { askEdge } from './edge-rpc.ts'
 import type { Transport } from './exchange.ts'
 
 export const httpTransport: Transport = {
-  sync: async (to, body, limits) => callEdge('peerKey' in to ? to : { ...to, peerKey: await keyAt(to, 2000) }, chainApi.sync, { body, ...limits }),
+  sync: async (to, body, limits) => callEdge('peerKey' in to ? to : { ...to, peerKey: await keyAt(to, AbortSignal.timeout(2000)) }, chainApi.sync, { body, ...limits }),
   forward: async (to, transaction, limits) =>
     (await askEdge(to, 'eth_sendRawTransaction', [transaction, 'forwarded'], limits)).answer,
 }
