@@ -12,7 +12,6 @@ import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { readSettings } from '../config/io/read-settings.ts'
 import { operatorKey } from '../daemon/chain/operator-key.ts'
-import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
 import { openUsageStore, type UsageStore } from '../daemon/usage/io/usage-store.ts'
 import type { Route } from '../edge/dependencies.ts'
 import { faultJson, json } from '../edge/json-response.ts'
@@ -194,7 +193,6 @@ export class BillingEdge {
       ledger: async () => this.ledger,
       isOperator: account => account === wallet.address,
     })
-    serveApiOverChannel(node.channel, address, handlerOf(Object.values(statement)[0]!), silentLog)
     this.#reports = {
       contracts,
       prices,
@@ -207,7 +205,7 @@ export class BillingEdge {
     }
     const reports = reportRoutes(this.#reports)
     const why = serve(edgeApi.why, () => explanationOf(edges))
-    await serveRoutes({ ...statement, ...reports, ...why }, address, httpPort, stack)
+    await serveRoutes({ ...statement, ...reports, ...why }, { address, port: httpPort, identity: node.identity.key }, stack)
   }
 
   /** The node outlives a restart of the edge, so the services of the new start replace those of the last. */
@@ -308,23 +306,6 @@ export class BillingEdge {
   }
 }
 
-function handlerOf(route: Route): Handler {
-  return async request => {
-    const asked = {
-      ...request,
-      params: {},
-      query: new URLSearchParams(),
-      signal: AbortSignal.timeout(60_000),
-    }
-    try {
-      const answer = await route.answer(asked as Parameters<Route['answer']>[0])
-      return json(answer.status, 'json' in answer ? answer.json : null)
-    } catch (error) {
-      if (!isFault(error)) throw error
-      return faultJson(error)
-    }
-  }
-}
 
 function explanationOf(edges: readonly BillingEdge[]): WhyResponse {
   const candidates = edges.map(({ address, node: { peer }, isExcluded: excluded }) => {

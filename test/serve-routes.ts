@@ -1,40 +1,19 @@
 // Serves routes as an edge does, without the rest of an edge.
 
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { isFault } from '../base/fault.ts'
-import type { Route, Routes } from '../edge/dependencies.ts'
+import type { KeyObject } from 'node:crypto'
+import { silentLog } from '../base/io/log.ts'
+import { createMeter } from '../base/meter.ts'
+import type { Content, Routes } from '../edge/dependencies.ts'
+import { createIngress } from '../edge/ingress.ts'
+import { serveHttp } from '../edge/io/server.ts'
 
 export async function serveRoutes(
   routes: Routes,
-  address: string,
-  port: number,
+  at: { readonly address: string; readonly port: number; readonly identity: KeyObject },
   stack: AsyncDisposableStack,
 ): Promise<void> {
-  const server = createServer(async (request, response) => {
-    const { pathname, searchParams } = new URL(request.url!, 'http://edge')
-    const route = routes[`${request.method} ${pathname}`] as Route
-    const asked = {
-      params: {},
-      query: searchParams,
-      fields: [],
-      body: request,
-      client: address,
-      receivedAt: Date.now(),
-    }
-    const signal = AbortSignal.timeout(60_000)
-    const answer = await route.answer({ ...asked, signal }).catch(error => {
-      if (!isFault(error)) throw error
-      return { status: 400, json: { code: error.code, what: error.message } }
-    })
-    response.writeHead(answer.status)
-    if ('encoded' in answer) response.end(answer.encoded)
-    else response.end(JSON.stringify('json' in answer ? answer.json : undefined))
-  })
-  server.listen(port, address)
-  await once(server, 'listening')
-  stack.defer(async () => {
-    server.closeAllConnections()
-    server.close()
-  })
+  const [meter, sites] = [createMeter(), { find: () => 'unknown' as const }]
+  const ingress = createIngress({ suffixes: [], ownHosts: [at.address], routes, meter, sites, content: {} as Content })
+  const server = await serveHttp({ ...at, ingress, log: silentLog, meter })
+  stack.defer(() => server.close(0))
 }

@@ -2,6 +2,7 @@
 // site as it is, and so does an upload that fails. Edges follow the same rule before the first query of a version
 // (services/functions/d1-binding.ts).
 
+import { PrivateEdges } from '../io/private-edges.ts'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { fileText } from '../../base/bytes.ts'
@@ -106,7 +107,6 @@ async function migrateSite(
       onNote(`the database ${one.name} gets its migrations at its first query, if it is empty`)
     return
   }
-  const { PrivateEdges } = await import('../io/private-edges.ts')
   await using channel = await PrivateEdges.open(chain)
   const access = await remoteDatabases(await openValueAccess(chain, channel, edges, name), isPreview).catch(
     error => {

@@ -1,5 +1,6 @@
 // Gives secrets to the edges that an owner admits: a zone-signing key, or the secret of a key for RFC 2136.
 
+import { PrivateEdges } from '../io/private-edges.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
@@ -58,7 +59,6 @@ export async function recipientsOf(chain: OpenChain, domain: string, admitted: A
       hint: '`inxt status` lists the edges.',
     })
   // Anybody can register any address, so the key must answer there.
-  const { PrivateEdges } = await import('../io/private-edges.ts')
   await using channel = await PrivateEdges.open(chain)
   const chosen = rendezvous(domain, admitted, recipientsMax)
   const proofs = await Promise.all(chosen.map(address => channel.prove({ address }).catch(withoutFault)))

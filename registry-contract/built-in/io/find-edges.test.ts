@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createPinnedServer } from '../../../base/io/pinned/testing-server.ts'
+import { keyCertificate } from '../../../base/io/pinned/key-certificate.ts'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { test } from 'node:test'
@@ -17,7 +18,7 @@ test('DNS leads to an edge that has moved or joined later, but not to a stranger
   const first = network.edges[0]!
   const later = await network.addEdge(first)
   let key = later.key
-  const server = createServer(async (request, response) => {
+  const server = createPinnedServer(async (request, response) => {
     const body = (await json(request)) as Envelope
     const edges = edgeUrls([{ ...later, peerKey: peerKeyOf(key) }])
     const greeting = {
@@ -31,6 +32,10 @@ test('DNS leads to an edge that has moved or joined later, but not to a stranger
     const { text } = await later.replica.answerSync(body, t.signal, work => work())
     return response.end(JSON.stringify(sealEnvelope(key, 'sync-response', JSON.parse(text))))
   }).listen(0, '127.0.0.1')
+  server.prependListener('connection', () => {
+    const shown = keyCertificate(key)
+    server.setSecureContext({ cert: shown.chain, key: shown.key })
+  })
   await once(server, 'listening')
   t.after(() => server.close().closeAllConnections())
   const httpPort = (server.address() as AddressInfo).port
