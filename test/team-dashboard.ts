@@ -13,7 +13,7 @@ import { after, afterEach, before, describe, test } from 'node:test'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { writeSchedule } from '../daemon/backup/schedule.ts'
 import { containerTools, writeImage, writeStorage } from './e2e/container-image.ts'
-import { until } from './e2e/devnet.ts'
+import { processesNaming, until } from './e2e/devnet.ts'
 import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
 import { fetchSite } from './e2e/reader.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './e2e/team-network.ts'
@@ -265,7 +265,11 @@ for (const count of [1, 3])
         const web = { build: './image', command, ports: ['8000'], stop_signal: 'SIGKILL' }
         await writeFile(join(network.folder, 'compose.yaml'), JSON.stringify({ services: { web } }))
         await onServer('app deploy compose.yaml wiki')
-        t.after(() => onServer('app stop wiki'))
+        t.after(async () => {
+ await onServer('app remove wiki --yes')
+ const store = join(network.edges[0]!.data, 'hosting', 'store')
+ await until('the containers have ended', 60_000, async () => (await processesNaming(store)).length === 0 || undefined)
+})
         const runOf = async (query: string) => `${(await fetchSite(network.edges[0]!, 'wiki.cdn.test', `/run?${query}`)).body}`
         const first = await runOf('before')
         await visit(page, 'sites/wiki/services')
