@@ -1,8 +1,8 @@
 // A page of the dashboard without a browser: signs in with a wallet, and lets it answer the requests of actions.
 
 import assert from 'node:assert/strict'
-import type { Dashboard } from '../dashboard/server/dashboard-api.ts'
 import type { ActionEvent } from '../dashboard/overviews/action-events.ts'
+import type { Dashboard } from '../dashboard/server/dashboard-api.ts'
 import type { IngressRequest } from '../edge/semantics/message.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { answerAsWallet } from './e2e/browser-wallet.ts'

@@ -12,7 +12,16 @@ import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
 import { projectRoot, until } from './e2e/devnet.ts'
-import { confirm, errorCodeOf, expectAccessible, expectSmall, inspect, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
+import {
+  confirm,
+  errorCodeOf,
+  expectAccessible,
+  expectSmall,
+  inspect,
+  inspectWithPhone,
+  publishFrom,
+  visit,
+} from './e2e/owner-pages.ts'
 import { fetchSite } from './e2e/reader.ts'
 import { removeFolder } from './remove-folder.ts'
 import { toolsMissing } from './tools.ts'
@@ -342,7 +351,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   })
 
   test('every page is accessible, and fits on a phone', async () => {
-    const parts = 'overview versions traffic logs rules domains dns secrets values databases objects services settings publish'
+    const parts =
+      'overview versions traffic logs rules domains dns secrets values databases objects services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
     const size = owner.viewportSize()!
     // The README shows the overview of this version.
@@ -350,7 +360,14 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await publishFrom(owner, join(folder, 'site'), 'shop', 'Add the winter offers')
     for (let i = 0; i < 40; i++) await textAt('shop')
     await owner.locator('.toast').waitFor({ state: 'hidden' })
-    for (const place of ['sites', 'sites/_new', ...ofSites, 'monitoring', 'network', `network/${edge.address}`]) {
+    for (const place of [
+      'sites',
+      'sites/_new',
+      ...ofSites,
+      'monitoring',
+      'network',
+      `network/${edge.address}`,
+    ]) {
       const page = place.startsWith('sites') ? owner : operator
       await visit(page, place)
       await page.getByRole('heading', { level: 1 }).waitFor()

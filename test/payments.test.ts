@@ -13,8 +13,11 @@ import { Fault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
 import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
-import { createDashboard } from '../dashboard/server/dashboard-api.ts'
 import { openChainFor } from '../cli/open-chain.ts'
+import type { Network } from '../client/network-profile.ts'
+import { paidEdges } from '../client/payments/paid-edges.ts'
+import { Statements } from '../client/payments/statements.ts'
+import { readSettings } from '../config/io/read-settings.ts'
 import type {
   AccountDetails,
   AccountOverview,
@@ -22,10 +25,7 @@ import type {
   EarningsOverview,
 } from '../dashboard/overviews/payment-sums.ts'
 import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
-import type { Network } from '../client/network-profile.ts'
-import { paidEdges } from '../client/payments/paid-edges.ts'
-import { Statements } from '../client/payments/statements.ts'
-import { readSettings } from '../config/io/read-settings.ts'
+import { createDashboard } from '../dashboard/server/dashboard-api.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'

@@ -35,7 +35,9 @@ function ask(page: Page, path: string, body?: object): Promise<string> {
 }
 
 for (const count of [1, 3])
-  describe(`the address of a team with ${count === 1 ? 'one server' : 'three servers'}`, { skip: toolsMissing('chromium', ...containerTools) }, () => {
+  describe(`the address of a team with ${count === 1 ? 'one server' : 'three servers'}`, {
+    skip: toolsMissing('chromium', ...containerTools),
+  }, () => {
     const stack = new AsyncDisposableStack()
     const [problems, sent]: [string[], string[]] = [[], []]
     let network: TeamNetwork
@@ -55,33 +57,53 @@ for (const count of [1, 3])
 
     before(async () => {
       useBuild()
-      const settings = ['certificates.authority=local', `http.tlsPort=${tlsPort}`, 'origin.privateNetworks=127.0.0.1/32']
+      const settings = [
+        'certificates.authority=local',
+        `http.tlsPort=${tlsPort}`,
+        'origin.privateNetworks=127.0.0.1/32',
+      ]
       if (count === 1) settings.push('hosting.run=on')
       network = await startTeamNetwork(count, stack, Array(count).fill(settings))
       serving = network.edges
       let connections = 0
       const front = createServer(socket =>
-        pipeline(socket, connect(tlsPort, serving[connections++ % serving.length]!.address), socket, () => {}),
+        pipeline(
+          socket,
+          connect(tlsPort, serving[connections++ % serving.length]!.address),
+          socket,
+          () => {},
+        ),
       )
       await once(stack.use(front).listen(0, '127.0.0.1'), 'listening')
       const rules = `MAP *cdn.test 127.0.0.1:${(front.address() as AddressInfo).port}, MAP * ~NOTFOUND`
       // With HTTP/2, all requests would share the connection to one edge.
-      const args = ['--no-sandbox', '--no-proxy-server', `--host-resolver-rules=${rules}`, ...(count > 1 ? ['--disable-http2'] : [])]
+      const args = [
+        '--no-sandbox',
+        '--no-proxy-server',
+        `--host-resolver-rules=${rules}`,
+        ...(count > 1 ? ['--disable-http2'] : []),
+      ]
       browser = stack.use(await chromium.launch({ executablePath: '/usr/bin/chromium', args }))
       page = await openBrowser(address)
     })
     after(() => stack.disposeAsync())
     afterEach(async () => {
-      for (const text of await page.getByRole('alert').allTextContents()) console.log(`the page says: ${text}`)
+      for (const text of await page.getByRole('alert').allTextContents())
+        console.log(`the page says: ${text}`)
     })
 
     const click = (name: string, on = page) => on.getByRole('button', { name, exact: true }).last().click()
-    const onServer = <T>(line: string) => network.json<T>('server', `${line} --data ${network.edges[0]!.data}`)
+    const onServer = <T>(line: string) =>
+      network.json<T>('server', `${line} --data ${network.edges[0]!.data}`)
     const inspect = (name: string) => inspectWithPhone(page, `team-${count}-${name}`)
 
     function hasDashboard(edge: TeamEdge): boolean {
-      const children = globSync(`/proc/${network.pidOf(edge)}/task/*/children`).flatMap(file => readFileSync(file, 'utf8').match(/\d+/g) ?? [])
-      return globSync(children.map(pid => `/proc/${pid}/cmdline`)).some(file => readFileSync(file, 'utf8').includes('team-main'))
+      const children = globSync(`/proc/${network.pidOf(edge)}/task/*/children`).flatMap(
+        file => readFileSync(file, 'utf8').match(/\d+/g) ?? [],
+      )
+      return globSync(children.map(pid => `/proc/${pid}/cmdline`)).some(file =>
+        readFileSync(file, 'utf8').includes('team-main'),
+      )
     }
 
     async function joinAs(guest: Page, name: string): Promise<void> {
@@ -99,9 +121,13 @@ for (const count of [1, 3])
 
     async function expectOutside(stranger: Page): Promise<void> {
       await stranger.getByRole('heading', { name: 'Sign in to cdn.test' }).waitFor()
-      for (const path of 'network why site?name=shop sites site-page publications domain account visitor local-wallet'.split(' '))
+      for (const path of 'network why site?name=shop sites site-page publications domain account visitor local-wallet'.split(
+        ' ',
+      ))
         assert.match(await ask(stranger, `/${path}`), /^403 .*wallet\/refused/, path)
-      for (const path of 'sign-in/local sign-in/member folder plan wallet do/join do/site do/operation'.split(' '))
+      for (const path of 'sign-in/local sign-in/member folder plan wallet do/join do/site do/operation'.split(
+        ' ',
+      ))
         assert.match(await ask(stranger, `/${path}`, {}), /^403 .*wallet\/refused/, path)
     }
 
@@ -160,8 +186,10 @@ for (const count of [1, 3])
         'service.remove': { name: 'a', under: 'shop', type: 'http' },
       }))
         assert.match(await ask(page, '/do/operation', { name, input }), /access\/denied/, name)
-      for (const path of ['/local-wallet', '/account']) assert.match(await ask(page, path), /^403 .*access\/denied/)
-      for (const path of ['/sign-in/local', '/sign-in/member']) assert.match(await ask(page, path, {}), /^403 .*access\/denied/)
+      for (const path of ['/local-wallet', '/account'])
+        assert.match(await ask(page, path), /^403 .*access\/denied/)
+      for (const path of ['/sign-in/local', '/sign-in/member'])
+        assert.match(await ask(page, path, {}), /^403 .*access\/denied/)
     })
 
     test('a site cannot read, plant or use a sign-in', async () => {
@@ -175,15 +203,24 @@ for (const count of [1, 3])
         const tabs = new BroadcastChannel('inxt-session')
         tabs.onmessage = onmessage = ({ data }) => heard.push(data)
         for (const word of ['wanted', 'ended']) tabs.postMessage(word)`)
-      const [popup] = await Promise.all([page.context().waitForEvent('page'), site.evaluate(`void (window.popup = open('${address}'))`)])
+      const [popup] = await Promise.all([
+        page.context().waitForEvent('page'),
+        site.evaluate(`void (window.popup = open('${address}'))`),
+      ])
       await popup.getByRole('button', { name: 'Sign out' }).waitFor()
       assert.equal(await site.evaluate('popup.closed'), true, 'the site has lost its handle')
       await popup.close()
       await site.evaluate(`new Promise(onload =>
         document.body.append(Object.assign(document.createElement('iframe'), { src: '${address}', onload })))`)
       assert.equal(await site.frames()[1]!.locator('script[src="/main.js"]').count(), 0)
-      await assert.rejects(site.evaluate(`fetch('${address}/visitor', { headers: { authorization: 'Bearer ${token}' } })`))
-      await assert.rejects(site.evaluate(`fetch('${address}/sign-out', { method: 'POST', mode: 'no-cors', credentials: 'include' })`))
+      await assert.rejects(
+        site.evaluate(`fetch('${address}/visitor', { headers: { authorization: 'Bearer ${token}' } })`),
+      )
+      await assert.rejects(
+        site.evaluate(
+          `fetch('${address}/sign-out', { method: 'POST', mode: 'no-cors', credentials: 'include' })`,
+        ),
+      )
       assert.deepEqual(await site.evaluate('heard'), [])
       assert.equal(await page.evaluate(storage), stored)
       assert.match(await ask(page, '/visitor'), /^200/)
@@ -238,14 +275,22 @@ for (const count of [1, 3])
     })
 
     test('sets a webhook, and shows the backups', async t => {
-      const schedule = { folder: '/backups', period: 'daily', keep: 7, hasContent: true, command: '' } as const
+      const schedule = {
+        folder: '/backups',
+        period: 'daily',
+        keep: 7,
+        hasContent: true,
+        command: '',
+      } as const
       await writeSchedule(network.edges[0]!.data, { ...schedule, succeededAt: Date.now() })
       let messages = 0
       const receiver = createHttpServer((_, response) => response.end(`${++messages}`))
       await once(receiver.listen(0, '127.0.0.1'), 'listening')
       t.after(() => receiver.close().closeAllConnections())
       const origin = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`
-      const isReported = async () => (await ask(page, '/do/operation', { name: 'backup.list', input: {} })).includes('current') || undefined
+      const isReported = async () =>
+        (await ask(page, '/do/operation', { name: 'backup.list', input: {} })).includes('current') ||
+        undefined
       await until('the edge reports its backup', 30_000, isReported)
       await visit(page, 'monitoring')
       await page.getByTitle('Set the webhook').click()
@@ -261,16 +306,25 @@ for (const count of [1, 3])
       test('restarts an application', async t => {
         await writeImage(network.folder)
         process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(network.folder)
-        const command = ['/bin/sh', '-c', 'cat /proc/sys/kernel/random/uuid >/www/run; exec httpd -f -p 8000 -h /www']
+        const command = [
+          '/bin/sh',
+          '-c',
+          'cat /proc/sys/kernel/random/uuid >/www/run; exec httpd -f -p 8000 -h /www',
+        ]
         const web = { build: './image', command, ports: ['8000'], stop_signal: 'SIGKILL' }
         await writeFile(join(network.folder, 'compose.yaml'), JSON.stringify({ services: { web } }))
         await onServer('app deploy compose.yaml wiki')
         t.after(async () => {
- await onServer('app remove wiki --yes')
- const store = join(network.edges[0]!.data, 'hosting', 'store')
- await until('the containers have ended', 60_000, async () => (await processesNaming(store)).length === 0 || undefined)
-})
-        const runOf = async (query: string) => `${(await fetchSite(network.edges[0]!, 'wiki.cdn.test', `/run?${query}`)).body}`
+          await onServer('app remove wiki --yes')
+          const store = join(network.edges[0]!.data, 'hosting', 'store')
+          await until(
+            'the containers have ended',
+            60_000,
+            async () => (await processesNaming(store)).length === 0 || undefined,
+          )
+        })
+        const runOf = async (query: string) =>
+          `${(await fetchSite(network.edges[0]!, 'wiki.cdn.test', `/run?${query}`)).body}`
         const first = await runOf('before')
         await visit(page, 'sites/wiki/services')
         await confirm(page, 'Restart', {}, 'Restart')
@@ -293,7 +347,11 @@ for (const count of [1, 3])
       await viewer.getByRole('heading', { name: 'shop' }).waitFor()
       assert.match(await ask(viewer, '/folder', {}), /^403 /)
       for (const name of ['database.list', 'bucket.list', 'app.restart'])
-        assert.match(await ask(viewer, '/do/operation', { name, input: { site: 'shop' } }), /access\/denied/, name)
+        assert.match(
+          await ask(viewer, '/do/operation', { name, input: { site: 'shop' } }),
+          /access\/denied/,
+          name,
+        )
       await using late = await openBrowser(link)
       await joinAs(late, 'third')
       await late.getByRole('alert').getByText('used up').waitFor()

@@ -91,7 +91,15 @@ export async function invite(
     edges: await edgesForGuests(chain),
   })
   const { expiresAt } = made
-  return { invitation, id: invitationId(made), role, sites: list.isTeam ? sites : undefined, expiresAt, uses, ...(dashboard && { link: `${dashboard}#join/${invitation}` }) }
+  return {
+    invitation,
+    id: invitationId(made),
+    role,
+    sites: list.isTeam ? sites : undefined,
+    expiresAt,
+    uses,
+    ...(dashboard && { link: `${dashboard}#join/${invitation}` }),
+  }
 }
 
 async function dashboardUrl({ rpc, addresses }: TeamChain): Promise<string | undefined> {

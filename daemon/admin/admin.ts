@@ -11,12 +11,12 @@
 //
 // All other paths are those of the dashboard, which accepts requests of its own pages.
 
-import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
+import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { json } from '../../edge/json-response.ts'
 import { collect } from '../../edge/semantics/body.ts'

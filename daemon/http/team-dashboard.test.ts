@@ -33,7 +33,12 @@ const [first, , off] = [edge('first')!, edge('second'), edge('off', false)]
 
 async function post(headers: Record<string, string>, target = '/wallet') {
   const { status, fields, body } = await first({
-    method: 'POST', target, version: '2', secure: true, client: '192.0.2.9', receivedAt: 0,
+    method: 'POST',
+    target,
+    version: '2',
+    secure: true,
+    client: '192.0.2.9',
+    receivedAt: 0,
     fields: Object.entries({ host: 'cdn.test', ...headers }),
     body: Readable.from([Buffer.from('"text"')]),
     signal: new AbortController().signal,
@@ -44,8 +49,14 @@ async function post(headers: Record<string, string>, target = '/wallet') {
 
 test('a request reaches the edge that holds its sign-in, or else asks for a new one', async () => {
   assert.deepEqual(await post({}), { status: 200, home: 'first', peer: 'first', sent: 'text' })
-  assert.deepEqual(await post({ [homeEdgeField]: 'second' }), { status: 200, home: 'second', peer: 'second', sent: 'text' })
-  for (const home of ['gone', 'off']) assert.equal((await post({ [homeEdgeField]: home })).code, 'wallet/refused')
+  assert.deepEqual(await post({ [homeEdgeField]: 'second' }), {
+    status: 200,
+    home: 'second',
+    peer: 'second',
+    sent: 'text',
+  })
+  for (const home of ['gone', 'off'])
+    assert.equal((await post({ [homeEdgeField]: home })).code, 'wallet/refused')
   assert.equal(off, undefined)
 })
 
@@ -53,7 +64,10 @@ test('requests of the pages of sites are refused', async () => {
   assert.equal((await post({ origin: 'https://cdn.test', 'sec-fetch-site': 'same-origin' })).status, 200)
   for (const origin of ['https://shop.cdn.test', 'http://cdn.test', 'https://cdn.test:8443', 'null'])
     assert.equal((await post({ origin })).code, 'access/denied', origin)
-  assert.equal((await post({ 'sec-fetch-site': 'same-site', 'sec-fetch-dest': 'document' })).code, 'access/denied')
+  assert.equal(
+    (await post({ 'sec-fetch-site': 'same-site', 'sec-fetch-dest': 'document' })).code,
+    'access/denied',
+  )
 })
 
 test('one client cannot flood the sign-in', async () => {

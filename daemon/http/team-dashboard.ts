@@ -9,7 +9,13 @@ import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { forwardRequest } from '../../edge/io/forward-request.ts'
 import { type StreamHandler, type StreamRequest, StreamServer } from '../../edge/io/serve-stream.ts'
 import { faultJson } from '../../edge/json-response.ts'
-import { type Field, fieldValue, type Handler, type IngressResponse, withFields } from '../../edge/semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  type Handler,
+  type IngressResponse,
+  withFields,
+} from '../../edge/semantics/message.ts'
 import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 
 export interface TeamDashboardOptions {
@@ -32,7 +38,9 @@ const isolation: readonly Field[] = [
 
 /** The page answers this Fault with a new sign-in, so it must only be used before a request is carried out. */
 export const notSignedIn = (): Fault =>
-  new Fault('wallet/refused', 'You are not signed in, or the sign-in has expired.', { hint: 'Sign in again.' })
+  new Fault('wallet/refused', 'You are not signed in, or the sign-in has expired.', {
+    hint: 'Sign in again.',
+  })
 
 /** The result returns no handler while the network has no dashboard address. */
 export function openTeamDashboard(options: TeamDashboardOptions): () => Handler | undefined {
@@ -43,14 +51,17 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
     return withFields(await answer(request), [[homeEdgeField, peer]])
   }
   const server = new StreamServer(onBug)
-  channel.listen(service, { accept: () => stream => server.serve(stream, request => here(request).catch(asJson)) })
+  channel.listen(service, {
+    accept: () => stream => server.serve(stream, request => here(request).catch(asJson)),
+  })
 
   const route = async (request: Parameters<Handler>[0]): Promise<IngressResponse> => {
     if (isFromOtherOrigin(request))
       throw new Fault('access/denied', 'Only the page of the dashboard may send this request.', {
         hint: 'Open the address of the network itself.',
       })
-    if (URL.parse(request.target, 'https://suffix')?.pathname.startsWith('/sign-in')) countSignature(request.client)
+    if (URL.parse(request.target, 'https://suffix')?.pathname.startsWith('/sign-in'))
+      countSignature(request.client)
     const home = fieldValue(request.fields, homeEdgeField) ?? peer
     if (home === peer) return here(request)
     const stream = await channel.connect(home, service).catch(withoutFault)

@@ -3,12 +3,12 @@
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { FileChange } from '../../client/publish/compare-versions.ts'
 import type { PublicationPlan } from '../../client/publish/dry-run.ts'
 import type { DescribedVersion, SitePreview } from '../../client/publish/version-history.ts'
 import { type EdgeReport, edgeReports } from '../../client/status.ts'
+import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import type { AccountSite } from './site-pages.ts'
 
@@ -98,7 +98,10 @@ export interface PlanOverview
   readonly skipped: readonly string[]
 }
 
-export async function networkOverview(network: Network, shown = (status: EdgeStatus) => status): Promise<NetworkOverview> {
+export async function networkOverview(
+  network: Network,
+  shown = (status: EdgeStatus) => status,
+): Promise<NetworkOverview> {
   const found = (await edgeReports(network)).map(one => ({ ...one, status: one.status && shown(one.status) }))
   const reports = await Promise.all(found.map(withDeniedLabels))
   return summarizeEdges(network.suffix, reports, network.addresses?.builtIn !== undefined)

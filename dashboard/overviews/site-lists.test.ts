@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ownSites } from '../../client/own-sites.ts'
+import { siteHistory } from '../../client/publish/version-history.ts'
+import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { newPrivateKey, TestNetwork } from '../../registry-contract/built-in/io/testing-network.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -8,9 +11,6 @@ import { latestLogsMethod, readNames } from '../../registry-contract/io/read-nam
 import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { AccountSites, publicationTimes } from './site-pages.ts'
-import { ownSites } from '../../client/own-sites.ts'
-import { siteHistory } from '../../client/publish/version-history.ts'
-import type { OpenChain } from '../../client/wallet/chain-access.ts'
 
 const hashOf = (byte: string): string => `0xe30101701220${byte.repeat(32)}`
 

@@ -1,12 +1,6 @@
 // The sites of an account, one page at a time. Events give all its names, and only the shown ones are read in full.
 
 import { LRUCache } from 'lru-cache'
-import { type LabelledName, namesFromEvents, readNames } from '../../registry-contract/io/read-names.ts'
-import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
-import { type Action, actions, may, nameOf, type Target } from '../../registry-contract/names/rights.ts'
-import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { OwnSite } from '../../client/own-sites.ts'
 import { inBatches } from '../../client/payments/paid-edges.ts'
 import { cidOf, followsText } from '../../client/publish/point-name.ts'
@@ -14,6 +8,12 @@ import { siteHistory } from '../../client/publish/version-history.ts'
 import { scopesOf } from '../../client/rights.ts'
 import { teamsOf } from '../../client/team/open-teams.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { type LabelledName, namesFromEvents, readNames } from '../../registry-contract/io/read-names.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
+import { type Action, actions, may, nameOf, type Target } from '../../registry-contract/names/rights.ts'
+import { holderOf, Team } from '../../registry-contract/names/team.ts'
 
 export interface AccountSite extends OwnSite {
   /** The account may do these now. With `dns`, it may change the records of all listed domains. */

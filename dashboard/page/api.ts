@@ -19,7 +19,10 @@ function explain(error: unknown): never {
 }
 
 async function requestWith({ token, home }: Pass, path: string, init: RequestInit): Promise<Response> {
-  const headers = { ...(token && { authorization: `Bearer ${token}` }), ...(home && { [homeEdgeField]: home }) }
+  const headers = {
+    ...(token && { authorization: `Bearer ${token}` }),
+    ...(home && { [homeEdgeField]: home }),
+  }
   const credentials = isTeamAddress ? 'omit' : 'same-origin'
   const response = await fetch(path, { ...init, headers, credentials }).catch(explain)
   if (response.ok) return response
@@ -33,7 +36,10 @@ async function requestWith({ token, home }: Pass, path: string, init: RequestIni
 export const posting = (fields: object): RequestInit => ({ method: 'POST', body: JSON.stringify(fields) })
 
 /** Signs in with a signature. With an invitation, a key that is no member yet gets a pass for joining. */
-export async function proveKey(key: string, invitation?: string): Promise<Pass & { readonly isRemoved?: boolean }> {
+export async function proveKey(
+  key: string,
+  invitation?: string,
+): Promise<Pass & { readonly isRemoved?: boolean }> {
   const prompt = await requestWith({}, '/sign-in/text', posting({ address: addressOf(key) }))
   const home = prompt.headers.get(homeEdgeField) ?? undefined
   const { nonce, text } = await prompt.json()

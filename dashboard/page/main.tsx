@@ -37,7 +37,11 @@ function pagesOf(network: NetworkState | undefined): PageName[] {
   const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
   if (network === undefined) return first
   return first.concat(
-    network.isPrivate ? (isSite ? [] : ['monitoring', 'members', 'keys', 'history']) : ['spending', 'earnings'],
+    network.isPrivate
+      ? isSite
+        ? []
+        : ['monitoring', 'members', 'keys', 'history']
+      : ['spending', 'earnings'],
   )
 }
 
@@ -45,7 +49,13 @@ function Content({ page, below }: { readonly page: PageName; readonly below: rea
   if (page === 'spending') return <Spending />
   if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
-  const pages = { sites: <Sites route={below} />, monitoring: <Monitoring />, members: <Members />, keys: <Keys />, history: <History /> }
+  const pages = {
+    sites: <Sites route={below} />,
+    monitoring: <Monitoring />,
+    members: <Members />,
+    keys: <Keys />,
+    history: <History />,
+  }
   return <SignedIn>{pages[page]}</SignedIn>
 }
 
@@ -67,7 +77,12 @@ function Dashboard() {
   const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000, !isOutside)
   const pages = pagesOf(network)
   const page = pages.find(name => name === wanted) ?? pages[0]!
-  if (isOutside) return (<VisitorContext value={visitor}><main>{visitor.isResuming ? <Loading /> : <SignInPage />}</main></VisitorContext>)
+  if (isOutside)
+    return (
+      <VisitorContext value={visitor}>
+        <main>{visitor.isResuming ? <Loading /> : <SignInPage />}</main>
+      </VisitorContext>
+    )
   return (
     <NetworkContext value={network}>
       <VisitorContext value={visitor}>

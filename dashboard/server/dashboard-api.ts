@@ -15,7 +15,6 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { spendingCsv } from '../overviews/payment-sums.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { Dashboard } from '../../daemon/admin/admin.ts'
 import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
@@ -27,6 +26,7 @@ import {
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
+import { spendingCsv } from '../overviews/payment-sums.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
@@ -37,7 +37,15 @@ export type { Dashboard }
 
 const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
 /** Routes that use the wallet of this machine, take a private key, or concern payments. */
-const localPaths = ['/local-wallet', '/sign-in/local', '/sign-in/member', '/account', '/spending.csv', '/earnings', '/receipts']
+const localPaths = [
+  '/local-wallet',
+  '/sign-in/local',
+  '/sign-in/member',
+  '/account',
+  '/spending.csv',
+  '/earnings',
+  '/receipts',
+]
 
 export function createDashboard(
   findNetwork: () => Promise<Network>,
@@ -92,16 +100,17 @@ export function createDashboard(
 
   const handler: Handler = async request => {
     // At the address of a team, the edge has checked the origin.
-    const response = !options.isTeamAddress && isFromOtherPage(request.fields)
-      ? errorJson(403, {
-          what: 'only the page of the dashboard may ask',
-          meaning: 'The request was not carried out.',
-          hint: 'Open the address that `inxt dashboard` prints.',
-        })
-      : await handle(request).catch(error => {
-          if (isFault(error)) return faultJson(error)
-          throw error
-        })
+    const response =
+      !options.isTeamAddress && isFromOtherPage(request.fields)
+        ? errorJson(403, {
+            what: 'only the page of the dashboard may ask',
+            meaning: 'The request was not carried out.',
+            hint: 'Open the address that `inxt dashboard` prints.',
+          })
+        : await handle(request).catch(error => {
+            if (isFault(error)) return faultJson(error)
+            throw error
+          })
     if (response.sizeBytes === undefined) return response
     return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
   }

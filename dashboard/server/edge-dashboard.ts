@@ -1,8 +1,8 @@
 // The dashboards of an edge, on its admin interface and at the suffix. Both load on demand, because wallets and
 // contracts take memory that edges without a visitor do not need.
 
-import type { Settings } from '../../config/all-settings.ts'
 import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
+import type { Settings } from '../../config/all-settings.ts'
 import type { Dashboard } from './dashboard-api.ts'
 import { TeamProcess } from './team-process.ts'
 

@@ -4,10 +4,10 @@
 import { randomUUID } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import type { ActionEvent, WalletAnswer } from '../overviews/action-events.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import type { IngressResponse } from '../../edge/semantics/message.ts'
 import { WalletError } from '../../registry-contract/io/wallet/external-wallet.ts'
+import type { ActionEvent, WalletAnswer } from '../overviews/action-events.ts'
 
 /** An action reports to the page that started it, and asks the wallet there. */
 export interface Page {

@@ -5,7 +5,7 @@
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
-import type { LocalWallet } from '../overviews/network-overview.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
@@ -13,7 +13,7 @@ import {
   readWalletKey,
   sentFolderFor,
 } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
+import type { LocalWallet } from '../overviews/network-overview.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()

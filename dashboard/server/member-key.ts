@@ -20,7 +20,10 @@ const keySchema = v.object({
 const hint = 'Ask an administrator for an invitation.'
 
 /** Faults: input/invalid, access/denied, chain/*. */
-export async function requireInvitation({ reader, addresses }: OpenChain, typed: string): Promise<Invitation> {
+export async function requireInvitation(
+  { reader, addresses }: OpenChain,
+  typed: string,
+): Promise<Invitation> {
   // The edges that the invitation names are not asked, because the visitor could have written them.
   const invitation = parseInvitation(typed)
   if (invitation.chainId !== addresses.chainId || invitation.role !== 'publisher') {
@@ -34,7 +37,11 @@ export async function requireInvitation({ reader, addresses }: OpenChain, typed:
 }
 
 /** Returns the address in lower case. A member spends no invitation. Faults as `requireInvitation`. */
-export async function joinAsGuest(options: NetworkOptions, openWallet: OpenWallet, fields: unknown): Promise<string> {
+export async function joinAsGuest(
+  options: NetworkOptions,
+  openWallet: OpenWallet,
+  fields: unknown,
+): Promise<string> {
   const { invitation: typed, name } = parse(guestSchema, fields, 'input/invalid', 'the request')
   await using chain = await openChainFor(options)
   const { addresses, rpc, reader } = chain

@@ -1,10 +1,10 @@
 // The members of a private network, as the dashboard needs them for each request.
 
-import type { TeamRights } from '../overviews/network-overview.ts'
+import { findNetwork, type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { findNetwork, type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
+import type { TeamRights } from '../overviews/network-overview.ts'
 
 /** Accounts are in lower case. */
 export interface Membership {

@@ -1,17 +1,11 @@
 // Answers of the dashboard about edges, sites and domains. Only previews depend on the visitor.
 
-import { publicStatus } from '../../daemon/health/public-status.ts'
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { NetworkOverview } from '../overviews/edge-summaries.ts'
-import {
-  type DomainOverview,
-  type ListedSite,
-  networkOverview,
-  type SiteOverview,
-} from '../overviews/network-overview.ts'
-import { AccountSites, publicationTimes, type SitePage } from '../overviews/site-pages.ts'
+import { browserUrl } from '../../cli/commands/publication-options.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { siteLabel } from '../../cli/project.ts'
 import { claimantNames } from '../../client/domains/claimant-names.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
@@ -25,12 +19,18 @@ import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
+import { publicStatus } from '../../daemon/health/public-status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
-import { browserUrl } from '../../cli/commands/publication-options.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
+import type { NetworkOverview } from '../overviews/edge-summaries.ts'
+import {
+  type DomainOverview,
+  type ListedSite,
+  networkOverview,
+  type SiteOverview,
+} from '../overviews/network-overview.ts'
+import { AccountSites, publicationTimes, type SitePage } from '../overviews/site-pages.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 
 const versionsMax = 20
@@ -53,7 +53,10 @@ export class NetworkAnswers {
     // An edge tells its own machine the names and paths behind its problems.
     const shown = this.#options.isTeamAddress ? publicStatus : undefined
     if (this.#asked === undefined || now - this.#asked.at > keptMs)
-      this.#asked = { at: now, overview: this.#findNetwork().then(network => networkOverview(network, shown)) }
+      this.#asked = {
+        at: now,
+        overview: this.#findNetwork().then(network => networkOverview(network, shown)),
+      }
     return this.#asked.overview
   }
 

@@ -2,11 +2,11 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { edgeAccount, edgeSettings } from '../../cli/read-edge-settings.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { edgeAccount, edgeSettings } from '../../cli/read-edge-settings.ts'
 import type { DashboardOptions, OwnServer } from './dashboard-options.ts'
 import type { Visitor } from './sign-in.ts'
 

@@ -2,10 +2,10 @@
 
 import * as v from 'valibot'
 import { parse } from '../../base/schema.ts'
-import { consentMethod } from '../overviews/action-events.ts'
 import type { Ask } from '../../client/question.ts'
 import { askIfAboveShown } from '../../client/wallet/cost-consent.ts'
 import type { CostSummary } from '../../client/wallet/gas-cost.ts'
+import { consentMethod } from '../overviews/action-events.ts'
 import type { ActionContext } from './action-context.ts'
 
 type Page = Pick<ActionContext['page'], 'askWallet' | 'emit'>

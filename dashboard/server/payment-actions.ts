@@ -1,12 +1,6 @@
 // What a visitor of the dashboard does about payments, as the owner of sites or the operator of an edge.
 
 import { Fault } from '../../base/fault.ts'
-import {
-  type AccountDetails,
-  detailEarnings,
-  type EarningsDetails,
-  useByDay,
-} from '../overviews/payment-sums.ts'
 import { type Unpaid, unpaidByReports, unpaidOnTerms } from '../../client/payments/claims.ts'
 import { type AccountPlan, newestTime, OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
@@ -18,6 +12,12 @@ import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type Charge, chargeOf, dueOf } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
+import {
+  type AccountDetails,
+  detailEarnings,
+  type EarningsDetails,
+  useByDay,
+} from '../overviews/payment-sums.ts'
 import { ownEdges } from './own-servers.ts'
 
 export class PaymentActions {

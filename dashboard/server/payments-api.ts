@@ -1,8 +1,7 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { LRUCache } from 'lru-cache'
-import { PaymentOverviews } from '../overviews/payment-overviews.ts'
-import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/payment-sums.ts'
+import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
@@ -10,7 +9,8 @@ import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
-import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
+import { PaymentOverviews } from '../overviews/payment-overviews.ts'
+import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/payment-sums.ts'
 
 /** Methods throw the Faults of `PaymentOverviews`. */
 export class PaymentAnswers {

@@ -11,10 +11,10 @@ import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import type { TeamRights } from '../overviews/network-overview.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
+import type { TeamRights } from '../overviews/network-overview.ts'
 import type { Membership } from './membership.ts'
 
 /** A visitor has this long to confirm the request in the wallet. */
@@ -99,7 +99,10 @@ export class SignIn {
   }
 
   /** Returns the text that the wallet must sign. Fault `input/invalid` for anything but an address. */
-  prompt({ address: typed, host, isSecure, chainId, suffix, now }: SignInRequest): { nonce: string; text: string } {
+  prompt({ address: typed, host, isSecure, chainId, suffix, now }: SignInRequest): {
+    nonce: string
+    text: string
+  } {
     const address = requireAddress(typed, 'an address')
     const nonce = randomBytes(16).toString('hex')
     const expiresAt = now + promptMs
@@ -124,7 +127,10 @@ export class SignIn {
    * `callView` asks an account that is a contract. Faults: `wallet/refused` for a wrong, late or repeated answer,
    * `access/denied` for a stranger.
    */
-  async confirm({ nonce, signature, host, now, hasPageKey, requireInvited }: SignInAnswer, callView: CallView): Promise<Admission> {
+  async confirm(
+    { nonce, signature, host, now, hasPageKey, requireInvited }: SignInAnswer,
+    callView: CallView,
+  ): Promise<Admission> {
     const prompt = this.#prompts.get(nonce)
     this.#prompts.delete(nonce)
     if (prompt === undefined || prompt.host !== host || now > prompt.expiresAt)

@@ -43,7 +43,10 @@ export class TeamProcess {
     if (method === 'POST' && target === '/sign-in/text') this.#running ??= this.#start()
     if (this.#running === undefined) throw notSignedIn()
     const { port, idle } = this.#running
-    const response = await forwardRequest(connect({ host: '127.0.0.1', port: await port, noDelay: true }), request)
+    const response = await forwardRequest(
+      connect({ host: '127.0.0.1', port: await port, noDelay: true }),
+      request,
+    )
     if (response.status === 200) idle.refresh()
     return response
   }
@@ -58,7 +61,9 @@ export class TeamProcess {
     const child = fork(program, { execArgv: ['--max-semi-space-size=4'], env: envWithCompileCache() })
     const { promise: port, resolve, reject } = Promise.withResolvers<number>()
     const end = (): void => {
-      reject(new Fault('edge/failed', 'The dashboard did not start.', { hint: "The edge's log has the cause." }))
+      reject(
+        new Fault('edge/failed', 'The dashboard did not start.', { hint: "The edge's log has the cause." }),
+      )
       if (this.#running?.child === child) this.stop()
     }
     child.once('message', resolve).on('error', end).on('exit', end)

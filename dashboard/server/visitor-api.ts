@@ -4,8 +4,8 @@
 import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import type { WalletAnswer } from '../overviews/action-events.ts'
-import type { PlanOverview, TeamRights, VisitorOverview } from '../overviews/network-overview.ts'
+import { findNetwork, openChainFor } from '../../cli/open-chain.ts'
+import { siteLabel } from '../../cli/project.ts'
 import { addressesOf, type Network } from '../../client/network-profile.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { deniedByTeam } from '../../client/rights.ts'
@@ -19,8 +19,8 @@ import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { findNetwork, openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
+import type { WalletAnswer } from '../overviews/action-events.ts'
+import type { PlanOverview, TeamRights, VisitorOverview } from '../overviews/network-overview.ts'
 import { type Fields, keyOf } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
@@ -56,7 +56,12 @@ export class VisitorRoutes implements AsyncDisposable {
   #isUnlocking = false
 
   /** `onAction` is called after each action. */
-  constructor(findNetwork: () => Promise<Network>, options: DashboardOptions, network: NetworkAnswers, onAction: () => void) {
+  constructor(
+    findNetwork: () => Promise<Network>,
+    options: DashboardOptions,
+    network: NetworkAnswers,
+    onAction: () => void,
+  ) {
     this.#findNetwork = findNetwork
     this.#options = options
     // Uploads at the address of a team take the disk of a server.
@@ -105,7 +110,15 @@ export class VisitorRoutes implements AsyncDisposable {
       case 'POST /sign-in': {
         const { nonce, signature, invitation, hasPageKey } = await sent()
         await using chain = await openChainFor(this.#options)
-        const answer = { nonce: `${nonce}`, signature: `${signature}`, host, now, hasPageKey: hasPageKey === true, requireInvited: typeof invitation === 'string' ? () => requireInvitation(chain, invitation) : undefined }
+        const answer = {
+          nonce: `${nonce}`,
+          signature: `${signature}`,
+          host,
+          now,
+          hasPageKey: hasPageKey === true,
+          requireInvited:
+            typeof invitation === 'string' ? () => requireInvitation(chain, invitation) : undefined,
+        }
         return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
       }
       case 'POST /do/join': {

@@ -5,6 +5,10 @@
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
+import { localUrls } from '../../cli/commands/publication-options.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { siteLabel } from '../../cli/project.ts'
+import { printWarning } from '../../cli/terminal.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -24,10 +28,6 @@ import {
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { localUrls } from '../../cli/commands/publication-options.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
-import { printWarning } from '../../cli/terminal.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'

@@ -9,7 +9,11 @@ import { type IngressStep, type RequestContext, required } from '../request-cont
 import type { Answer, Handler, IngressResponse } from '../semantics/message.ts'
 import { edgeRoutes } from './edge-routes.ts'
 
-export function startPage(suffixes: readonly string[], routes: Routes, findDashboard?: () => Handler | undefined): IngressStep {
+export function startPage(
+  suffixes: readonly string[],
+  routes: Routes,
+  findDashboard?: () => Handler | undefined,
+): IngressStep {
   const own = Object.entries(routes).filter(
     ([, { definition: row }]) =>
       row.isAtSuffix || (row.method === 'GET' && row.path.startsWith('/.well-known/')),
@@ -18,7 +22,8 @@ export function startPage(suffixes: readonly string[], routes: Routes, findDashb
     [edgeRoutes(Object.fromEntries(own), { has: () => false })],
     context => {
       const dashboard = findDashboard?.()
-      const isForDashboard = context.request.secure && required(context, 'target').segments[0] !== '.well-known'
+      const isForDashboard =
+        context.request.secure && required(context, 'target').segments[0] !== '.well-known'
       return dashboard && isForDashboard ? dashboard(context.request) : page(context, dashboard !== undefined)
     },
   )
@@ -35,6 +40,8 @@ function page(context: RequestContext, hasDashboard: boolean): IngressResponse {
     title: isStart ? `${host} is an INXT network` : 'There is no page here',
     what: 'You opened the address of the network itself.',
     meaning: `Each site has an address of its own, such as mysite.${host}.`,
-    hint: hasDashboard ? `Members sign in at https://${host}/.` : 'To publish a site, ask the operator how to join the network. Then run: inxt publish <folder> <name>',
+    hint: hasDashboard
+      ? `Members sign in at https://${host}/.`
+      : 'To publish a site, ask the operator how to join the network. Then run: inxt publish <folder> <name>',
   })
 }

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
-import type { OperationName } from '../../dashboard/server/operations/all-operations.ts'
 import type { ActionEvent } from '../../dashboard/overviews/action-events.ts'
+import type { OperationName } from '../../dashboard/server/operations/all-operations.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -137,4 +137,3 @@ export async function inspectWithPhone(page: Page, name: string): Promise<void> 
   assert.ok(await page.evaluate(`${parts}.every(one => one.scrollWidth <= one.clientWidth)`), name)
   await page.setViewportSize(size)
 }
-

@@ -1,13 +1,5 @@
 // What a stranger can read from a private network. Each thing that must stay private contains a marker.
 
-import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
-import { strangersStatus } from '../../daemon/health/public-status.ts'
-import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
-import { noHash } from '../../registry-contract/built-in/blocks.ts'
-import { openIdentity } from '../../overlay/io/identity.ts'
-import { childNode } from '../../registry-contract/names/label.ts'
-import { selector } from '../../registry-contract/built-in/call-data.ts'
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -18,22 +10,30 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { dashboardOfEdge } from '../../dashboard/server/edge-dashboard.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { edgeSettings } from '../../cli/read-edge-settings.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import type { Preview } from '../../client/publish/preview.ts'
 import type { Publication } from '../../client/publish/publish.ts'
 import type { SitePreview } from '../../client/publish/version-history.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { blockOf } from '../../content/dag/block.ts'
 import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
+import { strangersStatus } from '../../daemon/health/public-status.ts'
+import { dashboardOfEdge } from '../../dashboard/server/edge-dashboard.ts'
 import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { openSiteGateway } from '../../local-resolver/io/site-gateway.ts'
 import type { RegistryNames } from '../../local-resolver/registry-names.ts'
+import { openIdentity } from '../../overlay/io/identity.ts'
+import { noHash } from '../../registry-contract/built-in/blocks.ts'
+import { selector } from '../../registry-contract/built-in/call-data.ts'
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
 import { allSites, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { until } from './devnet.ts'
@@ -215,7 +215,14 @@ describe('a stranger at a private network', () => {
     assert.ok(JSON.parse((await call('inxt_name', childNode(suffixNode, 'open'))).text).result.sequence > 0)
     // A removed server has such requests, with the signatures of the other edges.
     const { key } = await openIdentity(join(network.edges[1]!.data, 'identity.pem'))
-    const request = { id: '1', terms: [], promise: { number: 1, sequencer: noHash }, hash: noHash, holdMs: 0, blocks: [] }
+    const request = {
+      id: '1',
+      terms: [],
+      promise: { number: 1, sequencer: noHash },
+      hash: noHash,
+      holdMs: 0,
+      blocks: [],
+    }
     const { text } = await post('sync', sealEnvelope(key, 'sync-request', request))
     assert.deepEqual(JSON.parse(JSON.parse(text).text).blocks, [])
     const status = await callEdge(network.edges[0]!, edgeApi.status)

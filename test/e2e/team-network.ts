@@ -93,7 +93,9 @@ export async function startTeamNetwork(
     let output = ''
     for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
     const hasReported = async () => ready.test(output) || child.exitCode !== null || undefined
-    await until(`${edge.address} serves`, 120_000, hasReported).catch(error => assert.fail(`${error}\n${output}`))
+    await until(`${edge.address} serves`, 120_000, hasReported).catch(error =>
+      assert.fail(`${error}\n${output}`),
+    )
     assert.equal(child.exitCode, null, output)
     return until('the invitations', 10_000, async () =>
       command.startsWith('edge') || /(inxt1_\S+\s.*){2}/s.test(output) ? output : undefined,
@@ -105,7 +107,15 @@ export async function startTeamNetwork(
   for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
   const chain = stack.use(await openChainFor({ data: edges[0]!.data }))
   const change = async (one: TeamChange) => void (await (await chain.openWallet()).send(teamCall(one)))
-  return { suffix, folder, edges, rootAddress, invitation: invitation!, run, json, change,
+  return {
+    suffix,
+    folder,
+    edges,
+    rootAddress,
+    invitation: invitation!,
+    run,
+    json,
+    change,
     pidOf: edge => processes.get(edge)!.pid!,
     async kill(edge) {
       processes.get(edge)!.kill('SIGKILL')

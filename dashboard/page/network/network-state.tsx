@@ -17,8 +17,16 @@ export const NetworkContext = createContext<NetworkState | undefined>(undefined)
 
 export const useNetwork = (): NetworkState => useContext(NetworkContext)!
 
-export function useNetworkState(pollMs: number, isWanted: boolean): { network: NetworkState | undefined; problem: string } {
-  const { answer: overview, problem } = useAnswer<NetworkOverview>('/network', isWanted ? '' : undefined, 0, pollMs)
+export function useNetworkState(
+  pollMs: number,
+  isWanted: boolean,
+): { network: NetworkState | undefined; problem: string } {
+  const { answer: overview, problem } = useAnswer<NetworkOverview>(
+    '/network',
+    isWanted ? '' : undefined,
+    0,
+    pollMs,
+  )
   const last = useRef<Sample & Pick<NetworkState, 'history'> & { readonly pollMs: number }>(undefined)
   const network = useMemo(() => {
     if (overview === undefined) return undefined

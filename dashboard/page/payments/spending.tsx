@@ -1,11 +1,7 @@
 // The account of an owner: balance, until when it lasts, and what each site and service cost.
 
 import { useState } from 'preact/hooks'
-import {
-  type AccountDetails,
-  type AccountOverview,
-  spendingCsv,
-} from '../../overviews/payment-sums.ts'
+import { type AccountDetails, type AccountOverview, spendingCsv } from '../../overviews/payment-sums.ts'
 import { submitting } from '../controls/fields.tsx'
 import { Card, Heading } from '../controls/layout.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'

@@ -8,9 +8,15 @@ export interface SiteData {
   readonly isPreview: boolean
 }
 
-const choices = [[false, 'Live'], [true, 'Previews']] as const
+const choices = [
+  [false, 'Live'],
+  [true, 'Previews'],
+] as const
 
 export function useDataChoice(site: string) {
   const [isPreview, choose] = useState(false)
-  return { data: { site, isPreview }, choice: <Choice label="Data" choices={choices} value={isPreview} choose={choose} /> }
+  return {
+    data: { site, isPreview },
+    choice: <Choice label="Data" choices={choices} value={isPreview} choose={choose} />,
+  }
 }

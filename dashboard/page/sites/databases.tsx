@@ -22,27 +22,64 @@ export function Databases({ site }: SiteProps) {
   return (
     <>
       <OnChange reload={points.reload}>
-        <ReadCard title="Databases" note="Functions use them as they use D1." tools={choice} of={list} what="databases">
-          {databases => databases.length === 0 ? (
-            <Empty title="There is no database"><p>Name one in <code>_functions.json</code> or in Wrangler's file, and publish.</p></Empty>
-          ) : <Console key={`${data.isPreview}`} data={data} databases={databases} />}
+        <ReadCard
+          title="Databases"
+          note="Functions use them as they use D1."
+          tools={choice}
+          of={list}
+          what="databases"
+        >
+          {databases =>
+            databases.length === 0 ? (
+              <Empty title="There is no database">
+                <p>
+                  Name one in <code>_functions.json</code> or in Wrangler's file, and publish.
+                </p>
+              </Empty>
+            ) : (
+              <Console key={`${data.isPreview}`} data={data} databases={databases} />
+            )
+          }
         </ReadCard>
       </OnChange>
       <OnChange reload={list.reload}>
-        <ReadCard title="Restore points" note="Edges keep them for seven days." of={points} what="restore points">
+        <ReadCard
+          title="Restore points"
+          note="Edges keep them for seven days."
+          of={points}
+          what="restore points"
+        >
           {found => (
-            <Table class="rows" heads={['Time', 'Database', 'Size:number', 'Actions']} empty="There is no restore point">
+            <Table
+              class="rows"
+              heads={['Time', 'Database', 'Size:number', 'Actions']}
+              empty="There is no restore point"
+            >
               {found.toReversed().map(({ id, database, bytes, text }) => (
                 <tr key={`${database} ${id}`}>
                   <td class="time">{timeText(Date.parse(id))}</td>
-                  <td class="breaks">{database} <small>{text}</small></td>
+                  <td class="breaks">
+                    {database} <small>{text}</small>
+                  </td>
                   <td class="number">{bytesText(bytes)}</td>
                   <td class="actions">
-                    <OperationButton label="Restore" class="small" title={`Restore ${database}`} isDangerous operation="database.restore"
+                    <OperationButton
+                      label="Restore"
+                      class="small"
+                      title={`Restore ${database}`}
+                      isDangerous
+                      operation="database.restore"
                       input={() => ({ ...data, database, point: id })}
-                      command={() => ({ command: 'db restore', arguments: [data.site], options: { database, to: id, preview: data.isPreview } })}
-                      done="The database is restored.">
-                      <p>The database returns to its state {text}. Its present state becomes a restore point.</p>
+                      command={() => ({
+                        command: 'db restore',
+                        arguments: [data.site],
+                        options: { database, to: id, preview: data.isPreview },
+                      })}
+                      done="The database is restored."
+                    >
+                      <p>
+                        The database returns to its state {text}. Its present state becomes a restore point.
+                      </p>
                     </OperationButton>
                   </td>
                 </tr>
@@ -55,7 +92,13 @@ export function Databases({ site }: SiteProps) {
   )
 }
 
-function Console({ data, databases }: { readonly data: SiteData; readonly databases: ResultOf<'database.list'> }) {
+function Console({
+  data,
+  databases,
+}: {
+  readonly data: SiteData
+  readonly databases: ResultOf<'database.list'>
+}) {
   const action = useAction()
   const onChange = useOnChange()
   const [rows, setRows] = useState<Rows>()
@@ -66,10 +109,24 @@ function Console({ data, databases }: { readonly data: SiteData; readonly databa
   })
   return (
     <form class="stack" onSubmit={run}>
-      <Field label="Database" name="database" choices={databases.map(({ name, bytes }) => [name, `${name} (${bytesText(bytes)})`])} />
-      <Field label="SQL" name="sql" rows={4} required value="SELECT name, sql FROM sqlite_master WHERE type = 'table'"
-        hint="The statements run as one transaction. Changes take effect at once." />
-      <div class="toolbar"><button type="submit" class="main" disabled={action.isRunning}>Run</button></div>
+      <Field
+        label="Database"
+        name="database"
+        choices={databases.map(({ name, bytes }) => [name, `${name} (${bytesText(bytes)})`])}
+      />
+      <Field
+        label="SQL"
+        name="sql"
+        rows={4}
+        required
+        value="SELECT name, sql FROM sqlite_master WHERE type = 'table'"
+        hint="The statements run as one transaction. Changes take effect at once."
+      />
+      <div class="toolbar">
+        <button type="submit" class="main" disabled={action.isRunning}>
+          Run
+        </button>
+      </div>
       <ActionSteps action={action} />
       {rows && <Result {...rows} />}
     </form>
@@ -78,18 +135,37 @@ function Console({ data, databases }: { readonly data: SiteData; readonly databa
 
 function Result({ columns, rows, rowCount, changes }: Rows) {
   const cell = (value: Rows['rows'][number][number]) =>
-    typeof value === 'object' ? <span class="soft">{value ? `BLOB, ${bytesText(value.length)}` : 'NULL'}</span> : value
+    typeof value === 'object' ? (
+      <span class="soft">{value ? `BLOB, ${bytesText(value.length)}` : 'NULL'}</span>
+    ) : (
+      value
+    )
   return (
     <>
       <p class="soft" role="status">
-        {countText(rowCount, 'row')} returned, {changes} changed.{rowCount > rows.length && ` The first ${rows.length} are shown.`}
+        {countText(rowCount, 'row')} returned, {changes} changed.
+        {rowCount > rows.length && ` The first ${rows.length} are shown.`}
       </p>
       {rows.length > 0 && (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboards scroll the table
         <div class="result" tabIndex={0}>
           <table>
-            <thead><tr>{columns.map((name, i) => <th key={i}>{name}</th>)}</tr></thead>
-            <tbody>{rows.map((row, i) => <tr key={i}>{row.map((value, at) => <td key={at}>{cell(value)}</td>)}</tr>)}</tbody>
+            <thead>
+              <tr>
+                {columns.map((name, i) => (
+                  <th key={i}>{name}</th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {rows.map((row, i) => (
+                <tr key={i}>
+                  {row.map((value, at) => (
+                    <td key={at}>{cell(value)}</td>
+                  ))}
+                </tr>
+              ))}
+            </tbody>
           </table>
         </div>
       )}

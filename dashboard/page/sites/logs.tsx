@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { InputOf, OperationName } from '../../server/operations/all-operations.ts'
 import type { FunctionLogLine } from '../../../client/function-log.ts'
 import type { RequestLogLine } from '../../../client/site-logs.ts'
+import type { InputOf, OperationName } from '../../server/operations/all-operations.ts'
 import { Search } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'

@@ -23,51 +23,117 @@ export function Objects({ site }: SiteProps) {
   const bucket = (isWanted ? wanted.bucket : buckets.result?.[0]) ?? ''
   const { prefix } = wanted
   const pages = isWanted ? wanted.pages : []
-  const list = useOperation('object.list', bucket ? { ...data, bucket, prefix, after: pages.at(-1) } : undefined, { signs: true })
+  const list = useOperation(
+    'object.list',
+    bucket ? { ...data, bucket, prefix, after: pages.at(-1) } : undefined,
+    { signs: true },
+  )
   const action = useAction()
   const save = async (key: string): Promise<void> => {
     const found = await action.perform('object.get', { ...data, bucket, key })
-    if (found) download(key.split('/').at(-1)!, Uint8Array.from(atob(found.base64), one => one.charCodeAt(0)))
+    if (found)
+      download(
+        key.split('/').at(-1)!,
+        Uint8Array.from(atob(found.base64), one => one.charCodeAt(0)),
+      )
   }
-  const tools = <>{choice}<Upload data={data} bucket={bucket} /></>
+  const tools = (
+    <>
+      {choice}
+      <Upload data={data} bucket={bucket} />
+    </>
+  )
   return (
     <OnChange reload={list.reload}>
-      <ReadCard title="Objects" note="Functions use buckets as they use R2." tools={tools} of={buckets} what="buckets">
-        {names => names.length === 0 ? <Empty title="No bucket has an object" /> : (
-          <>
-            <form class="toolbar" onSubmit={submitting(({ prefix = '' }) => want({ bucket, prefix, pages: [] }))}>
-              <select aria-label="Bucket" value={bucket} onChange={event => want({ bucket: event.currentTarget.value, prefix, pages: [] })}>
-                {names.map(name => <option key={name} value={name}>{name}</option>)}
-              </select>
-              <input type="search" name="prefix" defaultValue={prefix} aria-label="Beginning of the key" placeholder="Beginning of the key" />
-              <button type="submit">Search</button>
-            </form>
-            <Read of={list} what="objects">
-              {({ objects }) => (
-                <Table class="rows" heads={['Key', 'Size:number', 'Uploaded:optional', 'Actions']} empty="No key matches">
-                  {objects.map(({ key, sizeBytes, uploadedAt }) => (
-                    <tr key={key}>
-                      <td class="hash">{key}</td>
-                      <td class="number">{bytesText(sizeBytes)}</td>
-                      <td class="time optional">{timeText(uploadedAt)}</td>
-                      <td class="actions">
-                        <button type="button" class="small" title={limitText} disabled={sizeBytes > objectBytesMax} onClick={() => save(key)}>Download</button>
-                        <OperationButton label="Delete" class="small" title={`Delete ${key}`} isDangerous operation="object.delete"
-                          input={() => ({ ...data, bucket, key })}
-                          command={() => ({ command: 'bucket delete', arguments: [`${bucket}/${key}`, data.site], options: { preview: data.isPreview } })}
-                          done="The object is deleted.">
-                          <p>Functions lose this object at once. Only a backup can restore it.</p>
-                        </OperationButton>
-                      </td>
-                    </tr>
+      <ReadCard
+        title="Objects"
+        note="Functions use buckets as they use R2."
+        tools={tools}
+        of={buckets}
+        what="buckets"
+      >
+        {names =>
+          names.length === 0 ? (
+            <Empty title="No bucket has an object" />
+          ) : (
+            <>
+              <form
+                class="toolbar"
+                onSubmit={submitting(({ prefix = '' }) => want({ bucket, prefix, pages: [] }))}
+              >
+                <select
+                  aria-label="Bucket"
+                  value={bucket}
+                  onChange={event => want({ bucket: event.currentTarget.value, prefix, pages: [] })}
+                >
+                  {names.map(name => (
+                    <option key={name} value={name}>
+                      {name}
+                    </option>
                   ))}
-                </Table>
-              )}
-            </Read>
-            <Pager starts={pages} next={list.result?.next} turn={turned => want({ bucket, prefix, pages: turned })} />
-            <ActionSteps action={action} />
-          </>
-        )}
+                </select>
+                <input
+                  type="search"
+                  name="prefix"
+                  defaultValue={prefix}
+                  aria-label="Beginning of the key"
+                  placeholder="Beginning of the key"
+                />
+                <button type="submit">Search</button>
+              </form>
+              <Read of={list} what="objects">
+                {({ objects }) => (
+                  <Table
+                    class="rows"
+                    heads={['Key', 'Size:number', 'Uploaded:optional', 'Actions']}
+                    empty="No key matches"
+                  >
+                    {objects.map(({ key, sizeBytes, uploadedAt }) => (
+                      <tr key={key}>
+                        <td class="hash">{key}</td>
+                        <td class="number">{bytesText(sizeBytes)}</td>
+                        <td class="time optional">{timeText(uploadedAt)}</td>
+                        <td class="actions">
+                          <button
+                            type="button"
+                            class="small"
+                            title={limitText}
+                            disabled={sizeBytes > objectBytesMax}
+                            onClick={() => save(key)}
+                          >
+                            Download
+                          </button>
+                          <OperationButton
+                            label="Delete"
+                            class="small"
+                            title={`Delete ${key}`}
+                            isDangerous
+                            operation="object.delete"
+                            input={() => ({ ...data, bucket, key })}
+                            command={() => ({
+                              command: 'bucket delete',
+                              arguments: [`${bucket}/${key}`, data.site],
+                              options: { preview: data.isPreview },
+                            })}
+                            done="The object is deleted."
+                          >
+                            <p>Functions lose this object at once. Only a backup can restore it.</p>
+                          </OperationButton>
+                        </td>
+                      </tr>
+                    ))}
+                  </Table>
+                )}
+              </Read>
+              <Pager
+                starts={pages}
+                next={list.result?.next}
+                turn={turned => want({ bucket, prefix, pages: turned })}
+              />
+              <ActionSteps action={action} />
+            </>
+          )
+        }
       </ReadCard>
     </OnChange>
   )
@@ -87,14 +153,36 @@ function Upload({ data, bucket }: { readonly data: SiteData; readonly bucket: st
   }
   const name = chosen?.file.name ?? 'FILE'
   return (
-    <OperationButton label="Upload" class="main" title="Upload an object" isWaiting={chosen === undefined} operation="object.put"
-      input={({ bucket = '', key }) => ({ ...data, bucket, key: key || name, base64: chosen!.base64, contentType: chosen!.file.type || undefined })}
-      command={({ bucket, key }) => ({ command: 'bucket put', arguments: [`${bucket}/${key || name}`, name, data.site], options: { preview: data.isPreview } })}
-      done="The object is stored.">
-      <label>File <input type="file" required onChange={event => choose(event.currentTarget.files?.[0])} /></label>
+    <OperationButton
+      label="Upload"
+      class="main"
+      title="Upload an object"
+      isWaiting={chosen === undefined}
+      operation="object.put"
+      input={({ bucket = '', key }) => ({
+        ...data,
+        bucket,
+        key: key || name,
+        base64: chosen!.base64,
+        contentType: chosen!.file.type || undefined,
+      })}
+      command={({ bucket, key }) => ({
+        command: 'bucket put',
+        arguments: [`${bucket}/${key || name}`, name, data.site],
+        options: { preview: data.isPreview },
+      })}
+      done="The object is stored."
+    >
+      <label>
+        File <input type="file" required onChange={event => choose(event.currentTarget.files?.[0])} />
+      </label>
       <Problem text={problem} />
       <Field label="Bucket" name="bucket" value={bucket} required />
-      <Field label="Key" name="key" hint="Empty: the name of the file. An object with the same key is replaced." />
+      <Field
+        label="Key"
+        name="key"
+        hint="Empty: the name of the file. An object with the same key is replaced."
+      />
     </OperationButton>
   )
 }

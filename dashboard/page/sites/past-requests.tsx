@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import type { ResultOf } from '../../server/operations/all-operations.ts'
 import type { TopKind } from '../../../client/requests/suggest-rule.ts'
+import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Field, type FormValues, submitting } from '../controls/fields.tsx'
 import { Card, Choice } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'

@@ -64,12 +64,17 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
       <label class="check">
         <input
           type="checkbox"
-          checked={settings.isEncrypted} disabled={isTeamAddress}
+          checked={settings.isEncrypted}
+          disabled={isTeamAddress}
           onChange={event => change({ ...settings, isEncrypted: event.currentTarget.checked })}
         />
         Only people with the link can read the site
       </label>
-      <small>{isTeamAddress ? 'Only your own computer can encrypt a site, because edges must not have its key.' : 'The files are encrypted on the machine of the dashboard, before edges get them.'}</small>
+      <small>
+        {isTeamAddress
+          ? 'Only your own computer can encrypt a site, because edges must not have its key.'
+          : 'The files are encrypted on the machine of the dashboard, before edges get them.'}
+      </small>
       <label class="check">
         <input
           type="checkbox"

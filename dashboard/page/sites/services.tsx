@@ -54,9 +54,18 @@ function Application({ name }: { readonly name: string }) {
       <button type="button" onClick={status.reload}>
         Refresh
       </button>
-      <OperationButton needs="command" label="Restart" title={`Restart ${name}`} operation="app.restart" input={() => ({ site: name })}
-        command={() => ({ command: 'app restart', arguments: [name] })} done="The application is restarted.">
-        <p>All containers stop and start again, so visitors may get errors meanwhile. Volumes keep their data.</p>
+      <OperationButton
+        needs="command"
+        label="Restart"
+        title={`Restart ${name}`}
+        operation="app.restart"
+        input={() => ({ site: name })}
+        command={() => ({ command: 'app restart', arguments: [name] })}
+        done="The application is restarted."
+      >
+        <p>
+          All containers stop and start again, so visitors may get errors meanwhile. Volumes keep their data.
+        </p>
       </OperationButton>
       <OperationButton
         needs="publish"

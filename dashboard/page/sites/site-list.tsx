@@ -1,9 +1,9 @@
 // The visitor's sites, each with its address, state, last publication and requests; or the first steps.
 
 import { useEffect, useState } from 'preact/hooks'
+import type { SiteStatistics } from '../../../client/site-statistics.ts'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import type { SitePage } from '../../overviews/site-pages.ts'
-import type { SiteStatistics } from '../../../client/site-statistics.ts'
 import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, Pager, SiteLink } from '../controls/layout.tsx'

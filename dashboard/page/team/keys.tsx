@@ -1,10 +1,10 @@
 // The keys with which programs act for the team of a private network.
 
 import { useState } from 'preact/hooks'
-import type { TeamRights } from '../../overviews/network-overview.ts'
 import type { ListedKey } from '../../../client/keys/list-keys.ts'
 import type { NewKey } from '../../../client/keys/new-key.ts'
 import type { RevokedKey } from '../../../client/keys/revoke-key.ts'
+import type { TeamRights } from '../../overviews/network-overview.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Choice, Facts, Heading, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'

@@ -95,7 +95,12 @@ function Invite({ server }: Pick<Powers, 'server'>) {
             <code>{role === 'edge' ? 'sudo inxt edge' : 'inxt network'} join INVITATION</code>.
           </p>
           <Copyable text={invitation} />
-{link && <><p>A guest with only a browser opens this link instead:</p><Copyable text={link} /></>}
+          {link && (
+            <>
+              <p>A guest with only a browser opens this link instead:</p>
+              <Copyable text={link} />
+            </>
+          )}
         </>
       )}
     >

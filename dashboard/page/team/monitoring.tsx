@@ -27,21 +27,33 @@ export function Monitoring() {
   return (
     <>
       <Heading title="Monitoring" note={!isAdministrator && 'Only administrators see the notifications.'} />
-      <div class="grid"><Backups />{isAdministrator && <Notifications />}</div>
+      <div class="grid">
+        <Backups />
+        {isAdministrator && <Notifications />}
+      </div>
     </>
   )
 }
 
 function Backups() {
-  const note = <>A backup contains the keys of its server, so it is set up there: <code>sudo inxt edge backup FOLDER --schedule daily</code></>
+  const note = (
+    <>
+      A backup contains the keys of its server, so it is set up there:{' '}
+      <code>sudo inxt edge backup FOLDER --schedule daily</code>
+    </>
+  )
   return (
     <ReadCard title="Backups" note={note} of={useOperation('backup.list', {})} what="backups">
       {edges => (
         <Table class="rows" heads={['Server', 'State', 'Schedule', 'Last complete backup']}>
           {edges.map(({ edge, state, schedule }) => (
             <tr key={edge}>
-              <td><a href={`#network/${edge}`}>{edge}</a></td>
-              <td><Badge tone={backupStates[state][0]}>{backupStates[state][1]}</Badge></td>
+              <td>
+                <a href={`#network/${edge}`}>{edge}</a>
+              </td>
+              <td>
+                <Badge tone={backupStates[state][0]}>{backupStates[state][1]}</Badge>
+              </td>
               <td>{schedule?.period}</td>
               <td>{schedule?.succeededAt ? timeText(schedule.succeededAt) : schedule && 'none'}</td>
             </tr>
@@ -65,20 +77,41 @@ function Notifications() {
           <Table class="rows" heads={['Receiver', 'Address', 'Actions']}>
             {(['webhook', 'heartbeat'] as const).map(kind => (
               <tr key={kind}>
-                <td class="breaks"><b>{capitalized(kind)}</b> <small>{purposes[kind]}</small></td>
+                <td class="breaks">
+                  <b>{capitalized(kind)}</b> <small>{purposes[kind]}</small>
+                </td>
                 <td class="breaks">{state[kind]?.origin ?? <span class="soft">none</span>}</td>
                 <td class="actions">
-                  <OperationButton label="Set" class="small" title={`Set the ${kind}`} confirm="Save" operation="notification.change"
+                  <OperationButton
+                    label="Set"
+                    class="small"
+                    title={`Set the ${kind}`}
+                    confirm="Save"
+                    operation="notification.change"
                     input={({ url }) => ({ [kind]: url })}
                     command={() => ({ command: 'network notify set', options: { [kind]: '-' } })}
-                    warningsOf={warningsOf} done={`The ${kind} is set.`}>
-                    <Field label="URL" name="url" hint="An edge tries it first. Only its host is shown again." required />
+                    warningsOf={warningsOf}
+                    done={`The ${kind} is set.`}
+                  >
+                    <Field
+                      label="URL"
+                      name="url"
+                      hint="An edge tries it first. Only its host is shown again."
+                      required
+                    />
                   </OperationButton>
                   {state[kind] && (
-                    <OperationButton label="Remove" class="small" title={`Remove the ${kind}`} isDangerous operation="notification.change"
+                    <OperationButton
+                      label="Remove"
+                      class="small"
+                      title={`Remove the ${kind}`}
+                      isDangerous
+                      operation="notification.change"
                       input={() => ({ [kind]: null })}
                       command={() => ({ command: 'network notify remove', options: { [kind]: true } })}
-                      warningsOf={warningsOf} done={`The ${kind} is removed.`}>
+                      warningsOf={warningsOf}
+                      done={`The ${kind} is removed.`}
+                    >
                       <p>The edges stop sending to {state[kind].origin}.</p>
                     </OperationButton>
                   )}
@@ -86,7 +119,12 @@ function Notifications() {
               </tr>
             ))}
           </Table>
-          <Warnings texts={[...warningsOf(state), ...state.open.map(({ edge, what }) => `Reported${edge ? ` for ${edge}` : ''}: ${what}`)]} />
+          <Warnings
+            texts={[
+              ...warningsOf(state),
+              ...state.open.map(({ edge, what }) => `Reported${edge ? ` for ${edge}` : ''}: ${what}`),
+            ]}
+          />
         </div>
       )}
     </ReadCard>

@@ -2,9 +2,14 @@
 
 import type { ProgressEvent } from '../../../client/progress.ts'
 import type { Question } from '../../../client/question.ts'
-import { type ActionEvent, consentMethod, signMethod, type WalletRequest } from '../../overviews/action-events.ts'
-import { posting, request, send } from '../api.ts'
+import {
+  type ActionEvent,
+  consentMethod,
+  signMethod,
+  type WalletRequest,
+} from '../../overviews/action-events.ts'
 import { signDigest } from '../../overviews/key-signatures.ts'
+import { posting, request, send } from '../api.ts'
 import { type BrowserWallet, walletError } from './browser-wallets.ts'
 import { readSession } from './session.ts'
 
@@ -44,13 +49,19 @@ export async function runAction<Result>(
       else if ('lines' in event) listeners.onLines?.(event.lines)
       else if ('wallet' in event)
         answer(event.wallet)
-          .then(result => ({ result }), error => ({ error: walletError(error) }))
+          .then(
+            result => ({ result }),
+            error => ({ error: walletError(error) }),
+          )
           .then(outcome => send('/wallet', { id: event.wallet.id, ...outcome }))
           .catch(() => {})
       else if ('result' in event) return event.result as Result
-      else throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
+      else
+        throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
     }
-    throw new Error('The connection ended before the result.\nIf this was a change, check whether it took effect.')
+    throw new Error(
+      'The connection ended before the result.\nIf this was a change, check whether it took effect.',
+    )
   }
   while (running.size >= runningMax) await Promise.race(running)
   const result = run()

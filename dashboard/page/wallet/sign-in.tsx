@@ -130,8 +130,10 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
       <form
         class="stack"
         onSubmit={submitting(({ invitation = linked ?? '', name = '' }) =>
-          attempt(async () => { await join(suffix, invitation.replace(/^.*#join\//, ''), name)
- if (linked) location.replace('#sites') }),
+          attempt(async () => {
+            await join(suffix, invitation.replace(/^.*#join\//, ''), name)
+            if (linked) location.replace('#sites')
+          }),
         )}
       >
         {!linked && <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />}
@@ -141,7 +143,15 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
         </button>
       </form>
       <small>
-        Are you a member already? {isTeamAddress ? 'Use the browser in which you joined' : <>Open the address that <code>inxt dashboard</code> prints</>}, or{' '}
+        Are you a member already?{' '}
+        {isTeamAddress ? (
+          'Use the browser in which you joined'
+        ) : (
+          <>
+            Open the address that <code>inxt dashboard</code> prints
+          </>
+        )}
+        , or{' '}
         <label class="file">
           choose your key file
           <input
@@ -218,7 +228,8 @@ export function MemberKeyNotice({ canForget = false }: { readonly canForget?: bo
   return (
     <div class="notice banner">
       <p>
-        This browser keeps the key with which you sign in. It is lost with the browser's data. With a copy, you can sign in elsewhere and use commands (<code>--wallet FILE</code>). Keep the copy secret.
+        This browser keeps the key with which you sign in. It is lost with the browser's data. With a copy,
+        you can sign in elsewhere and use commands (<code>--wallet FILE</code>). Keep the copy secret.
       </p>
       <button type="button" onClick={save}>
         Download the key

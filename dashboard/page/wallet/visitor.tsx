@@ -109,7 +109,8 @@ export function useVisitorState() {
     await admit('/sign-in', { nonce, signature }, info.rdns)
   }
 
-  const signInLocally = (passphrase: string): Promise<void> => admit('/sign-in/local', { passphrase }, 'local')
+  const signInLocally = (passphrase: string): Promise<void> =>
+    admit('/sign-in/local', { passphrase }, 'local')
 
   const signInWithKey = async (source: 'member' | 'file', { privateKey: key }: MemberKey): Promise<void> => {
     keepSession({ ...(await proveKey(key)), source, key })
@@ -152,5 +153,17 @@ export function useVisitorState() {
       throw error
     })
   }
-  return { wallets, visitor, rightsRound, isResuming, signIn, signInLocally, signInWithKey, join, signOut, refresh, act }
+  return {
+    wallets,
+    visitor,
+    rightsRound,
+    isResuming,
+    signIn,
+    signInLocally,
+    signInWithKey,
+    join,
+    signOut,
+    refresh,
+    act,
+  }
 }

@@ -1,9 +1,9 @@
 // Operations on an edge of this machine: its checks and its deny list.
 
 import * as v from 'valibot'
-import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/deny-rules.ts'
 import { checkServer } from '../../../cli/commands/edge/check-server.ts'
 import { edgeSettings } from '../../../cli/read-edge-settings.ts'
+import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/deny-rules.ts'
 import { serverOperation, text } from './operation.ts'
 
 const rule = text(4096)

@@ -2,6 +2,8 @@
 // sequencer can change them, so each change also has a row in which the edge of this machine signs.
 
 import * as v from 'valibot'
+import { findNetwork } from '../../../cli/open-chain.ts'
+import { edgeAccount, edgeSettings } from '../../../cli/read-edge-settings.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
 import {
@@ -19,8 +21,6 @@ import {
   setRole,
 } from '../../../client/team/team-requests.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
-import { findNetwork } from '../../../cli/open-chain.ts'
-import { edgeAccount, edgeSettings } from '../../../cli/read-edge-settings.ts'
 import {
   flag,
   listOf,

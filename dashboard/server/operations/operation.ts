@@ -2,9 +2,9 @@
 
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'
-import type { SignedRequest } from '../../../client/signed-request.ts'
 import type { AccountOptions } from '../../../cli/open-chain.ts'
 import type { EdgeOptions } from '../../../cli/read-edge-settings.ts'
+import type { SignedRequest } from '../../../client/signed-request.ts'
 
 export interface OperationContext {
   /** Has the network of the dashboard, the visitor's signer, and callbacks that reach the page. */

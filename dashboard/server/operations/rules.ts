@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { searchLimits } from '../../../base/api/request-log.ts'
 import { ruleLimits } from '../../../base/api/rules.ts'
+import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
 import { readRequests } from '../../../client/requests/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
-import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */

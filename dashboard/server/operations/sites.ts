@@ -1,6 +1,7 @@
 // Operations on a site: its traffic, logs and health, its versions, its name, and its origin.
 
 import * as v from 'valibot'
+import { openForChecks } from '../../../cli/viewpoint.ts'
 import { checkSite } from '../../../client/checks/check-site.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
@@ -16,7 +17,6 @@ import { diffVersions, promote, rollback } from '../../../client/publish/site-ve
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
 import { followLogs, followRequests } from '../../../client/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/site-statistics.ts'
-import { openForChecks } from '../../../cli/viewpoint.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))

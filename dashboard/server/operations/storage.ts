@@ -2,7 +2,15 @@
 
 import * as v from 'valibot'
 import { listRestorePoints, pointText, restoreDatabase } from '../../../client/databases/restore-database.ts'
-import { deleteObject, listBuckets, listDatabases, listObjects, putObject, queryDatabase, withBucket } from '../../../client/site-data.ts'
+import {
+  deleteObject,
+  listBuckets,
+  listDatabases,
+  listObjects,
+  putObject,
+  queryDatabase,
+  withBucket,
+} from '../../../client/site-data.ts'
 import { collect } from '../../../edge/semantics/body.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { flag, operation, site, text } from './operation.ts'
@@ -28,7 +36,10 @@ export const storageOperations = {
   'database.points': operation({
     input: data,
     run: async (input, { request }) =>
-      (await listRestorePoints({ ...input, ...request })).map(point => ({ ...point, text: pointText(point) })),
+      (await listRestorePoints({ ...input, ...request })).map(point => ({
+        ...point,
+        text: pointText(point),
+      })),
   }),
   'database.restore': operation({
     input: { ...database, point: text(64) },
@@ -45,12 +56,22 @@ export const storageOperations = {
   'object.get': operation({
     input: { ...bucket, key },
     async run(input, { request }) {
-      const bytes = await withBucket({ ...input, ...request }, one => collect(one.get(input.key), objectBytesMax))
+      const bytes = await withBucket({ ...input, ...request }, one =>
+        collect(one.get(input.key), objectBytesMax),
+      )
       return { base64: Buffer.from(bytes).toString('base64') }
     },
   }),
   'object.put': operation({
-    input: { ...bucket, key, contentType: v.optional(text(200)), base64: v.pipe(text(4 * Math.ceil(objectBytesMax / 3)), v.check(one => !/[^A-Za-z0-9+/=]/.test(one), 'must be base64')) },
+    input: {
+      ...bucket,
+      key,
+      contentType: v.optional(text(200)),
+      base64: v.pipe(
+        text(4 * Math.ceil(objectBytesMax / 3)),
+        v.check(one => !/[^A-Za-z0-9+/=]/.test(one), 'must be base64'),
+      ),
+    },
     run: ({ base64, ...input }, { request }) =>
       putObject({ ...input, ...request, bytes: Buffer.from(base64, 'base64') }),
   }),
