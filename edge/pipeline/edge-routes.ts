@@ -92,7 +92,7 @@ function upgraded({ fields, version }: IngressRequest, protocol: string, tunnel:
     ...response,
     status: isAsked ? 101 : 426,
     fields: [['Upgrade', protocol]],
-    ...(isAsked && { tunnel }),
+    ...(isAsked ? { tunnel } : { sizeBytes: 0 }),
   }
 }
 

@@ -50,7 +50,9 @@ export function keyText(key: KeyObject): string {
 }
 
 export function remoteKeyOf(socket: TLSSocket): string | undefined {
-  const key = socket.getPeerX509Certificate()?.publicKey
+  // A client's `getPeerX509Certificate` gives a result only once.
+  const raw = socket.getPeerCertificate()?.raw
+  const key = raw && new X509Certificate(raw).publicKey
   return key?.asymmetricKeyType === 'ed25519' ? keyText(key) : undefined
 }
 
