@@ -5,18 +5,15 @@
 // twenty peers started together, a quarter of their dials failed. Instead, each client network can hold an
 // eighth of all connections, unfinished handshakes included.
 
-import { createServer } from 'node:net'
+import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p'
-import { Fault } from '../../base/fault.ts'
-import { listenTcp } from '../../base/io/listen.ts'
-import { networkOf } from '../../base/ip-address.ts'
 import type { Address } from '../peer-address.ts'
 import type { Identity } from './identity.ts'
-import { tunedNoise } from './tuned-noise.ts'
+import { OverlayPort } from './overlay-port.ts'
 
 export type Host = { readonly node: Libp2p; readonly address: Address; close(): Promise<void> }
 
@@ -28,7 +25,7 @@ export type HostOptions = Address & {
   /** This limits inbound connections from one /24 or /56. The default is an eighth of all. */
   connectionsPerNetworkMax?: number
   /** Runs before the host accepts connections, so that no peer finds a protocol missing. */
-  prepare?: (node: Libp2p) => Promise<void>
+  prepare?: (node: Libp2p, port: OverlayPort) => Promise<void>
 }
 
 /** Limits what a paused stream buffers. libp2p resets a stream that buffers more than 4 MiB. */
@@ -37,10 +34,9 @@ const streamWindowBytes = 2 * 1024 * 1024
 /** libp2p reads the record of a peer when it tells the protocols that the peer has left. */
 const forgetMs = 2000
 
-const transportOptions = (connectionsMax: number) =>
+const streamOptions = () =>
   ({
-    transports: [tcp({ maxConnections: connectionsMax })],
-    connectionEncrypters: [tunedNoise],
+    connectionEncrypters: [noise()],
     streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
   }) satisfies Libp2pOptions
 
@@ -49,7 +45,8 @@ export function openClientNode(identity?: Identity): Promise<Libp2p> {
   const connectionsMax = 10_000
   return createLibp2p({
     ...(identity && { privateKey: identity.privateKey }),
-    ...transportOptions(connectionsMax),
+    transports: [tcp()],
+    ...streamOptions(),
     connectionManager: { maxConnections: connectionsMax, maxDialQueueLength: connectionsMax },
     connectionMonitor: { enabled: false },
   })
@@ -59,12 +56,13 @@ export function openClientNode(identity?: Identity): Promise<Libp2p> {
 export async function openHost(options: HostOptions): Promise<Host> {
   const { identity, host, port, listenHost = host, connectionsMax = 1024 } = options
   const { connectionsPerNetworkMax = Math.ceil(connectionsMax / 8) } = options
+  const overlayPort = new OverlayPort({ key: identity.key, connectionsMax, connectionsPerNetworkMax })
   const node = await createLibp2p({
     privateKey: identity.privateKey,
     start: false,
     addresses: { listen: [`/ip4/${listenHost}/tcp/${port}`] },
-    ...transportOptions(connectionsMax),
-    connectionGater: limitByNetwork(connectionsPerNetworkMax),
+    transports: [overlayPort.transport],
+    ...streamOptions(),
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: Number.POSITIVE_INFINITY,
@@ -74,23 +72,17 @@ export async function openHost(options: HostOptions): Promise<Host> {
     },
     // Membership detects a dead peer within seconds. This ping only finds broken connections between live
     // peers. Each ping opens a stream; an interval of 10 s took a fifth of an idle edge's CPU time.
-    connectionMonitor: { pingInterval: 30_000 },
+    // A late ping closes the connection, and its round trips queue behind other data: 5 s, the default, is too short.
+    connectionMonitor: { pingInterval: 30_000, pingTimeout: { minTimeout: 15_000, maxTimeout: 15_000 } },
     services: { identify: identify(), ping: ping() },
   })
   forgetLeavers(node)
-  await options.prepare?.(node)
-  try {
-    await node.start()
-  } catch (error) {
+  await options.prepare?.(node, overlayPort)
+  await node.start()
+  const bound = await overlayPort.listen({ host: listenHost, port }).catch(async error => {
     await node.stop()
-    // libp2p hides the cause, which a plain listener shows.
-    const probe = createServer()
-    await listenTcp(probe, 'TCP', { address: listenHost, port })
-    probe.close()
-    throw new Fault('net/port-taken', `libp2p cannot listen on TCP ${listenHost}:${port}`, { cause: error })
-  }
-  const listening = node.getMultiaddrs()[0]?.toString() ?? ''
-  const bound = Number(/\/tcp\/(\d+)/.exec(listening)?.[1] ?? port)
+    throw error
+  })
   return {
     node,
     address: { host, port: bound },
@@ -108,23 +100,4 @@ function forgetLeavers(node: Libp2p): void {
     }
     setTimeout(forget, forgetMs).unref()
   })
-}
-
-/** Refuses inbound connections from networks that have `countMax` already. */
-function limitByNetwork(countMax: number): NonNullable<Libp2pOptions['connectionGater']> {
-  const counts = new Map<string, number>()
-  return {
-    denyInboundConnection(connection) {
-      const network = networkOf(connection.remoteAddr.getComponents()[0]?.value ?? '', 24)
-      const count = counts.get(network) ?? 0
-      if (count >= countMax) return true
-      counts.set(network, count + 1)
-      connection.addEventListener('close', () => {
-        const left = counts.get(network)! - 1
-        if (left > 0) counts.set(network, left)
-        else counts.delete(network)
-      })
-      return false
-    },
-  }
 }

@@ -141,7 +141,7 @@ export class OverlayPort {
         return this.#onLibp2p(socket)
       }
       const secure = new TLSSocket(socket, { isServer: true, ...pinnedOptions(this.#options.key) })
-      secure.on('error', () => secure.destroy())
+      secure.on('error', () => secure.destroy()).once('close', () => socket.destroy())
       secure.once('secure', () => {
         clearTimeout(deadline)
         this.#counted.delete(socket)
