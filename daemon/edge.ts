@@ -7,11 +7,11 @@
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
 // registered on chain when its listeners are open.
 
-import { ignoreProxy } from '../base/io/https-proxy.ts'
 import { resolve } from 'node:path'
 import { toHex } from '../base/bytes.ts'
 import { realClock } from '../base/io/clock.ts'
 import { makeFolder } from '../base/io/file.ts'
+import { ignoreProxy } from '../base/io/https-proxy.ts'
 import { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import { memoize } from '../base/memoize.ts'
 import { createMeter } from '../base/meter.ts'
@@ -31,6 +31,7 @@ import { openDomainSockets } from '../services/domains/io/domain-sockets.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openPayments } from '../services/payments/payments.ts'
 import { RuleStore } from '../services/rules/rules.ts'
+import { Activity } from './activity/activity.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { RestoredCopy } from './backup/restored-copy.ts'
@@ -47,7 +48,6 @@ import { openSiteAccess } from './chain/site-access.ts'
 import { openHeaders } from './chain/trusted-headers.ts'
 import { openContent } from './content/content.ts'
 import { openFollowedRoots } from './content/followed-roots.ts'
-import { Activity } from './activity/activity.ts'
 import { openKeptVersions } from './content/open-kept-versions.ts'
 import { openReverseConnections, reverseConnectionRoute } from './content/open-reverse-connections.ts'
 import { openPreviews } from './content/previews.ts'
@@ -302,7 +302,9 @@ async function joinNetwork(context: ServiceContext) {
     clients,
     access,
     statements,
-    activity: chain.builtIn && (await Activity.open({ statements, network, access, log: context.log, now: Date.now })),
+    activity:
+      chain.builtIn &&
+      (await Activity.open({ statements, network, access, log: context.log, now: Date.now })),
     witnessRoutes,
     countries,
   }

@@ -34,11 +34,11 @@ import { findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
 import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
+import { isolateAccess, isolateOrigins } from './pipeline/isolated-previews.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
 import { pageProbes } from './pipeline/page-probes.ts'
 import { preconditions } from './pipeline/preconditions.ts'
-import { isolateAccess, isolateOrigins } from './pipeline/isolated-previews.ts'
 import { previewLinks } from './pipeline/preview-links.ts'
 import { protectedFiles } from './pipeline/protected-files.ts'
 import { belowSites, routesForSites } from './pipeline/public-routes.ts'
@@ -125,7 +125,11 @@ export function createIngress(options: IngressOptions): Handler {
   const atEdge = byFunction && ((context: RequestContext) => byFunction(context, ''))
   const versions = options.versions ?? new SiteVersions(content)
   const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
-  const pull = withFailurePage(isolateOrigins(limitPreviews(byName, sites, ruleCache), sites), versions, content)
+  const pull = withFailurePage(
+    isolateOrigins(limitPreviews(byName, sites, ruleCache), sites),
+    versions,
+    content,
+  )
   const { countryOf, httpsPort = 0, hasPlainDomains, hasCertificate, privacy } = options
   const httpsPortOf = (host: string): number =>
     hasPlainDomains && !suffixes.some(suffix => host.endsWith(`.${suffix}`)) ? 0 : httpsPort

@@ -243,7 +243,8 @@ export const publisherApi = defineRoutes({
   activity: {
     method: 'GET',
     path: '/inxt/activity',
-    summary: 'Lists previews, SQL, deletions and commands in the sites whose logs the caller may read, newest first.',
+    summary:
+      'Lists previews, SQL, deletions and commands in the sites whose logs the caller may read, newest first.',
     caller: 'member',
     rate: { perS: 2, burst: 40 },
     query: v.object({

@@ -25,7 +25,14 @@ export type Caller = keyof typeof callers
 export type OpenCaller = 'page' | 'anybody'
 
 /** A grant permits one of these. */
-export type GrantAction = 'publish' | 'publish-previews' | 'statistics' | 'logs' | 'secretNames' | 'values' | 'command'
+export type GrantAction =
+  | 'publish'
+  | 'publish-previews'
+  | 'statistics'
+  | 'logs'
+  | 'secretNames'
+  | 'values'
+  | 'command'
 
 /** A route that acts for a site names the action that its caller needs (registry-contract/names/rights.ts). */
 type Access =

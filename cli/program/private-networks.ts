@@ -226,5 +226,7 @@ function addTeamCommands(network: Command): void {
   example(administering(network.command('require-keys')), 'inxt network require-keys')
     .description('hide members, history, sites, zones and images from strangers, as a new network does')
     .option(...yes)
-    .action(async options => (await import('../commands/network/require-keys.ts')).networkRequireKeys(options))
+    .action(async options =>
+      (await import('../commands/network/require-keys.ts')).networkRequireKeys(options),
+    )
 }

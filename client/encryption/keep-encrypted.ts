@@ -70,7 +70,8 @@ export async function keepEncrypted(
   // Without any version, an encrypted preview from this machine counts.
   const wasEncrypted = last ? await isEncrypted(parseCid(last), stored.get) : await hasSiteKey(host)
   // The edges of a team hide protected versions from a removed member or a revoked key.
-  const refusal = rights.roster && publisher !== undefined ? rights.refusal(publisher, 'publish-previews') : undefined
+  const refusal =
+    rights.roster && publisher !== undefined ? rights.refusal(publisher, 'publish-previews') : undefined
   if (wasEncrypted === undefined && refusal !== undefined) throw deniedByTeam(refusal)
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
   if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)

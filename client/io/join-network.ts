@@ -1,8 +1,7 @@
 // Joins a private network with an invitation.
 
-import { withdrawKeys } from '../../base/io/key-proofs.ts'
-import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { withdrawKeys } from '../../base/io/key-proofs.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { distinctPeers, edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type Invitation, invitationKey, type Role } from '../../registry-contract/built-in/invitation.ts'
@@ -10,6 +9,7 @@ import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { isSamePlace, type Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'

@@ -100,7 +100,9 @@ async function signedNotes(
   }))
   // The list of kept versions outlasts the rights of its signer, and a preview does not.
   const isOfPublisher = ({ note, by }: (typeof signed)[number]): boolean =>
-    note.isPreview ? may(team, by, 'publish-previews', target, Date.now()) : hasEverActed(team, by, target, 'publish')
+    note.isPreview
+      ? may(team, by, 'publish-previews', target, Date.now())
+      : hasEverActed(team, by, target, 'publish')
   // A deploy key that has been replaced may have published the live version.
   const lastBy = signed.every(isOfPublisher) ? undefined : (await lastPublication(chain, name))?.by
   return signed

@@ -161,7 +161,11 @@ async function recordChanges(
 }
 
 /** Asks every edge, because a new entry may not have spread yet, and an edge of release 0.4.0 records none. */
-async function activity(chain: OpenChain, roster: Roster, { subject, limit }: HistoryRequest): Promise<History> {
+async function activity(
+  chain: OpenChain,
+  roster: Roster,
+  { subject, limit }: HistoryRequest,
+): Promise<History> {
   const gaps: string[] = []
   const noteGap = (error: unknown): undefined => {
     if (!isFault(error)) throw error
@@ -170,7 +174,12 @@ async function activity(chain: OpenChain, roster: Roster, { subject, limit }: Hi
   const askAll = async () => {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
     await using channel = await PrivateEdges.open(chain)
-    const terms = { name: allSites, root: activityRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+    const terms = {
+      name: allSites,
+      root: activityRoot,
+      untilAt: Date.now() + grantMs,
+      holder: channel.holder,
+    }
     const request = { query: { subject, limit }, authorization: await signedGrant(wallet, terms), timeoutMs }
     return await Promise.all(
       edges.map(edge => callEdge(channel.encrypted(edge), publisherApi.activity, request).catch(noteGap)),

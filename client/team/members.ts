@@ -87,7 +87,8 @@ export function findMember(members: readonly ListedMember[], typed: string): Lis
     })
   }
   throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
-    meaning: 'Members who joined with release 0.4.0 or earlier may share a name, and edges may share an address.',
+    meaning:
+      'Members who joined with release 0.4.0 or earlier may share a name, and edges may share an address.',
     hint: `Name one of their keys instead: ${found.map(keyAndTime).join(', ')}`,
   })
 }

@@ -255,7 +255,9 @@ describe('the administration of a private network', () => {
     for (const name of ['ada', 'ADA', ' a da', 'a\u200dda', '\uff41da'])
       await assert.rejects(join(name, invitation), { message: /already has the name/, hint: /--as/ })
     const guest = await edge.wallet(newPrivateKey())
-    const withFirstInvitation = network.members(guest).join(guest, network.invitations.publisher, 'publisher', 'ada')
+    const withFirstInvitation = network
+      .members(guest)
+      .join(guest, network.invitations.publisher, 'publisher', 'ada')
     await assert.rejects(withFirstInvitation, /already has the name/)
     // The first ben was removed. The last name begins with a Cyrillic letter.
     for (const name of ['ben', 'the key ci', '\u0430da']) {

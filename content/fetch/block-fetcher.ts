@@ -94,7 +94,8 @@ export class BlockFetcher {
   block({ cid, root, queriesResponsible, isBulk }: FetchRequest, signal: AbortSignal): Promise<Delivery> {
     const { clock, providers, timeoutMs } = this.#options
     const factor = this.#localFaults.excused(clock.now()).length > 0 ? suspectFactor : 1
-    const hedgeMs = (id: string): number => factor * Math.max(this.#stats.hedgeMs(id), isBulk ? bulkHedgeMsMin : 0)
+    const hedgeMs = (id: string): number =>
+      factor * Math.max(this.#stats.hedgeMs(id), isBulk ? bulkHedgeMsMin : 0)
     let isCommon = false
     return run(createProviderFailover({ ...this.#options, hedgeMs, timeoutMs: factor * timeoutMs }), {
       clock,

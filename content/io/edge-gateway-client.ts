@@ -11,7 +11,7 @@ import { type Duplex, Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
 import { withChannelFallback } from '../../base/io/channel-fallback.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
+import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../base/io/http-client.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { formatCid } from '../dag/cid.ts'
@@ -27,6 +27,8 @@ export type GatewayOptions = {
   readonly connectionsMax: number
   /** Opens the encrypted channel, over which the edges of a team get the blocks that strangers do not get. */
   readonly connect?: (provider: Provider) => Promise<Duplex>
+  /** Whether public blocks use the channel too. */
+  readonly isPrivate?: () => boolean
 }
 
 /** Edges keep an idle connection open for this long. */
@@ -50,9 +52,13 @@ export interface WarmGateway extends Gateway {
 export function createGateway(options: GatewayOptions): WarmGateway {
   const { connectMs, idleMs, connectionsMax, connect } = options
   const client = createHttpClient({ connectionsMax, idleConnectionMs })
-  const request = withChannelFallback(client)
+  const plainFirst = withChannelFallback(client)
   const budget = new RateLimiter(warmupBudget)
   const wayTo = (provider: Provider) => () => connect && { connect: () => connect(provider) }
+  const request = (url: string, question: HttpRequestOptions, provider: Provider): Promise<HttpResponse> =>
+    options.isPrivate?.()
+      ? client.request(url, { ...question, ...wayTo(provider)() })
+      : plainFirst(url, question, wayTo(provider))
   return {
     async get(provider, { cid, root, bytesMax, signal, onStatement }) {
       const url = `${originOf(provider)}/ipfs/${formatCid(cid)}?format=raw`
@@ -62,7 +68,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         ...(onStatement && { 'inxt-sign': 'yes' }),
       }
       const question = { headers, bytesMax, connectMs, idleMs, signal }
-      const answer = await request(url, question, wayTo(provider)).catch(cause => {
+      const answer = await request(url, question, provider).catch(cause => {
         throw unreachable(provider, cause)
       })
       const statement = answer.headers['inxt-statement']
@@ -86,7 +92,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
         signal: both,
         onChunk: (chunk: Buffer) => chunks.push(chunk),
       }
-      const failing = request(url, question, wayTo(provider)).then(
+      const failing = request(url, question, provider).then(
         ({ status, body }) => (status === 200 && body !== undefined ? undefined : refusal(status, provider)),
         cause => unreachable(provider, cause),
       )
@@ -107,11 +113,11 @@ export function createGateway(options: GatewayOptions): WarmGateway {
     async warmUp(provider) {
       const question = { headers: { ...plain, ...onlyCached }, bytesMax: warmupBytes, connectMs, idleMs }
       try {
-        const { receivedBytes, headers } = await client.request(originOf(provider) + emptyPath, question)
+        const { receivedBytes, headers } = await request(originOf(provider) + emptyPath, question, provider)
         if (receivedBytes >= warmupBytes || (provider.rttMs ?? 0) < rttMsMin) return
         if (headers.connection === 'close' || !budget.take('', realClock.now())) return
         // The agent uses the connection of the last request first.
-        await client.request(originOf(provider) + warmupPath, { ...question, onChunk: () => {} })
+        await request(originOf(provider) + warmupPath, { ...question, onChunk: () => {} }, provider)
       } catch {
         // The next request opens a connection.
       }

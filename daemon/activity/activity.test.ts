@@ -21,11 +21,15 @@ test('entries reach an edge that joins later, are bounded, and outlast a flood o
   for (let i = 0; i < 3; i++) await first.record('shop', { by, kind: 'command', what: 'opened a shell' })
   for (let i = 0; i < 100; i++) await first.record('shop', { by, kind: 'read', what: `queried ${i}` })
   const entries = first.list('viewer of shop')
-  assert.deepEqual([entries.length, entries[0]!.what, entries[30]!.what], [31, 'queried 99', 'opened a shell'])
+  assert.deepEqual(
+    [entries.length, entries[0]!.what, entries[30]!.what],
+    [31, 'queried 99', 'opened a shell'],
+  )
   assert.deepEqual([first.list('viewer of blog'), first.list('viewer of shop', 'blog')], [[], []])
   const second = await start(2)
   await network.pass(20_000)
   assert.deepEqual(second.list('viewer of shop', 'shop'), entries)
-  for (let i = 0; i < 310; i++) await first.record('blog', { by: accountOf(i), kind: 'read', what: 'queried' })
+  for (let i = 0; i < 310; i++)
+    await first.record('blog', { by: accountOf(i), kind: 'read', what: 'queried' })
   assert.equal(first.list('viewer of blog').length, 300)
 })

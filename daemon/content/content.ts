@@ -117,6 +117,7 @@ export async function openContent(
     idleMs: settings['content.fetchTimeoutMs'],
     connectionsMax: settings['content.requestsPerProviderMax'],
     connect: ({ id }) => network.overlay.channel.connect(id, 'api', '', { isBulk: true }),
+    isPrivate: () => network.team().rosterOf('') !== undefined,
   })
   stack.defer(async () => gateway.close())
   const suppliers = createReverseConnections()

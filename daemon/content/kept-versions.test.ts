@@ -26,13 +26,26 @@ function noteOf(by: Wallet, isPreview: boolean, ...roots: string[]): VersionNote
 
 /** An edge of a private network. `startEdge` adds another one. */
 async function start(now = () => 2000, previewTtlMs = 60_000) {
-  const name = { owner: accountOf(owner), publishers: [owner, builder].map(accountOf), previewers: [] as string[], root: live }
+  const name = {
+    owner: accountOf(owner),
+    publishers: [owner, builder].map(accountOf),
+    previewers: [] as string[],
+    root: live,
+  }
   const chain = { senders: new Map<string, string[]>(), sequence: 1, reads: 0, isDown: false, now: 0 }
   const network = Object.assign(new TestNetwork(), { trustsEdges: true })
   const mayPublish = (account: string): boolean => name.publishers.includes(account)
   const hasEverActed = (account: string): boolean => [owner, builder].map(accountOf).includes(account)
   const mayPreview = (account: string): boolean => mayPublish(account) || name.previewers.includes(account)
-  const rules = { network: 'test', nameOf: () => name, mayPublish, mayPreview, hasEverActed, previewTtlMs, now }
+  const rules = {
+    network: 'test',
+    nameOf: () => name,
+    mayPublish,
+    mayPreview,
+    hasEverActed,
+    previewTtlMs,
+    now,
+  }
   const startEdge = async (number: number, before?: LiveHistory) => {
     const history = new LiveHistory({
       async read(_, root) {

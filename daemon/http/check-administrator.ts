@@ -19,7 +19,8 @@ export function administratorCheck(
     caller: 'member',
     async check(request) {
       const signer = await checkMember({ access, now: Date.now }, root).check(request)
-      if (request.route.method === 'POST' && refusalFor(network, signer) === undefined) await access.confirmRights()
+      if (request.route.method === 'POST' && refusalFor(network, signer) === undefined)
+        await access.confirmRights()
       const refusal = refusalFor(network, signer)
       if (refusal === undefined) return
       throw new Fault('access/denied', refusal, {

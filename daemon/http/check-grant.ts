@@ -23,8 +23,8 @@ import {
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../../services/host.ts'
-import type { SiteAccess } from '../chain/site-access.ts'
 import type { Activity } from '../activity/activity.ts'
+import type { SiteAccess } from '../chain/site-access.ts'
 
 export interface GrantCheckOptions {
   readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner' | 'confirmRights'>
@@ -72,8 +72,15 @@ export function createGrantCheck(
       await access.confirmRights()
       await access.require(account, route.action, name)
     }
-    const record: Publisher['record'] = async (kind, what) => activity?.record(name, { by: account!, kind, what })
-    return { grant: { ...grant, name, root }, authorization: authorization!, account: account!, isValid, record }
+    const record: Publisher['record'] = async (kind, what) =>
+      activity?.record(name, { by: account!, kind, what })
+    return {
+      grant: { ...grant, name, root },
+      authorization: authorization!,
+      account: account!,
+      isValid,
+      record,
+    }
   }
   return { caller: 'publisher', check }
 }

@@ -13,7 +13,10 @@ export interface MemberCheckOptions {
 }
 
 /** `root` is the purpose that the grant must name. */
-export function checkMember({ access, now }: MemberCheckOptions, root: string): CallerCheck<'member', string> {
+export function checkMember(
+  { access, now }: MemberCheckOptions,
+  root: string,
+): CallerCheck<'member', string> {
   return {
     caller: 'member',
     async check({ fields, peer }) {

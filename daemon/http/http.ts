@@ -3,8 +3,6 @@
 // Reader threads have the connections and serve the sites (daemon/readers/). The pipeline of this thread answers what
 // they pass on, the encrypted channel, and the edge's own checks.
 
-import { pinnedRoute } from './pinned-route.ts'
-import type { Answer } from '../../edge/semantics/message.ts'
 import { join } from 'node:path'
 import type { HoldersResponse, RecordsResponse } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
@@ -16,6 +14,7 @@ import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
+import type { Answer } from '../../edge/semantics/message.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import { combineRoutes } from '../../services/combine-services.ts'
@@ -38,6 +37,7 @@ import { HttpListeners } from './http-listeners.ts'
 import type { HttpSources } from './http-sources.ts'
 import { variantsFrom } from './open-compressed-variants.ts'
 import { openOrigins } from './origins.ts'
+import { pinnedRoute } from './pinned-route.ts'
 import { probeRoute } from './probe-route.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
 import { openTeamDashboard } from './team-dashboard.ts'
@@ -90,7 +90,12 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     serverHost(`0x${toHex(network.overlay.publicKey)}`, settings['edge.suffix']),
   ]
   const routes = combineRoutes({
-    'pinned TLS': pinnedRoute(network.overlay.key, [...ownHosts, settings['edge.suffix']], (request): Answer => ingress(request), log),
+    'pinned TLS': pinnedRoute(
+      network.overlay.key,
+      [...ownHosts, settings['edge.suffix']],
+      (request): Answer => ingress(request),
+      log,
+    ),
     'the edge': ownRoutes,
     'the registry': registryRoutes,
     'the port check': createPortCheck(),
@@ -185,7 +190,9 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
   // The threads end after the listeners and the background work of functions, and before the parts that they use.
   stack.use(readers)
   stack.defer(() => services.functions?.drain())
-  const listeners = new HttpListeners(context, options => readers.serve({ ...options, identity: sources.network.overlay.key }))
+  const listeners = new HttpListeners(context, options =>
+    readers.serve({ ...options, identity: sources.network.overlay.key }),
+  )
   context.onReload(() => listeners.applySettings())
   const secure = certificates && {
     certificates: gateway?.beside(certificates) ?? certificates,

@@ -2,14 +2,13 @@
 // records.
 
 import type { KeyObject } from 'node:crypto'
-import { askOpenEdgesWith, plainQuestion } from '../../base/io/pinned/plain-consent.ts'
-import { allowsPlain } from '../../overlay/io/allows-plain.ts'
-import { needsPlainCalls } from '../http/plain-calls.ts'
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { askOpenEdgesWith, plainQuestion } from '../../base/io/pinned/plain-consent.ts'
 import { memoize } from '../../base/memoize.ts'
 import { type Coordinate, noLabel } from '../../overlay/coordinates/coordinate.ts'
+import { allowsPlain } from '../../overlay/io/allows-plain.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { openHost } from '../../overlay/io/libp2p-host.ts'
 import { PeerChannel } from '../../overlay/io/peer-channel.ts'
@@ -21,6 +20,7 @@ import type { ValidationOptions } from '../../overlay/records/validate-record.ts
 import { createVerify, type Sign } from '../../overlay/signature.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import { needsPlainCalls } from '../http/plain-calls.ts'
 import { withPeer } from '../live-edges.ts'
 import { type Gossip, openGossip } from './gossip.ts'
 import { type Grid, openGrid } from './pgrid.ts'
@@ -77,7 +77,12 @@ export async function openOverlay(
     accept: () => async stream => stream.resume().end(new Uint8Array(Number(await needsPlainCalls(context)))),
   })
   const listenHost = overlayListenAddress(settings)
-  const host = await openHost({ identity, ...at, listenHost, prepare: (node, port) => channel.attach(node, port) })
+  const host = await openHost({
+    identity,
+    ...at,
+    listenHost,
+    prepare: (node, port) => channel.attach(node, port),
+  })
   stack.defer(() => host.close())
   let grid: Grid | undefined
   const gossip = await openGossip(context, at, identity, verify, () => {

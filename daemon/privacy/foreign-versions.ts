@@ -24,7 +24,11 @@ export async function refuseForeignVersions(preview: string, sources: Sources): 
   async function visit(cid: CID): Promise<Uint8Array | undefined> {
     await inSlice()
     const uses = versions.usesOf(formatCid(cid))
-    if (uses.length > 0 && !uses.some(({ label }) => maySee(label)) && !(await versions.isPublic(formatCid(cid))))
+    if (
+      uses.length > 0 &&
+      !uses.some(({ label }) => maySee(label)) &&
+      !(await versions.isPublic(formatCid(cid)))
+    )
       throw new Fault('publish/refused', 'the preview contains a private version of another site', {
         hint: 'Use a key for both sites, or change one of the files.',
       })

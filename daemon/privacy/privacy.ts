@@ -1,18 +1,18 @@
 // Connects the privacy of a team (team-privacy.ts) to the registry, the kept versions and the block store.
 
-import type { ChangeLogs } from '../../services/domains/change-logs.ts'
-import type { BuiltIn } from '../chain/built-in-chain.ts'
-import { KeyCheck } from './key-check.ts'
-import { poll } from '../../base/io/poll.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { poll } from '../../base/io/poll.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import type { ChangeLogs } from '../../services/domains/change-logs.ts'
 import { siteFiles } from '../../services/site-files.ts'
+import type { BuiltIn } from '../chain/built-in-chain.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { Network } from '../live-network.ts'
 import { refuseForeignVersions } from './foreign-versions.ts'
+import { KeyCheck } from './key-check.ts'
 import { TeamPrivacy } from './team-privacy.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
@@ -54,7 +54,9 @@ export function openPrivacy({
     refusalOfDomainKey({ id, ...claimant }) {
       const log = logs.isClaimed(claimant) ? logs.find(claimant) : undefined
       const isKnown = log?.keys.some(key => key.id === id)
-      return isKnown ? logs.rights.refusalOfKey(log!, id) : `the key is unknown to ${claimant.domain}, or was revoked`
+      return isKnown
+        ? logs.rights.refusalOfKey(log!, id)
+        : `the key is unknown to ${claimant.domain}, or was revoked`
     },
     async catchUp() {
       await access.caughtUp()

@@ -15,7 +15,8 @@ import type { HasCertificate } from '../../edge/rules/access-guard.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import type { HostTable } from './host-table.ts'
 
-export interface Decisions extends Required<Pick<Sites, 'findVersion' | 'mayRun' | 'keepsFiles' | 'isIsolated'>> {
+export interface Decisions
+  extends Required<Pick<Sites, 'findVersion' | 'mayRun' | 'keepsFiles' | 'isIsolated'>> {
   readonly isServed: (root: string) => boolean | Promise<boolean>
   readonly accessTo: Privacy['accessTo']
   readonly challenges: AcmeChallenges

@@ -14,7 +14,9 @@ export function isolateAccess(access: IngressStep, sites: Sites): IngressStep {
     return andThen(isIsolated(sites, context), is => {
       if (!is) return access(context, next)
       const { request, password } = context
-      const fields = request.fields.filter(([name]) => password === undefined || !isNamed(name, 'authorization'))
+      const fields = request.fields.filter(
+        ([name]) => password === undefined || !isNamed(name, 'authorization'),
+      )
       const rules = { ...required(context, 'rules'), proxy: undefined }
       return next({ ...context, rules, request: withChanges(request, { fields }) })
     })

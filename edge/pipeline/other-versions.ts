@@ -61,7 +61,9 @@ export function currentAccessRules(sites: Sites, ruleCache: RuleCache, access: I
     const rules = ruleCache.cached(current.root) ?? ruleCache.load(current.root, context.request.signal)
     const target = withoutEmptySegments(required(context, 'target'))
     // The version's own rules may need the password too, which `access` removes.
-    return andThen(rules, rules => access({ ...context, target, rules }, ({ password }) => next({ ...context, password })))
+    return andThen(rules, rules =>
+      access({ ...context, target, rules }, ({ password }) => next({ ...context, password })),
+    )
   }
 }
 

@@ -38,4 +38,6 @@ const [firstAt, secondAt] = await Promise.all([
   network.command('publish', folder, 'large', '--preview', '--copies', '1'),
 ])
 const seconds = (secondAt - firstAt) / 1000
-console.log(`${megabytes} MB at a round trip of ${rttMs} ms: ${seconds.toFixed(1)} s, ${(megabytes / seconds).toFixed(1)} MB/s`)
+console.log(
+  `${megabytes} MB at a round trip of ${rttMs} ms: ${seconds.toFixed(1)} s, ${(megabytes / seconds).toFixed(1)} MB/s`,
+)

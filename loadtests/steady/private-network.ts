@@ -135,7 +135,9 @@ export class PrivateNetwork implements AsyncDisposable {
 
   /** The sequencer is edge 1. */
   status(edge = 1): Promise<EdgeStatus> {
-    return callEdge({ address: this.#machines.address(edge), httpPort }, edgeApi.status, { timeoutMs: 30_000 })
+    return callEdge({ address: this.#machines.address(edge), httpPort }, edgeApi.status, {
+      timeoutMs: 30_000,
+    })
   }
 
   /**

@@ -54,11 +54,15 @@ test('a request of 25 MiB arrives whole, and a bulk stream ends with its libp2p 
     isBulk: true,
     bytesMax: large.length,
     timeoutMs: 60_000,
-    answer: (bytes: Uint8Array) => (bytes.length > 0 ? Uint8Array.of(Number(large.equals(bytes))) : new Promise<never>(() => {})),
+    answer: (bytes: Uint8Array) =>
+      bytes.length > 0 ? Uint8Array.of(Number(large.equals(bytes))) : new Promise<never>(() => {}),
     onBug: assert.ifError,
   }
   const [requests] = [a, b].map(({ channel }) => new PeerRequests(channel, service))
-  const failed = assert.rejects(requests!.ask(b.peer, new Uint8Array()), /the connection to the peer was closed/)
+  const failed = assert.rejects(
+    requests!.ask(b.peer, new Uint8Array()),
+    /the connection to the peer was closed/,
+  )
   assert.deepEqual([...(await requests!.ask(b.peer, large))], [1])
   for (const connection of a.host.node.getConnections()) connection.abort(new Error('no answer to a ping'))
   await failed

@@ -26,7 +26,9 @@ export class BulkStreams {
     if (!this.#sockets.has(connection)) this.#sockets.set(connection, this.#negotiate(connection, signal))
     const sockets = await this.#sockets.get(connection)
     if (sockets === undefined) return undefined
-    const socket = await this.#port.dialTls(`${connection.remotePeer}`, address, signal).catch(() => undefined)
+    const socket = await this.#port
+      .dialTls(`${connection.remotePeer}`, address, signal)
+      .catch(() => undefined)
     if (socket === undefined || connection.status !== 'open') return void socket?.destroy()
     sockets.add(socket)
     return socket.once('close', () => sockets.delete(socket))

@@ -101,9 +101,16 @@ export class OverlayPort {
         this.#onLibp2p = socket => {
           const remoteAddr = multiaddrOf(socket.remoteAddress!, socket.remotePort!)
           const connection = new SocketConnection(socket, { remoteAddr, direction: 'inbound', log })
-          upgrader.upgradeInbound(connection, { signal: AbortSignal.timeout(handshakeMs) }).catch(() => socket.destroy())
+          upgrader
+            .upgradeInbound(connection, { signal: AbortSignal.timeout(handshakeMs) })
+            .catch(() => socket.destroy())
         }
-        const listener = { async listen() {}, getAddrs: () => [], updateAnnounceAddrs() {}, close: async () => this.close() }
+        const listener = {
+          async listen() {},
+          getAddrs: () => [],
+          updateAnnounceAddrs() {},
+          close: async () => this.close(),
+        }
         return Object.assign(new TypedEventEmitter<ListenerEvents>(), listener)
       },
     }
@@ -125,7 +132,8 @@ export class OverlayPort {
     const { connectionsMax, connectionsPerNetworkMax } = this.#options
     if (socket.remoteAddress === undefined || this.#counted.size >= connectionsMax) return false
     const network = networkOf(socket.remoteAddress, 24)
-    if ([...this.#counted.values()].filter(one => one === network).length >= connectionsPerNetworkMax) return false
+    if ([...this.#counted.values()].filter(one => one === network).length >= connectionsPerNetworkMax)
+      return false
     this.#counted.set(socket, network)
     return true
   }

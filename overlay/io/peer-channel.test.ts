@@ -204,7 +204,8 @@ test('strangers of one network get a part of the streams, and an edge has one st
   const [edge, other, stranger] = [await edges.add(), await edges.add(), await edges.add()]
   edges.addresses.delete(stranger.peer)
   edge.channel.listen('wait', { isPublic: true, accept: () => () => {} })
-  const open = (from: TestEdge, service = 'wait') => from.channel.connect(edge.peer, service, '', { timeoutMs: 20_000 })
+  const open = (from: TestEdge, service = 'wait') =>
+    from.channel.connect(edge.peer, service, '', { timeoutMs: 20_000 })
   const held: ChannelStream[] = []
   await assert.rejects(async () => {
     while (held.length < 200) held.push(await open(stranger))

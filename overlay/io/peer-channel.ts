@@ -97,7 +97,8 @@ export class PeerChannel {
     this.#node = node
     await node.handle(
       protocol,
-      (stream, from) => void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
+      (stream, from) =>
+        void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
       { maxInboundStreams: 2 * streamsMax, maxOutboundStreams: 2 * streamsMax },
     )
     if (port === undefined) return
@@ -118,7 +119,12 @@ export class PeerChannel {
     return this.#open(peer, utf8(`${service} ${subject}`), isBulk, AbortSignal.timeout(timeoutMs))
   }
 
-  async #open(peer: PeerId, opening: Uint8Array, isBulk: boolean, signal: AbortSignal): Promise<ChannelStream> {
+  async #open(
+    peer: PeerId,
+    opening: Uint8Array,
+    isBulk: boolean,
+    signal: AbortSignal,
+  ): Promise<ChannelStream> {
     const connection = await this.#connectionTo(peer, signal)
     const host = hostOf(connection)
     if (this.#earlier.has(connection)) throw new EarlierEdgeFault(host)

@@ -1,7 +1,11 @@
 // A TCP socket as a connection of libp2p.
 
 import type { Socket } from 'node:net'
-import { AbstractMultiaddrConnection, type AbstractMultiaddrConnectionInit, type SendResult } from '@libp2p/utils'
+import {
+  AbstractMultiaddrConnection,
+  type AbstractMultiaddrConnectionInit,
+  type SendResult,
+} from '@libp2p/utils'
 
 /** Edges ping each other four times as often. */
 const idleMs = 120_000

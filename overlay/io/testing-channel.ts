@@ -31,7 +31,8 @@ export class TestEdges implements AsyncDisposable {
     const host = await openHost({
       identity,
       ...address,
-      prepare: async (node, port) => (isEarlier ? undefined : channel.attach(node, hasTls ? port : undefined)),
+      prepare: async (node, port) =>
+        isEarlier ? undefined : channel.attach(node, hasTls ? port : undefined),
     })
     this.#hosts.push(host)
     this.addresses.set(identity.id, host.address)

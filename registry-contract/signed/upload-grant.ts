@@ -111,7 +111,8 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   }
   const { name, root, untilAt, holder, signature } = grant
   const isForAll =
-    name === allSites && [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
+    name === allSites &&
+    [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

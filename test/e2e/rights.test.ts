@@ -2,7 +2,6 @@
 //
 // A command takes long, so `npm run test:system` tries each with some callers, and `npm run rights` with all.
 
-import { administratorPaths } from '../rights/routes.ts'
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -14,6 +13,7 @@ import type { History } from '../../client/team/history.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
 import { type Place, tryProtocol, tryRoute, tryWithKey } from '../rights/requests.ts'
+import { administratorPaths } from '../rights/routes.ts'
 import { type Command, commandOf, type Right, rights } from '../rights/table.ts'
 import { toolsMissing } from '../tools.ts'
 import { projectRoot, type Ran, ran, until } from './devnet.ts'
@@ -187,9 +187,15 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
         const isAllowed = root ? caller.name === 'administrator' : isValid
         assert.match(found, isAllowed ? /^allowed$/ : refusal, `${route.path} for ${caller.name}: ${found}`)
       }
-      for (const line of ['network members', ...(triesAll ? ['sites', 'network history', 'domain dns export shop.test'] : [])]) {
+      for (const line of [
+        'network members',
+        ...(triesAll ? ['sites', 'network history', 'domain dns export shop.test'] : []),
+      ]) {
         const { code, stderr } = await callers.run(caller, line)
-        assert.ok(isValid ? code === 0 : code !== 0 && refusal.test(stderr), `${line} for ${caller.name}: ${stderr}`)
+        assert.ok(
+          isValid ? code === 0 : code !== 0 && refusal.test(stderr),
+          `${line} for ${caller.name}: ${stderr}`,
+        )
       }
     }
   })
@@ -206,7 +212,8 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     )
     const { host, search } = new URL(urls[0]!)
     const origin = `http://${edges[0]!.address}:${edges[0]!.httpPort}`
-    const page = async (path: string) => (await ran('curl', ['-s', '-H', `Host: ${host}`, origin + path + search])).stdout
+    const page = async (path: string) =>
+      (await ran('curl', ['-s', '-H', `Host: ${host}`, origin + path + search])).stdout
     assert.equal(await page('/'), 'proposed')
     assert.match(await page('/api'), /this preview reaches no origin/)
 

@@ -2,28 +2,28 @@
 //
 // Each function returns the text of the error, or nothing after a success.
 
-import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
-import { teamMethod } from '../../registry-contract/io/read-team.ts'
-import { chainApi } from '../../base/api/chain.ts'
-import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
-import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { hash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Interface } from 'ethers/abi'
+import { chainApi } from '../../base/api/chain.ts'
 import type { RouteDefinition } from '../../base/api/route.ts'
 import { ruleApi } from '../../base/api/rules.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { delay } from '../../base/io/clock.ts'
+import { requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { proofField, proofText } from '../../base/io/key-proofs.ts'
+import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import type { PrivateEdges } from '../../client/io/private-edges.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { inviteCall, newInvitation } from '../../registry-contract/built-in/io/members.ts'
 import { claimCalls } from '../../registry-contract/deployment/contract-functions.ts'
+import { teamMethod } from '../../registry-contract/io/read-team.ts'
 import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -72,20 +72,36 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
 }
 
 /** Sends the proof of the caller's key, and for `root` also a grant. Returns the refusal, or undefined. */
-export async function tryWithKey(place: Place, { method, path }: RouteDefinition, caller: Caller, root?: string) {
+export async function tryWithKey(
+  place: Place,
+  { method, path }: RouteDefinition,
+  caller: Caller,
+  root?: string,
+) {
   const wallet = await walletOf(place, caller)
   const signed = (id: string, sign: () => Promise<string>): Promise<string> =>
     signedGrants.get(id) ?? signedGrants.set(id, sign()).get(id)!
-  const terms = { name: grants.allSites, untilAt: Date.now() + grants.grantLifeMsMax, holder: place.channel.holder }
+  const terms = {
+    name: grants.allSites,
+    untilAt: Date.now() + grants.grantLifeMsMax,
+    holder: place.channel.holder,
+  }
   const headers = {
     [proofField]: await signed(caller.name, () => wallet.sign(proofText(keyText(processKey())))),
-    ...(root && { authorization: await signed(`${caller.name} ${root}`, () => signedGrant(wallet, { ...terms, root })) }),
+    ...(root && {
+      authorization: await signed(`${caller.name} ${root}`, () => signedGrant(wallet, { ...terms, root })),
+    }),
   }
   // Only the chain accepts this body, so no other route changes anything.
-  const body = method === 'GET' ? '' : path === chainApi.rpc.path ? JSON.stringify({ id: 1, method: teamMethod }) : '!'
+  const body =
+    method === 'GET' ? '' : path === chainApi.rpc.path ? JSON.stringify({ id: 1, method: teamMethod }) : '!'
   const options = { method, headers, body, bytesMax: 2 ** 24, totalMs: 60_000 }
   for (;;) {
-    const response = await requestEdge(parseEdgeUrls(place.chain.rpc.url)[0]!, path.replace(/<\w+>/, name), options)
+    const response = await requestEdge(
+      parseEdgeUrls(place.chain.rpc.url)[0]!,
+      path.replace(/<\w+>/, name),
+      options,
+    )
     const text = `${response.body}`
     if (response.status !== 429) return response.status === 403 ? text : undefined
     // A route's own limit comes after the check of a proof, and before that of a grant.

@@ -94,7 +94,9 @@ export class CopyExchange {
     if (spare !== undefined) this.#spares.delete(peer)
     // A first copy is large. Later ones are small and awaited, so their spare stream uses the warm connection.
     const stream =
-      spare?.destroyed === false ? spare : await this.#host.peers.channel.connect(peer, copyService, '', { isBulk: true })
+      spare?.destroyed === false
+        ? spare
+        : await this.#host.peers.channel.connect(peer, copyService, '', { isBulk: true })
     stream.setTimeout(silentMs, () => stream.destroy())
     const parts = async function* () {
       for (let part = await next(stream); part.length > 0; part = await next(stream)) yield part

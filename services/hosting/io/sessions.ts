@@ -2,7 +2,6 @@
 //
 // A signed request gives a ticket, with which the same key opens one stream (session-frames.ts).
 
-import { acceptTunnel } from '../../../edge/io/accept-tunnel.ts'
 import { randomUUID } from 'node:crypto'
 import { type Duplex, PassThrough, type Readable } from 'node:stream'
 import { LRUCache } from 'lru-cache'
@@ -10,6 +9,7 @@ import { hostingApi, type SessionRequest } from '../../../base/api/hosting.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
+import { acceptTunnel } from '../../../edge/io/accept-tunnel.ts'
 import { type Permit, requireValid, serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
 import { closeWithoutRight } from '../../io/close-without-right.ts'
@@ -41,29 +41,35 @@ const ticketMs = 60_000
 export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: PrepareSession): Routes {
   const tickets = new LRUCache<string, Ticket>({ max: ticketsMax, ttl: ticketMs })
   const redeem = (peer: string | undefined, ticket: string): ((stream: Duplex) => void) => {
-      const found = peer === undefined ? undefined : tickets.get(`${peer} ${ticket}`)
-      if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
-      tickets.delete(`${peer} ${ticket}`)
-      requireValid(found)
-      return stream => {
-        closeWithoutRight(clock, found.isValid, stream)
-        void runSession(stream, found.run).catch(err => {
-          if (!stream.destroyed) log.error({ err }, 'a session of an application failed because of a bug')
-          stream.destroy()
-        })
-      }
+    const found = peer === undefined ? undefined : tickets.get(`${peer} ${ticket}`)
+    if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
+    tickets.delete(`${peer} ${ticket}`)
+    requireValid(found)
+    return stream => {
+      closeWithoutRight(clock, found.isValid, stream)
+      void runSession(stream, found.run).catch(err => {
+        if (!stream.destroyed) log.error({ err }, 'a session of an application failed because of a bug')
+        stream.destroy()
+      })
+    }
   }
   // The command of release 0.4.0 comes this way.
   peers.channel.listen(sessionService, { isPublic: true, accept: ({ peer }, ticket) => redeem(peer, ticket) })
-  const streams = serve(hostingApi.sessionStream, ({ peer, params }) => acceptTunnel(redeem(peer, params.ticket)))
-  const requests = serve(hostingApi.session, publishers, async ({ params, body, caller: { grant, isValid, record } }) => {
-    if (grant.holder === undefined || body.machine !== peers.self)
-      throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
-    const ticket = randomUUID()
-    tickets.set(`${grant.holder.key} ${ticket}`, { isValid, run: prepare(params.name, body.task) })
-    await record('command', `${describeTask(body.task)} ${params.name}`)
-    return { ticket }
-  })
+  const streams = serve(hostingApi.sessionStream, ({ peer, params }) =>
+    acceptTunnel(redeem(peer, params.ticket)),
+  )
+  const requests = serve(
+    hostingApi.session,
+    publishers,
+    async ({ params, body, caller: { grant, isValid, record } }) => {
+      if (grant.holder === undefined || body.machine !== peers.self)
+        throw new Fault('access/denied', 'the grant must name its holder, and the request this machine')
+      const ticket = randomUUID()
+      tickets.set(`${grant.holder.key} ${ticket}`, { isValid, run: prepare(params.name, body.task) })
+      await record('command', `${describeTask(body.task)} ${params.name}`)
+      return { ticket }
+    },
+  )
   return { ...requests, ...streams }
 }
 

@@ -7,7 +7,11 @@ test('the history gets the verbs of SQL, and nothing else of it', () => {
     ["select replace(a, 'drop', 'it''s') from [update] -- delete", 'read', 'queried'],
     ["insert into users values ('password')", 'sql', 'ran INSERT in'],
     ['create table a (b references c on delete cascade)', 'sql', 'ran CREATE in'],
-    ["select '--'; /* ' */ DrOp/**/table a; with b as (select 1) delete from c", 'deletion', 'ran DELETE, DROP in'],
+    [
+      "select '--'; /* ' */ DrOp/**/table a; with b as (select 1) delete from c",
+      'deletion',
+      'ran DELETE, DROP in',
+    ],
     [`${' '.repeat(300_000)}drop table a`, 'sql', 'ran SQL in'],
   ]
   for (const [sql, ...expected] of rows)

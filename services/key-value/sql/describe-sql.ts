@@ -18,7 +18,8 @@ const descriptions: Partial<Record<keyof Operations, Description>> = {
 const query = v.object({ sql: v.string() })
 const queries = v.pipe(v.string(), v.parseJson(), v.union([v.array(query), query]))
 /** Strings, quoted names, comments, and the clauses of foreign keys and upserts. */
-const ignored = /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|--[^\n]*|\/\*.*?(?:\*\/|$)|\b(?:on|do) (?:delete|update)\b/gis
+const ignored =
+  /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|--[^\n]*|\/\*.*?(?:\*\/|$)|\b(?:on|do) (?:delete|update)\b/gis
 const verbs = ['ALTER', 'CREATE', 'DELETE', 'DROP', 'INSERT', 'REPLACE', 'UPDATE']
 /** Longer requests would hold up the main thread. */
 const inspectedLengthMax = 256 * 1024
@@ -28,9 +29,15 @@ export function describeSql(action: keyof Operations, input: string): Descriptio
   if (action !== 'query' && action !== 'execute') return descriptions[action]
   const parsed = input.length <= inspectedLengthMax ? v.safeParse(queries, input) : undefined
   if (!parsed?.success) return ['sql', 'ran SQL in']
-  const text = [parsed.output].flat().map(({ sql }) => sql.replace(ignored, ' ')).join(' ')
+  const text = [parsed.output]
+    .flat()
+    .map(({ sql }) => sql.replace(ignored, ' '))
+    .join(' ')
   // `replace(` is a function.
   const found = verbs.filter(verb => new RegExp(`\\b${verb}\\b(?!\\()`, 'i').test(text))
   if (found.length === 0) return ['read', 'queried']
-  return [found.includes('DROP') || found.includes('DELETE') ? 'deletion' : 'sql', `ran ${found.join(', ')} in`]
+  return [
+    found.includes('DROP') || found.includes('DELETE') ? 'deletion' : 'sql',
+    `ran ${found.join(', ')} in`,
+  ]
 }
