@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
-import { createServer as createTlsServer } from 'node:tls'
-import { pinnedOptions } from '../../../base/io/pinned/key-certificate.ts'
+import { createPinnedServer } from '../../../base/io/pinned/testing-server.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import { peerKeyOf, type RpcRequest, rpcText, signText } from '../signatures.ts'
@@ -17,17 +15,15 @@ import { TestNetwork } from './testing-network.ts'
 async function startEdge(t: TestContext, address = '127.0.0.1', port = 0) {
   const { privateKey } = generateKeyPairSync('ed25519')
   const says = { height: 1, edges: [] as ChainPeer[], addresses: {} }
-  const http = createServer(async (request, response) => {
+  const server = createPinnedServer(async (request, response) => {
     const body = (await json(request)) as RpcRequest
     const answer = { result: body.method === 'inxt_addresses' ? says.addresses : `0x${says.height.toString(16)}` }
     const edges = edgeUrls(says.edges)
     const signature = signText(privateKey, 'rpc', rpcText(body, answer, edges))
-    response.setHeader('connection', 'close')
     if (edges !== '') response.end(JSON.stringify({ jsonrpc: '2.0', id: body.id, ...answer, edges, signature }))
-  })
-  const server = createTlsServer(pinnedOptions(privateKey), socket => http.emit('connection', socket.unref()))
+  }, privateKey)
   await once(server.listen(port, address), 'listening')
-  t.after(() => void server.close())
+  t.after(() => server.close().closeAllConnections())
   return { address, httpPort: (server.address() as AddressInfo).port, peerKey: peerKeyOf(privateKey), says }
 }
 
