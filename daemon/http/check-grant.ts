@@ -23,14 +23,17 @@ import {
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../../services/host.ts'
-import type { Activity } from '../activity/activity.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
+
+interface Recorder {
+  record(label: string, entry: Record<'by' | 'kind' | 'what', string>): Promise<void>
+}
 
 export interface GrantCheckOptions {
   readonly access: Pick<SiteAccess, 'network' | 'require' | 'contractSigner' | 'confirmRights'>
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
-  readonly activity?: Pick<Activity, 'record'> | undefined
+  readonly activity?: Recorder | undefined
 }
 
 export interface Granted extends Publisher {
