@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict'
-import { askOpenEdgesWith, plainQuestion } from '../base/io/pinned/plain-consent.ts'
-import { keyText } from '../base/io/pinned/key-certificate.ts'
-import { allowsPlain } from '../overlay/io/allows-plain.ts'
 import { generateKeyPairSync } from 'node:crypto'
-import { identityOf } from '../overlay/io/identity.ts'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { publisherApi } from '../base/api/publisher.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { silentLog } from '../base/io/log.ts'
+import { keyText } from '../base/io/pinned/key-certificate.ts'
+import { askOpenEdgesWith, plainQuestion } from '../base/io/pinned/plain-consent.ts'
 import { createMeter } from '../base/meter.ts'
 import { openFunctionLog } from '../client/function-log.ts'
 import { PrivateEdges } from '../client/io/private-edges.ts'
@@ -19,6 +17,8 @@ import { createLogRoute } from '../daemon/http/log-route.ts'
 import type { Content } from '../edge/dependencies.ts'
 import { createIngress } from '../edge/ingress.ts'
 import { serveHttp } from '../edge/io/server.ts'
+import { allowsPlain } from '../overlay/io/allows-plain.ts'
+import { identityOf } from '../overlay/io/identity.ts'
 import { TestEdges } from '../overlay/io/testing-channel.ts'
 import {
   encodeGrant,
@@ -41,7 +41,8 @@ function createNetwork(t: TestContext, scopes = '') {
   askOpenEdgesWith(allowsPlain)
   const add = async (release: 'current' | 'TLS blocked' | '0.4.0' | '0.2.0' = 'current') => {
     const { channel, host, identity } = await edges.add({ isEarlier: release === '0.2.0' })
-    if (release !== '0.4.0') channel.listen(plainQuestion, { isPublic: true, accept: () => stream => stream.end() })
+    if (release !== '0.4.0')
+      channel.listen(plainQuestion, { isPublic: true, accept: () => stream => stream.end() })
     const address = host.address.host
     const granted = createGrantCheck({ access, now: Date.now }, { countSignature() {} })
     const routes = createLogRoute(
@@ -63,7 +64,14 @@ function createNetwork(t: TestContext, scopes = '') {
       if (request.peer === undefined && request.target.includes('shop')) plainRequests.push(address)
       return ingress(request)
     }
-    const server = await serveHttp({ address, port: 0, ingress: plain, log: silentLog, meter, identity: release === 'current' ? identity.key : undefined })
+    const server = await serveHttp({
+      address,
+      port: 0,
+      ingress: plain,
+      log: silentLog,
+      meter,
+      identity: release === 'current' ? identity.key : undefined,
+    })
     t.after(() => server.close(0))
     const edge = { address, httpPort: server.port }
     registered.push({ ...edge, overlayPort: host.address.port, peerKey: keyText(identity.key) })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
+import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import { awaitSharedValues, handOverCopies, type StoringEdge } from './hand-over-copies.ts'
 
 const copies = [
@@ -44,7 +44,11 @@ test('an edge stays until it has passed its values on', async t => {
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
-  const edge = { peerKey: server.peerKey, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const edge = {
+    peerKey: server.peerKey,
+    address: '127.0.0.1',
+    httpPort: (server.address() as AddressInfo).port,
+  }
   await assert.rejects(awaitSharedValues(edge, 0), /no other edge has the secrets or values of shop/)
   await awaitSharedValues(edge)
   assert.deepEqual(answers, [])

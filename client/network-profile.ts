@@ -139,7 +139,11 @@ export function parseProfile(text: string, source: string): Network {
   return {
     ...common,
     ...(addresses !== undefined && { addresses: parseAddresses(addresses, source) }),
-    edges: edges.map(({ number, ...edge }, i) => ({ number: number ?? i + 1, ...keyIn(common.rpc, edge), ...edge })),
+    edges: edges.map(({ number, ...edge }, i) => ({
+      number: number ?? i + 1,
+      ...keyIn(common.rpc, edge),
+      ...edge,
+    })),
     ...(localhostPort !== undefined && { localhostPort }),
     ...(/^https?:/.test(faucet) && { faucet }),
   }

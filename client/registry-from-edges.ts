@@ -131,7 +131,10 @@ export async function withRegisteredEdges(network: Network, patience?: Patience)
     if (!isFault(error) || network.edges.length === 0) throw error
     if (network.edges.every(({ peerKey }) => peerKey !== undefined)) return network
     // Whoever can block the endpoint for a moment must not get an upload in clear.
-    return { ...network, edges: network.edges.map(edge => (edge.peerKey ? edge : { ...edge, lacksKey: true })) }
+    return {
+      ...network,
+      edges: network.edges.map(edge => (edge.peerKey ? edge : { ...edge, lacksKey: true })),
+    }
   } finally {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }

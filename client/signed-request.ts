@@ -33,7 +33,7 @@ export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposa
   const chain = stack.use(await openChainOf(request, network.edges))
   const wallet = await chain.openWallet()
   const channel = stack.use(await PrivateEdges.open(chain))
-  return { wallet, ...(channel.wayTo(network.edges)) }
+  return { wallet, ...channel.wayTo(network.edges) }
 }
 
 /** Needs no passphrase if the wallet file states its address. Faults: wallet/*. */

@@ -23,8 +23,14 @@ const [prefix, world] = await Promise.all([installPackage(folder), openOutsideWo
 await copyFile(world.authorityFile, join(prefix, 'pebble.crt'))
 await chmod(join(prefix, 'pebble.crt'), 0o644)
 await writeFile(join(prefix, 'issuer.pem'), world.issuer)
-const boot = (machine: number, ...variables: string[]) => bootServer(bed, machine, prefix, world.resolver, { variables })
-const machines = await Promise.all([boot(1), boot(2), boot(3), boot(4, `HTTPS_PROXY=http://${bed.address(3)}:3128`, 'CURL_CA_BUNDLE=/usr/local/issuer.pem')])
+const boot = (machine: number, ...variables: string[]) =>
+  bootServer(bed, machine, prefix, world.resolver, { variables })
+const machines = await Promise.all([
+  boot(1),
+  boot(2),
+  boot(3),
+  boot(4, `HTTPS_PROXY=http://${bed.address(3)}:3128`, 'CURL_CA_BUNDLE=/usr/local/issuer.pem'),
+])
 const [first, second, proxy, laptop] = machines
 
 const guide = (section: string): Promise<string[]> => commandsIn('operating/tutorial.md', section)
@@ -39,7 +45,7 @@ async function run(server: Server, line: string): Promise<string> {
   return stdout + stderr
 }
 
-function prints(server: Server, line: string, expected: RegExp): Promise<true> {
+function prints(server: Server, line: string, expected: RegExp): Promise<boolean> {
   return until(line, 120_000, async () => {
     const { stdout, stderr } = await server.run(line)
     assert.match(stdout + stderr, expected)
@@ -51,16 +57,38 @@ for (const machine of machines) {
   await run(machine, 'tcpdump -Z root -i any -B 16384 -U -w - >capture 2>capture.log & echo $! >capture.pid')
   await prints(machine, 'cat capture.log', /listening/)
 }
-const squid = ['http_port 3128', 'acl tls port 443', 'http_access allow CONNECT tls', 'http_access deny all', 'access_log none', 'cache_log /dev/null', 'pinger_enable off', 'negative_dns_ttl 1 second', 'visible_hostname proxy']
-await run(proxy, `echo '${squid.join('\n')}' >/run/squid.conf; squid -N -d 1 -f /run/squid.conf >squid.log 2>&1 &`)
+const squid = [
+  'http_port 3128',
+  'acl tls port 443',
+  'http_access allow CONNECT tls',
+  'http_access deny all',
+  'access_log none',
+  'cache_log /dev/null',
+  'pinger_enable off',
+  'negative_dns_ttl 1 second',
+  'visible_hostname proxy',
+]
+await run(
+  proxy,
+  `echo '${squid.join('\n')}' >/run/squid.conf; squid -N -d 1 -f /run/squid.conf >squid.log 2>&1 &`,
+)
 await prints(proxy, 'cat squid.log', /Accepting HTTP/)
 const wall = `oif lo accept; ip daddr ${proxy.address} tcp dport 3128 accept;`
-await run(laptop, `nft 'table inet wall { chain out { type filter hook output priority 0; policy drop; ${wall} }; }'`)
+await run(
+  laptop,
+  `nft 'table inet wall { chain out { type filter hook output priority 0; policy drop; ${wall} }; }'`,
+)
 
 const bedOptions = `--set domains.roots=${world.root} --set certificates.trustFile=/usr/local/pebble.crt`
-const founded = await run(first, `${await guide('Found the network')} ${bedOptions} --authority ${world.directoryUrl}`)
+const founded = await run(
+  first,
+  `${await guide('Found the network')} ${bedOptions} --authority ${world.directoryUrl}`,
+)
 const [forEdges, , forAdministrator] = founded.match(/inxt1_\S+/g)!
-const joined = await run(second, `${await guide('Add servers')} ${bedOptions}`.replace('INVITATION', forEdges))
+const joined = await run(
+  second,
+  `${await guide('Add servers')} ${bedOptions}`.replace('INVITATION', forEdges),
+)
 
 // The suffix is not delegated yet, and no edge has a certificate.
 const [enter, publish, read] = await guide('Publish')
@@ -76,8 +104,12 @@ await run(laptop, `XDG_CONFIG_HOME=colleague inxt network join ${invitation} --a
 assert.match(await run(laptop, members!), /confidential-ben/)
 
 const token = /inxtk1_[\w-]+/.exec(await run(laptop, `${await guide('Add a build server')}`))![0]
-const worker = 'export default { fetch: async (_, env) => new Response(`confidential ${env.WORD} ${await env.KV.get("k")}`) }'
-await run(laptop, `mkdir site/functions; echo '{}' >site/_functions.json; echo '${worker}' >site/functions/state.js`)
+const worker =
+  'export default { fetch: async (_, env) => new Response(`confidential ${env.WORD} ${await env.KV.get("k")}`) }'
+await run(
+  laptop,
+  `mkdir site/functions; echo '{}' >site/_functions.json; echo '${worker}' >site/functions/state.js`,
+)
 await run(laptop, `XDG_CONFIG_HOME=builder INXT_KEY=${token} ${publish} --yes --message confidential-message`)
 await run(laptop, 'printf confidential-secret | inxt secret set WORD mysite --yes')
 await run(laptop, 'printf confidential-value | inxt kv put k mysite')
@@ -93,8 +125,14 @@ await run(laptop, `${claim} --roots ${world.root}`)
 assert.match(await run(laptop, `${show} --roots ${world.root}`), /not delegated/)
 await run(laptop, 'inxt dns add example.com note TXT confidential-record')
 
-await run(laptop, `node -e 'http.createServer((_, out) => out.end("tunnelled")).listen(8000, "127.0.0.1")' >/dev/null 2>&1 &`)
-await run(laptop, 'inxt service register demo --type http --port 8000 --under mysite --through-edge >tunnel.log 2>&1 &')
+await run(
+  laptop,
+  `node -e 'http.createServer((_, out) => out.end("tunnelled")).listen(8000, "127.0.0.1")' >/dev/null 2>&1 &`,
+)
+await run(
+  laptop,
+  'inxt service register demo --type http --port 8000 --under mysite --through-edge >tunnel.log 2>&1 &',
+)
 await prints(proxy, 'curl -s -m 5 http://demo.mysite.cdn.example.org/', /tunnelled/)
 
 const { stdout: status } = await laptop.run(`inxt status --roots ${world.root}`)

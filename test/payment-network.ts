@@ -7,15 +7,11 @@ import { AbiCoder } from 'ethers/abi'
 import { keccak256 } from 'ethers/crypto'
 import { edgeApi, type WhyResponse } from '../base/api/edge.ts'
 import { toHex } from '../base/bytes.ts'
-import { isFault } from '../base/fault.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { readSettings } from '../config/io/read-settings.ts'
 import { operatorKey } from '../daemon/chain/operator-key.ts'
 import { openUsageStore, type UsageStore } from '../daemon/usage/io/usage-store.ts'
-import type { Route } from '../edge/dependencies.ts'
-import { faultJson, json } from '../edge/json-response.ts'
-import type { Handler } from '../edge/semantics/message.ts'
 import { serve } from '../edge/serve-route.ts'
 import type { ChannelService } from '../overlay/io/peer-channel.ts'
 import { openSealedBox, sealBox } from '../overlay/io/sealed-box.ts'
@@ -205,7 +201,11 @@ export class BillingEdge {
     }
     const reports = reportRoutes(this.#reports)
     const why = serve(edgeApi.why, () => explanationOf(edges))
-    await serveRoutes({ ...statement, ...reports, ...why }, { address, port: httpPort, identity: node.identity.key }, stack)
+    await serveRoutes(
+      { ...statement, ...reports, ...why },
+      { address, port: httpPort, identity: node.identity.key },
+      stack,
+    )
   }
 
   /** The node outlives a restart of the edge, so the services of the new start replace those of the last. */
@@ -305,7 +305,6 @@ export class BillingEdge {
     this.usage.add({ service: 'traffic', site, unit: 'bytes', amount: gb * 1e9 })
   }
 }
-
 
 function explanationOf(edges: readonly BillingEdge[]): WhyResponse {
   const candidates = edges.map(({ address, node: { peer }, isExcluded: excluded }) => {

@@ -13,7 +13,14 @@ export async function serveRoutes(
   stack: AsyncDisposableStack,
 ): Promise<void> {
   const [meter, sites] = [createMeter(), { find: () => 'unknown' as const }]
-  const ingress = createIngress({ suffixes: [], ownHosts: [at.address], routes, meter, sites, content: {} as Content })
+  const ingress = createIngress({
+    suffixes: ['inxt'],
+    ownHosts: [at.address],
+    routes,
+    meter,
+    sites,
+    content: {} as Content,
+  })
   const server = await serveHttp({ ...at, ingress, log: silentLog, meter })
   stack.defer(() => server.close(0))
 }

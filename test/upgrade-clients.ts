@@ -28,7 +28,10 @@ const servers = new Map<string, ChildProcess>()
 stack.defer(async () => void (await Promise.all(edges.map(address => stop(address, 'SIGKILL')))))
 mkdirSync(join(cwd, 'site', 'functions'), { recursive: true })
 writeFileSync(join(cwd, 'site', '_functions.json'), '{}')
-writeFileSync(join(cwd, 'site', 'functions', 'word.js'), 'export default { fetch: (_, env) => new Response(env.WORD) }')
+writeFileSync(
+  join(cwd, 'site', 'functions', 'word.js'),
+  'export default { fetch: (_, env) => new Response(env.WORD) }',
+)
 
 const create = `network create --domain ${suffix} --authority none`
 await startEdge(earlier, edges[0], create)
@@ -85,10 +88,16 @@ async function startEdge(program: string, address: string, command: string): Pro
   await stop(address, 'SIGTERM')
   const place = `--data ${address} --address ${address} --listen ${address} --as edge${address.at(-1)}`
   const settings = `--set admin.port=948${address.at(-1)} --set domains.roots=127.0.0.1 --set edge.shutdownDelayMs=0`
-  const words = [join(program, 'cli', 'inxt.mjs'), ...`${command} --foreground ${place} ${settings}`.split(' ')]
+  const words = [
+    join(program, 'cli', 'inxt.mjs'),
+    ...`${command} --foreground ${place} ${settings}`.split(' '),
+  ]
   const log = join(cwd, `${address}.log`)
   const output = openSync(log, 'w')
-  servers.set(address, spawn(process.execPath, words, { ...optionsOf(address), stdio: ['ignore', output, output] }))
+  servers.set(
+    address,
+    spawn(process.execPath, words, { ...optionsOf(address), stdio: ['ignore', output, output] }),
+  )
   await until(`${address} serves`, 120_000, async () => {
     assert.match(readFileSync(log, 'utf8'), /edge serves/)
     return true

@@ -1,6 +1,5 @@
 // The client of the edge's HTTP API: it sends the request of a row (base/api/route.ts), and checks the response.
 
-import { proofHeaders } from './key-proofs.ts'
 import { createConnection } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
@@ -11,8 +10,14 @@ import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
 import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
-import { createHttpClient, type HttpClient, type HttpRequestOptions, type HttpResponse } from './http-client.ts'
+import {
+  createHttpClient,
+  type HttpClient,
+  type HttpRequestOptions,
+  type HttpResponse,
+} from './http-client.ts'
 import { upgrade } from './http-upgrade.ts'
+import { proofHeaders } from './key-proofs.ts'
 import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
@@ -120,7 +125,11 @@ const dialMs = 10_000
 const graceMs = 1000
 
 /** Returns undefined if the edge has no known key, or has consented to plain HTTP. */
-async function openPinned(edge: EdgeEndpoint, timeoutMs: number, signal?: AbortSignal): Promise<TLSSocket | undefined> {
+async function openPinned(
+  edge: EdgeEndpoint,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<TLSSocket | undefined> {
   const { peerKey } = edge
   if (peerKey === undefined || earlierEdges.has(peerKey)) return undefined
   const late = new AbortController()
@@ -147,7 +156,11 @@ export async function requestEdge(
     const connect = async (): Promise<Duplex> =>
       (await openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)) ?? Promise.reject(isEarlier)
     try {
-      return await through.request(url, { ...options, connect, pool: `${peerKey} ${ownKey && keyText(ownKey)}` })
+      return await through.request(url, {
+        ...options,
+        connect,
+        pool: `${peerKey} ${ownKey && keyText(ownKey)}`,
+      })
     } catch (error) {
       if (error !== isEarlier) throw error
     }

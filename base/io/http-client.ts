@@ -103,7 +103,8 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       if (literal !== undefined && !guard?.permits(literal)) throw new NotPublic()
       const { request: send, agent } = url.startsWith('https:') ? secure : plain
       const { method = 'GET', headers = {}, stream, connect } = requestOptions
-      const pooled = connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
+      const pooled =
+        connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
       const request = send(url, { method, headers, ...way })
       const id = requests++
@@ -129,7 +130,10 @@ const proxyMs = 20_000
 function honourProxy(agent: https.Agent): void {
   const direct = agent.createConnection.bind(agent)
   Object.assign(agent, {
-    createConnection(options: { host: string; port: number }, done: (error: unknown, stream?: Duplex) => void) {
+    createConnection(
+      options: { host: string; port: number },
+      done: (error: unknown, stream?: Duplex) => void,
+    ) {
       const [host, port] = [options.host, Number(options.port)]
       if (proxyFor(host, port) === undefined) return direct(options)
       const signal = AbortSignal.timeout(proxyMs)
@@ -149,7 +153,10 @@ function streamAgent(options: AgentOptions): Agent {
   return Object.assign(new http.Agent(options), {
     getName: ({ host, port, pool }: ClientRequestArgs & { pool?: string } = {}) => `${host} ${port} ${pool}`,
     createConnection({ connect }: HttpRequestOptions, done: (error: unknown, stream?: Duplex) => void) {
-      connect!().then(stream => done(null, stream instanceof Socket ? stream : Object.assign(stream, socketMethods)), done)
+      connect!().then(
+        stream => done(null, stream instanceof Socket ? stream : Object.assign(stream, socketMethods)),
+        done,
+      )
     },
   })
 }

@@ -25,11 +25,14 @@ export function proxyFor(host: string, port: number, env = process.env): string 
   const proxy = (env['https_proxy'] || env['HTTPS_PROXY'])?.trim()
   if (isIgnored || !proxy) return undefined
   const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/)
-  return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port)) ? undefined : proxy
+  return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port))
+    ? undefined
+    : proxy
 }
 
 function covers(entry: string, host: string, port: number): boolean {
-  const [, name = entry, onlyPort = port] = /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? []
+  const [, name = entry, onlyPort = port] =
+    /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? []
   if (name === '' || Number(onlyPort) !== port) return false
   if (name === '*') return true
   if (!isIP(host)) return `.${host}`.endsWith(name.replace(/^(\*?\.)?/, '.'))
@@ -42,7 +45,8 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   const proxy = proxyFor(host, port)
   if (proxy === undefined) return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
   const url = URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
-  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error('HTTPS_PROXY is not an http or https URL')
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw new Error('HTTPS_PROXY is not an http or https URL')
   const path = listenAddressText({ address: host, port })
   const login = Buffer.from(percentDecode(`${url.username}:${url.password}`)).toString('base64')
   const headers = { host: path, ...(url.username !== '' && { 'proxy-authorization': `Basic ${login}` }) }
@@ -53,17 +57,24 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   const request = send(url.origin, options).on('error', () => {})
   const [{ statusCode }, socket] = await once(request.end(), 'connect', { signal }).catch((error: Error) => {
     request.destroy()
-    throw new Error(`the proxy ${url.host} did not connect to ${path}: ${signal.aborted ? 'timed out' : error.message}`)
+    throw new Error(
+      `the proxy ${url.host} did not connect to ${path}: ${signal.aborted ? 'timed out' : error.message}`,
+    )
   })
   if (statusCode >= 200 && statusCode < 300) return socket.setNoDelay().on('error', () => {})
   socket.destroy()
   if (statusCode >= 500) throw new Error(`the proxy ${url.host} cannot reach ${path} (status ${statusCode})`)
-  const advice = statusCode === 407 ? 'put user and password into HTTPS_PROXY' : 'check HTTPS_PROXY and NO_PROXY'
+  const advice =
+    statusCode === 407 ? 'put user and password into HTTPS_PROXY' : 'check HTTPS_PROXY and NO_PROXY'
   throw new Error(`the proxy ${url.host} refused ${path} with status ${statusCode}: ${advice}`)
 }
 
 /** Shakes hands as a client. A failure closes `socket`. */
-export function startTls(socket: Socket, options: ConnectionOptions, signal: AbortSignal): Promise<TLSSocket> {
+export function startTls(
+  socket: Socket,
+  options: ConnectionOptions,
+  signal: AbortSignal,
+): Promise<TLSSocket> {
   const secure = connectTls({ ...options, socket }).once('close', () => socket.destroy())
   return whenReady(secure, 'secureConnect', signal)
 }

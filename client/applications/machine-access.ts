@@ -1,9 +1,9 @@
 // The owner's private way to a machine that runs an application: signed requests, and sessions with streams.
 
-import { targetOf } from '../../base/api/route.ts'
 import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'
 import { hostingApi, type SessionRequest } from '../../base/api/hosting.ts'
+import { targetOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, isEarlierEdge, upgradeAt } from '../../base/io/edge-client.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
@@ -77,8 +77,8 @@ export async function withMachine<T>(
     })
     const route = hostingApi.sessionStream
     const stream = (await isEarlierEdge(edge))
- ? await channel.connect(machine.peer, sessionService, ticket)
- : await upgradeAt(edge, targetOf(route, { params: { ticket } }), route.upgrade)
+      ? await channel.connect(machine.peer, sessionService, ticket)
+      : await upgradeAt(edge, targetOf(route, { params: { ticket } }), route.upgrade)
     const send = async (): Promise<void> => {
       for await (const bytes of input()) await write(stream, encodeFrame(kinds.input, bytes))
       await write(stream, encodeFrame(kinds.inputEnd))

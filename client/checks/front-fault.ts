@@ -1,9 +1,9 @@
 // Finds a proxy that keeps an edge's start page from browsers, before the other edges have reached their verdict.
 
-import { proxyFor } from '../../base/io/https-proxy.ts'
 import { edgeApi, probePath } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { proxyFor } from '../../base/io/https-proxy.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { ProbeClient } from './probe-client.ts'
 import { probeStartPage } from './probe-front.ts'

@@ -1,6 +1,5 @@
 // Takes a resolver's path to one zone: the parent's delegation, every name server, DNSSEC, and the CAA records.
 
-import { parentFromEdge } from '../io/edge-dns.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { addressText } from '../../base/ip-address.ts'
@@ -18,6 +17,7 @@ import { type Message, rcodeOf } from '../../resolver/wire/message.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
+import { parentFromEdge } from '../io/edge-dns.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { checkSignatures } from './dnssec.ts'
 import { doctorHint, startHint } from './edges.ts'

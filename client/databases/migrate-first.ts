@@ -2,7 +2,6 @@
 // site as it is, and so does an upload that fails. Edges follow the same rule before the first query of a version
 // (services/functions/d1-binding.ts).
 
-import { PrivateEdges } from '../io/private-edges.ts'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { fileText } from '../../base/bytes.ts'
@@ -19,6 +18,7 @@ import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { PublishRequest } from '../publish/publish.ts'
 import { openValueAccess } from '../site-values.ts'

@@ -1,11 +1,11 @@
 // The machine's side of a service behind a router: connections to an edge, over which the edge sends the requests of
 // visitors (services/discovery/io/tunnels.ts).
 
-import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { connect, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { targetOf } from '../../base/api/route.ts'
 import { delay } from '../../base/io/clock.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Identity } from '../../overlay/io/identity.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'

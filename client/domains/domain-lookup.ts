@@ -1,11 +1,10 @@
 // Looks a domain up at its parent and at the edges.
 
-import { endpointOf } from '../../base/io/edge-client.ts'
-import { proxyFor } from '../../base/io/https-proxy.ts'
-import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { endpointOf } from '../../base/io/edge-client.ts'
+import { proxyFor } from '../../base/io/https-proxy.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
@@ -23,6 +22,7 @@ import { types } from '../../resolver/wire/codes.ts'
 import { flagBits } from '../../resolver/wire/header.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import { listClaims, listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -82,7 +82,11 @@ async function keysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[
 }
 
 /** Without port 53, a team's own edges read the parent zone. Those of an open network are strangers. */
-export async function findParent(chain: OpenChain, domain: string, roots: readonly string[]): Promise<LookupResult> {
+export async function findParent(
+  chain: OpenChain,
+  domain: string,
+  roots: readonly string[],
+): Promise<LookupResult> {
   const own = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 15_000 }).find(domain)
   if (own.kind !== 'unclear' || chain.addresses.builtIn === undefined) return own
   const edges = (await listEdges(chain)).slice(0, askedMax)

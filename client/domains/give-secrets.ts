@@ -1,6 +1,5 @@
 // Gives secrets to the edges that an owner admits: a zone-signing key, or the secret of a key for RFC 2136.
 
-import { PrivateEdges } from '../io/private-edges.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
@@ -21,6 +20,7 @@ import { defaultPlan, type KeyUse } from '../../resolver/dnssec/sign-zone.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
 import { provenEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

@@ -122,8 +122,9 @@ export class RemoteZone {
   /** The next read asks these edges. */
   useEdges(edges: readonly EdgeEndpoint[]): void {
     const known = (edge: EdgeEndpoint): EdgeEndpoint =>
-      this.#edges.find(one => (['address', 'httpPort', 'peerKey'] as const).every(key => one[key] === edge[key])) ??
-      edge
+      this.#edges.find(one =>
+        (['address', 'httpPort', 'peerKey'] as const).every(key => one[key] === edge[key]),
+      ) ?? edge
     const byAddress = new Map(edges.map(edge => [edge.address, known(edge)]))
     const chosen = rendezvous(this.#log.id.domain, [...byAddress.keys()], sentToMax)
     this.#edges = chosen.map(address => byAddress.get(address)!)

@@ -3,11 +3,11 @@
 import type { JsonRoute } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
-import { PrivateEdges } from './private-edges.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, grantLifeMsMax, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { signedGrant } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { PrivateEdges } from './private-edges.ts'
 
 type Way = { readonly edge: EdgeEndpoint; readonly authorization: string }
 type WayTo = (edge: EdgeEndpoint) => Way
@@ -16,10 +16,7 @@ type WayTo = (edge: EdgeEndpoint) => Way
 const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
 
 /** Returns undefined on an open network, or if no wallet signs. Throws the Faults of the chain. */
-export async function wayAsMember(
-  chain: OpenChain,
-  edge: EdgeEndpoint,
-): Promise<Way | undefined> {
+export async function wayAsMember(chain: OpenChain, edge: EdgeEndpoint): Promise<Way | undefined> {
   if (chain.addresses.builtIn === undefined) return undefined
   if (!ways.has(chain)) ways.set(chain, openWay(chain))
   return (await ways.get(chain))?.(edge)

@@ -17,7 +17,12 @@ import { askInTurn } from '../ask-in-turn.ts'
 const silent = new LRUCache<string, true>({ max: 10_000, ttl: 60_000 })
 
 /** Throws a Fault if neither way gives an answer. */
-export function queryEdge(edge: EdgeEndpoint & { readonly dnsPort: number }, name: string, type: number, timeoutMs: number): Promise<Message> {
+export function queryEdge(
+  edge: EdgeEndpoint & { readonly dnsPort: number },
+  name: string,
+  type: number,
+  timeoutMs: number,
+): Promise<Message> {
   const { address, dnsPort } = edge
   const overDns = (): Promise<Message> =>
     queryDns({ server: address, port: dnsPort, name, type, timeoutMs }).catch(error => {
@@ -33,8 +38,14 @@ export function queryEdge(edge: EdgeEndpoint & { readonly dnsPort: number }, nam
 }
 
 /** Lets an edge read the delegation of a zone. Returns undefined if it cannot. */
-export async function parentFromEdge(edge: EdgeEndpoint, domain: string, timeoutMs: number): Promise<LookupResult | undefined> {
-  const told = await callEdge(edge, domainApi.delegation, { params: { domain }, timeoutMs }).catch(withoutFault)
+export async function parentFromEdge(
+  edge: EdgeEndpoint,
+  domain: string,
+  timeoutMs: number,
+): Promise<LookupResult | undefined> {
+  const told = await callEdge(edge, domainApi.delegation, { params: { domain }, timeoutMs }).catch(
+    withoutFault,
+  )
   if (!told?.isClear) return undefined
   if (told.hosts.length === 0) return { kind: 'undelegated' }
   const hosts = told.hosts.map(({ host, addresses }) => ({ name: parseName(host), addresses }))

@@ -91,9 +91,13 @@ export class PrivateEdges implements AsyncDisposable {
       import('../../overlay/io/libp2p-host.ts'),
       import('../../overlay/io/peer-channel.ts'),
     ])
-    const addresses = new Map(this.#registered.map(edge => [peerOf(edge.peerKey), { host: edge.address, port: edge.overlayPort }]))
+    const addresses = new Map(
+      this.#registered.map(edge => [peerOf(edge.peerKey), { host: edge.address, port: edge.overlayPort }]),
+    )
     const channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
-    await channel.attach(this.#stack.adopt(await openClientNode(identityOf(processKey())), node => node.stop()))
+    await channel.attach(
+      this.#stack.adopt(await openClientNode(identityOf(processKey())), node => node.stop()),
+    )
     return channel
   }
 

@@ -1,11 +1,11 @@
 // Reads single blocks from edges, which are not trusted: a block counts only if it has the requested hash.
 
-import { proofHeaders } from '../../base/io/key-proofs.ts'
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
+import { proofHeaders } from '../../base/io/key-proofs.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
@@ -28,8 +28,16 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
   let needsGrant = false
   const send = async (edge: EdgeEndpoint, target: string, hasGrant = needsGrant): Promise<HttpResponse> => {
     const way = hasGrant && chain ? await wayAsMember(chain, edge) : undefined
-    const headers = { ...(await proofHeaders(way?.edge ?? edge)), ...(way && { authorization: way.authorization }) }
-    const answer = await requestEdge(way?.edge ?? edge, target, { headers, bytesMax: blockBytesMax, totalMs }, client)
+    const headers = {
+      ...(await proofHeaders(way?.edge ?? edge)),
+      ...(way && { authorization: way.authorization }),
+    }
+    const answer = await requestEdge(
+      way?.edge ?? edge,
+      target,
+      { headers, bytesMax: blockBytesMax, totalMs },
+      client,
+    )
     if (answer.status !== 403 || hasGrant) return answer
     needsGrant = true
     return send(edge, target)

@@ -1,9 +1,9 @@
 // Requests a page of a site from one edge, as a visitor would.
 
-import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
-import { notPublic } from '../../base/io/public-address.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
+import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
+import { notPublic } from '../../base/io/public-address.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface StartPage {

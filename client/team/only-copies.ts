@@ -15,7 +15,7 @@ export async function requireOtherCopies(
   { onProgress, onWarning }: Pick<SignedRequest, 'onProgress' | 'onWarning'>,
 ): Promise<void> {
   const edges = (await edgesOn(rpc, addresses)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
-  const leaving = own ? { peerKey: peerKey!, ...own } : edges.find(edge => edge.peerKey === peerKey)
+  const leaving = own ? { ...own, peerKey: peerKey! } : edges.find(edge => edge.peerKey === peerKey)
   if (leaving === undefined) return
   const copies = await copiesAt(leaving)
   if (copies === undefined) {

@@ -1,20 +1,15 @@
 // The built-in chain in an edge of a private network: its copy, the exchange with other edges, and its routes.
 
-import { plainQuestion } from '../../base/io/pinned/plain-consent.ts'
-import { needsPlainCalls } from '../http/plain-calls.ts'
-import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
-import { answerRead } from './client-reads.ts'
-import type { Caller, KeyCheck } from '../privacy/key-check.ts'
-import { publicKeyOf } from '../../overlay/peer-id.ts'
-import { toHex } from '../../base/bytes.ts'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../base/api/chain.ts'
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import { toHex } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { plainQuestion } from '../../base/io/pinned/plain-consent.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
@@ -25,6 +20,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { selector } from '../../registry-contract/built-in/call-data.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { listedEdgesMax } from '../../registry-contract/built-in/edge-views.ts'
@@ -33,6 +29,7 @@ import type { Comparison } from '../../registry-contract/built-in/io/compare-cop
 import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { httpTransport } from '../../registry-contract/built-in/io/http-transport.ts'
 import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
 import { needsClock } from '../../registry-contract/built-in/needs-clock.ts'
@@ -52,6 +49,9 @@ import type { Addresses, BuiltInChain } from '../../registry-contract/deployment
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import { overlayListenAddress, type StorageContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
+import { needsPlainCalls } from '../http/plain-calls.ts'
+import type { Caller, KeyCheck } from '../privacy/key-check.ts'
+import { answerRead } from './client-reads.ts'
 import { chainFile, checkChainFiles, watchChainFiles } from './damaged-chain.ts'
 import { operatorKey } from './operator-key.ts'
 import { PossibleEdges } from './possible-edges.ts'
@@ -135,7 +135,10 @@ export class BuiltIn implements Rpc {
       ledger,
       key,
       place: { address: settings['edge.address'], httpPort: settings['http.port'] },
-      transport: { ...httpTransport, sync: (to, ...rest) => httpTransport.sync({ ...to, ownKey: key }, ...rest) },
+      transport: {
+        ...httpTransport,
+        sync: (to, ...rest) => httpTransport.sync({ ...to, ownKey: key }, ...rest),
+      },
       log,
       possibleEdges: (known, stopped) => possibleEdges.list(known, stopped),
     })
@@ -196,12 +199,17 @@ export class BuiltIn implements Rpc {
   routes(keys: KeyCheck): Routes {
     const { addresses, key, copy, replica } = this.#parts
     // The registry follows only confirmed blocks, so it may lack the edge that has to confirm them.
-    const isEdge = ({ peer }: Caller): boolean => peer !== undefined && copy.isEdge(`0x${toHex(publicKeyOf(peer))}`)
+    const isEdge = ({ peer }: Caller): boolean =>
+      peer !== undefined && copy.isEdge(`0x${toHex(publicKeyOf(peer))}`)
     return {
       ...serve(chainApi.rpc, async ({ body, ...caller }) => {
         const { client } = caller
         const answer = await this.#answer(body, client, () =>
-          answerRead({ chain: this, addresses, keys, inTurn: work => this.#inTurn(client, work) }, body, caller),
+          answerRead(
+            { chain: this, addresses, keys, inTurn: work => this.#inTurn(client, work) },
+            body,
+            caller,
+          ),
         )
         const edges = this.publicUrls
         const signature = signText(key, 'rpc', rpcText(body, answer, edges))
@@ -209,7 +217,12 @@ export class BuiltIn implements Rpc {
         return { jsonrpc: '2.0', id: body.id, ...outcome, edges, signature }
       }),
       ...serve(chainApi.sync, ({ body, signal, ...caller }) =>
-        replica.answerSync(body, signal, work => this.#inTurn(caller.client, work), async () => (isEdge(caller) ? undefined : keys.refusalOf(caller))),
+        replica.answerSync(
+          body,
+          signal,
+          work => this.#inTurn(caller.client, work),
+          async () => (isEdge(caller) ? undefined : keys.refusalOf(caller)),
+        ),
       ),
       ...serve(chainApi.takeOver, ({ body }) =>
         replica.takeOver(this.#openOwn(body, 'take-over', takeOverRequest).without),
@@ -286,7 +299,11 @@ export class BuiltIn implements Rpc {
     )
   }
 
-  async #answer({ method, params }: RpcRequest, client: string, read: () => Promise<RpcAnswer>): Promise<RpcAnswer> {
+  async #answer(
+    { method, params }: RpcRequest,
+    client: string,
+    read: () => Promise<RpcAnswer>,
+  ): Promise<RpcAnswer> {
     const { addresses, ledger, copy, replica } = this.#parts
     if (params[0] === plainQuestion && !(await needsPlainCalls(this.#parts.context)))
       throw new Fault('net/unreachable', 'this edge is called over TLS')
@@ -325,7 +342,9 @@ export class BuiltIn implements Rpc {
     const key = await operatorKey(context, addresses)
     if (key === undefined) throw new Fault('wallet/refused', 'this edge has no key to remove another one')
     const request: Rpc['request'] = (method, params) =>
-      this.#answer({ id: 0, method, params }, context.settings['edge.address'], () => this.request(method, params))
+      this.#answer({ id: 0, method, params }, context.settings['edge.address'], () =>
+        this.request(method, params),
+      )
     const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
     const rpc = { url: this.url, host: this.host, request, call, close: this.close }
     return createWallet({ rpc, chainId: addresses.chainId, key })

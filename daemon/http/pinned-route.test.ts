@@ -34,7 +34,15 @@ const unreachable = { code: 'net/unreachable' }
 const newKey = () => generateKeyPairSync('ed25519').privateKey
 const peerOf = (key = processKey()): string => peerIdOf(fromHex(keyText(key))!)
 const api = defineRoutes({
-  who: { method: 'POST', path: '/inxt/who', summary: '', caller: 'anybody', bytesMax: 2 ** 21, body: v.string(), response: v.string() },
+  who: {
+    method: 'POST',
+    path: '/inxt/who',
+    summary: '',
+    caller: 'anybody',
+    bytesMax: 2 ** 21,
+    body: v.string(),
+    response: v.string(),
+  },
 })
 const who = (edge: EdgeEndpoint, body = secret) => callEdge(edge, api.who, { body, timeoutMs: 60_000 })
 
@@ -50,8 +58,22 @@ async function startEdge(t: TestContext, isEarlier = false) {
     ...(!isEarlier && pinnedRoute(key, ownHosts, request => ingress(request), silentLog)),
   }
   const sites = { find: () => 'unknown' as const }
-  const ingress: Handler = createIngress({ suffixes: ['inxt'], ownHosts, routes, meter, sites, content: {} as Content })
-  const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter, identity: isEarlier ? undefined : key })
+  const ingress: Handler = createIngress({
+    suffixes: ['inxt'],
+    ownHosts,
+    routes,
+    meter,
+    sites,
+    content: {} as Content,
+  })
+  const server = await serveHttp({
+    address,
+    port: 0,
+    ingress,
+    log: silentLog,
+    meter,
+    identity: isEarlier ? undefined : key,
+  })
   t.after(() => server.close(0))
   return { address, httpPort: server.port, peerKey: keyText(key) }
 }
@@ -90,7 +112,8 @@ test('both sides prove their keys, and a relay reads nothing', async t => {
 
 test('only the edge itself can ask for plain HTTP', async t => {
   const [edge, earlier, seen] = [await startEdge(t), await startEdge(t, true), [] as string[]]
-  const withoutTls = (text: string) => (text[0] === '\x16' ? '?\r\n\r\n' : text.replace(/upgrade: .*\r\n/, ''))
+  const withoutTls = (text: string) =>
+    text[0] === '\x16' ? '?\r\n\r\n' : text.replace(/upgrade: .*\r\n/, '')
   const httpPort = await listen(t, createServer(relayTo(edge.httpPort, seen, withoutTls)))
   await assert.rejects(who({ ...edge, httpPort }), unreachable)
   assert.ok(!seen.join('').includes(secret))
@@ -98,7 +121,10 @@ test('only the edge itself can ask for plain HTTP', async t => {
   assert.equal(await who(earlier), 'in clear')
 
   const needsPlainAt = (port: number) =>
-    needsPlainCalls({ log: silentLog, settings: { 'edge.address': address, 'http.port': port, 'http.tlsPort': 0 } as Settings })
+    needsPlainCalls({
+      log: silentLog,
+      settings: { 'edge.address': address, 'http.port': port, 'http.tlsPort': 0 } as Settings,
+    })
   assert.deepEqual([await needsPlainAt(edge.httpPort), await needsPlainAt(httpPort)], [false, true])
 })
 
@@ -106,7 +132,14 @@ test('a front that ends TLS carries the API, but cannot read it', async t => {
   const [edge, seen] = [await startEdge(t), [] as string[]]
   const { chain: cert, key } = keyCertificate(newKey())
   const httpsPort = await listen(t, createTlsServer({ cert, key }, relayTo(edge.httpPort, seen)))
-  const fronted = { ...edge, httpsPort, httpPort: await listen(t, createServer(socket => socket.destroy())) }
+  const fronted = {
+    ...edge,
+    httpsPort,
+    httpPort: await listen(
+      t,
+      createServer(socket => socket.destroy()),
+    ),
+  }
   assert.equal(await who(fronted, secret.repeat(50_000)), peerOf())
   assert.equal((await requestEdge(fronted, '/', { headers: { host: 'shop.inxt' }, bytesMax: 9 })).status, 421)
   assert.ok(seen.join('').includes('/inxt/pinned') && !seen.join('').includes(secret))
@@ -116,7 +149,8 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
   const [edge, targets] = [await startEdge(t), [] as unknown[]]
   const proxy = createHttpServer().on('connect', ({ url, headers }, socket) => {
     targets.push(url)
-    if (headers['proxy-authorization'] !== `Basic ${btoa('ada:p@ss')}`) return void socket.end('HTTP/1.1 407 \r\n\r\n')
+    if (headers['proxy-authorization'] !== `Basic ${btoa('ada:p@ss')}`)
+      return void socket.end('HTTP/1.1 407 \r\n\r\n')
     socket.write('HTTP/1.1 200 \r\n\r\n')
     relayTo(edge.httpPort, [])(socket as Socket)
   })

@@ -19,7 +19,12 @@ const connectionsMax = 512
 const handshakeMs = 10_000
 
 /** The requests bypass the reader threads, which log and bill visits. So only `ownHosts` are served, and no site. */
-export function pinnedRoute(identity: KeyObject, ownHosts: readonly string[], ingress: Handler, log: Pick<Log, 'error'>): Routes {
+export function pinnedRoute(
+  identity: KeyObject,
+  ownHosts: readonly string[],
+  ingress: Handler,
+  log: Pick<Log, 'error'>,
+): Routes {
   const server = new StreamServer(err => log.error({ err }, 'a request of a command failed because of a bug'))
   const connections = new FairShare(connectionsMax)
   const requests = new RateLimiter({ perS: 1000, burst: 5000, clientsMax: 8192 })
@@ -39,7 +44,10 @@ export function pinnedRoute(identity: KeyObject, ownHosts: readonly string[], in
         if (peer === undefined) return close()
         server.serve(secure, request => {
           if (!requests.take(network, performance.now())) return emptyResponse(429, [])
-          const host = fieldValue(request.fields, 'host')?.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1') ?? ''
+          const host =
+            fieldValue(request.fields, 'host')
+              ?.replace(/:\d+$/, '')
+              .replace(/^\[(.*)\]$/, '$1') ?? ''
           if (!ownHosts.includes(host) || !request.target.startsWith('/')) return emptyResponse(421, [])
           return ingress({ ...request, secure: true, client, peer })
         })

@@ -21,15 +21,24 @@ export function needsPlainCalls(context: Context): Promise<boolean> {
 }
 
 async function tryOwnAddress({ settings, log }: Context): Promise<boolean> {
-  const own = { address: settings['edge.address'], httpPort: settings['http.port'], httpsPort: settings['http.tlsPort'] }
+  const own = {
+    address: settings['edge.address'],
+    httpPort: settings['http.port'],
+    httpsPort: settings['http.tlsPort'],
+  }
   try {
     ;(await dialEdge(own, AbortSignal.timeout(3000)))?.destroy()
     return false
   } catch (error) {
     // Only this status shows that the request arrived without its Upgrade. A stranger could cause a timeout.
-    const isStripped = (error as DialError).errors.some(({ cause }) => cause instanceof UpgradeRefused && cause.status === 426)
+    const isStripped = (error as DialError).errors.some(
+      ({ cause }) => cause instanceof UpgradeRefused && cause.status === 426,
+    )
     if (isStripped)
-      log.warn({}, 'commands and edges call this edge in clear, because its front drops the Upgrade of /inxt/pinned')
+      log.warn(
+        {},
+        'commands and edges call this edge in clear, because its front drops the Upgrade of /inxt/pinned',
+      )
     return isStripped
   }
 }

@@ -1,14 +1,14 @@
 // GET /inxt/load: what other edges need to share clients with this one. GET /inxt/why: the explanation of a DNS
 // answer. GET /inxt/dns: the answer itself.
 
-import { transportApi } from '../../base/api/transport.ts'
-import { queryFor } from '../../resolver/io/dns-client.ts'
-import { encodeMessage } from '../../resolver/wire/message.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { peerApi } from '../../base/api/peers.ts'
+import { transportApi } from '../../base/api/transport.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { queryFor } from '../../resolver/io/dns-client.ts'
+import { encodeMessage } from '../../resolver/wire/message.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { namesFrom } from '../names/standing-text.ts'

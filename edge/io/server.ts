@@ -53,7 +53,11 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const limits = { ...defaultLimits, ...options.limits }
   const context = createServerContext({ ingress, log, meter, limits, clock, onResponse, requestLog }, budgets)
   const open = new OpenConnections(context)
-  const acceptor = new TlsAcceptor(context, secure ?? { certificates: { find: () => undefined } }, options.identity)
+  const acceptor = new TlsAcceptor(
+    context,
+    secure ?? { certificates: { find: () => undefined } },
+    options.identity,
+  )
   const server = createServer({ ...streamOptions, noDelay: true })
   const begin = (socket: Socket, remote: Remote): void => {
     const connection = new AcceptedConnection(context, socket, remote)

@@ -39,7 +39,11 @@ export async function queryDns(options: DnsQuery): Promise<Message> {
   return (answer.flags & flagBits.TC) === 0 ? answer : queryTcp(options, query, deadline)
 }
 
-export function queryFor({ name, type, dnssecOk = false }: Pick<DnsQuery, 'name' | 'type' | 'dnssecOk'>): Message {
+export function queryFor({
+  name,
+  type,
+  dnssecOk = false,
+}: Pick<DnsQuery, 'name' | 'type' | 'dnssecOk'>): Message {
   const edns = { udpBytesMax, version: 0, dnssecOk, rcodeHigh: 0, options: [] }
   return {
     id: randomInt(0x1_0000),

@@ -49,7 +49,12 @@ test('nobody in between can read a connection', async () => {
     .listen(0, '127.0.0.1')
   await new Promise(resolve => edge.once('listening', resolve))
   const { port } = edge.address() as { port: number }
-  const target = { edge: { address: '127.0.0.1', httpPort: port }, path: '/', authorization: 'x', timeoutMs: 20_000 }
+  const target = {
+    edge: { address: '127.0.0.1', httpPort: port },
+    path: '/',
+    authorization: 'x',
+    timeoutMs: 20_000,
+  }
   const socket = await connectChannel({ ...target, key })
   socket.write('a secret')
   let text = ''

@@ -53,14 +53,20 @@ export class DialError extends AggregateError {
 
   constructor(errors: readonly NodeJS.ErrnoException[]) {
     const telling: NodeJS.ErrnoException =
-      errors.find(error => error instanceof WrongKey) ?? errors.find(({ code }) => code !== 'ECONNREFUSED') ?? errors[0]!
+      errors.find(error => error instanceof WrongKey) ??
+      errors.find(({ code }) => code !== 'ECONNREFUSED') ??
+      errors[0]!
     super(errors, telling.message)
     this.code = telling.code
   }
 }
 
 /** Takes any key if the edge names none. `lastResort` runs if the HTTP port is open, but shows no key. Throws a DialError. */
-export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Attempt<undefined>): Promise<TLSSocket | undefined> {
+export function dialEdge(
+  edge: EdgePlace,
+  signal: AbortSignal,
+  lastResort?: Attempt<undefined>,
+): Promise<TLSSocket | undefined> {
   const { httpPort, httpsPort } = edge
   const known = workingPorts.get(edgeOrigin(edge))
   // A port that has been closed since then loses its head start.
@@ -68,7 +74,8 @@ export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Atte
   const ports = new Set([known, httpsPort, httpPort === 80 && httpsPort === undefined && 443, httpPort, 443])
   const attemptAt = (port: number) => (stop: AbortSignal) =>
     dialPort(edge, port, stop).catch(error => {
-      const isFinal = port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
+      const isFinal =
+        port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
       if (isFinal || lastResort === undefined) throw error
       return lastResort(stop).catch(() => Promise.reject(error))
     })
@@ -77,7 +84,10 @@ export function dialEdge(edge: EdgePlace, signal: AbortSignal, lastResort?: Atte
 }
 
 /** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
-export async function keyAt(place: EdgePlace, signal = AbortSignal.timeout(5000)): Promise<string | undefined> {
+export async function keyAt(
+  place: EdgePlace,
+  signal = AbortSignal.timeout(5000),
+): Promise<string | undefined> {
   const socket = await dialEdge({ ...place, peerKey: undefined }, signal).catch(() => undefined)
   const key = socket && remoteKeyOf(socket)
   socket?.destroy()
@@ -89,7 +99,11 @@ async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Pro
   const options = pinnedOptions(ownKey)
   // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
   const ALPNProtocols = port === edge.httpPort ? [pinnedProtocol, '\r\n\r\n\n\n'] : [pinnedProtocol]
-  let socket = await startTls(await openTcp(address, port, signal), { ...options, ALPNProtocols }, signal).catch(() => undefined)
+  let socket = await startTls(
+    await openTcp(address, port, signal),
+    { ...options, ALPNProtocols },
+    signal,
+  ).catch(() => undefined)
   if (socket?.alpnProtocol !== pinnedProtocol) {
     socket?.destroy()
     if (signal.aborted) throw new Error('no handshake in time')

@@ -39,7 +39,10 @@ export function keyCertificate(key: KeyObject): Certificate {
 /** The options of both sides. No authority is asked: `remoteKeyOf` tells who the other side is. */
 export function pinnedOptions(key: KeyObject) {
   if (!contexts.has(key))
-    contexts.set(key, createSecureContext({ ...tlsOptions(keyCertificate(key)), minVersion: 'TLSv1.3', ca: [] }))
+    contexts.set(
+      key,
+      createSecureContext({ ...tlsOptions(keyCertificate(key)), minVersion: 'TLSv1.3', ca: [] }),
+    )
   const secureContext = contexts.get(key)!
   return { secureContext, ALPNProtocols: [pinnedProtocol], requestCert: true, rejectUnauthorized: false }
 }

@@ -31,7 +31,11 @@ export function forgetConsent(peerKey: string): void {
 }
 
 /** Rejects unless the edge consents. */
-export async function requirePlainConsent(edge: EdgePlace, peerKey: string, signal: AbortSignal): Promise<undefined> {
+export async function requirePlainConsent(
+  edge: EdgePlace,
+  peerKey: string,
+  signal: AbortSignal,
+): Promise<undefined> {
   if (consents.has(peerKey)) return
   const question = { id: randomUUID(), method: 'inxt_addresses', params: [plainQuestion] }
   const { status, body } = await client.request(edgeOrigin(edge) + chainApi.rpc.path, {

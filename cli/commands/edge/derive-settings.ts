@@ -147,7 +147,7 @@ export function withOwnEdge(
   peerKey: string,
   others: readonly ChainPeer[],
 ): DerivedSettings {
-  const own = { peerKey, ...ownEndpoint(derived.settings) }
+  const own = { ...ownEndpoint(derived.settings), peerKey }
   const rpc = { 'chain.rpc': edgeUrls(distinctPeers([own, ...others])) }
   return { ...derived, text: withSettings(derived.text, rpc), settings: { ...derived.settings, ...rpc } }
 }

@@ -70,7 +70,8 @@ export class TlsAcceptor {
       }
       socket.unshift(received)
       void this.#chooseCertificate(socket, hello, (secured, rttMs) => {
-        if (!remote.isForwarder && secured.alpnProtocol !== pinnedProtocol) this.#options.onHandshake?.(remote.address, rttMs)
+        if (!remote.isForwarder && secured.alpnProtocol !== pinnedProtocol)
+          this.#options.onHandshake?.(remote.address, rttMs)
         // RFC 8737 §3: a challenge ends with its handshake.
         if (secured.alpnProtocol === challengeProtocol) return void secured.end()
         cancel()

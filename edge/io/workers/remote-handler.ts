@@ -67,7 +67,19 @@ export class RemoteHandler {
     this.#post({
       kind: 'request',
       id,
-      request: { method, target, version, secure, fields, client, peer, receivedAt, acceptsFiles, trace, hasBody },
+      request: {
+        method,
+        target,
+        version,
+        secure,
+        fields,
+        client,
+        peer,
+        receivedAt,
+        acceptsFiles,
+        trace,
+        hasBody,
+      },
     })
     cancellationOf(request).watch({
       cancelled: reason => this.#post({ kind: 'abort', id, reason: sentError(reason) }),

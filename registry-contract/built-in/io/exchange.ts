@@ -3,15 +3,15 @@
 // A request says how far its sender's copy reaches and which term it has promised; the response has the missing blocks.
 // A request to the sequencer also confirms the sender's newest block. Version 0.3.0 lacks the optional fields.
 
-import { otherKeyIn } from '../../../base/io/pinned/dial.ts'
-import { printableText } from '../../../base/text/printable-text.ts'
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import type { Envelope } from '../../../base/api/chain.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { otherKeyIn } from '../../../base/io/pinned/dial.ts'
 import { hex, type Infer, wholeNumber } from '../../../base/schema.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import {
   blockSchema,

@@ -48,7 +48,6 @@ const voucherTypes = {
   Bill: fieldsOf('address payer, uint96 amount'),
 }
 
-
 /** Returns the reports of one edge that have a valid signature and are not `known`. Faults of `callEdge`. */
 export async function fetchReports(
   edge: EdgeEndpoint,
