@@ -105,11 +105,18 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   const textAt = async (site: string, path = '/'): Promise<string> =>
     (await fetchSite(edge, `${site}.cdn.test`, path)).body.toString()
 
+  /** Requests past the page cannot ask it for signatures, so they sign in as callers of release 0.4.0 do. */
+  async function tokenOf(page: Page): Promise<string> {
+    const privateKey = await page.evaluate("sessionStorage['inxt-key']")
+    if (privateKey === undefined) return page.evaluate("sessionStorage['inxt-token']")
+    const response = await send(undefined, 'POST', '/sign-in/member', JSON.stringify({ privateKey }))
+    return ((await response.json()) as { token: string }).token
+  }
+
   const refusalOf = async (
     page: Page,
     request: Parameters<typeof errorCodeOf>[2],
-  ): Promise<string | undefined> =>
-    errorCodeOf(page.url(), await page.evaluate<string>("sessionStorage['inxt-token']"), request)
+  ): Promise<string | undefined> => errorCodeOf(page.url(), await tokenOf(page), request)
 
   const click = (name: string) => owner.getByRole('button', { name, exact: true }).click()
   const statusAt = async (path: string, headers = {}): Promise<number> =>
@@ -466,7 +473,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   /** Sends a request to the edge's dashboard past the page, as its visitor or as a stranger. */
   async function send(page: Page | undefined, method: string, path: string, body?: RequestInit['body']) {
-    const token = await page?.evaluate<string>("sessionStorage['inxt-token']")
+    const token = page && (await tokenOf(page))
     const headers = { authorization: `Bearer ${token}` }
     return fetch(new URL(path, owner.url()), { method, headers, body: body ?? null, duplex: 'half' })
   }

@@ -12,6 +12,7 @@ import { pipeline } from 'node:stream'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { writeSchedule } from '../daemon/backup/schedule.ts'
+import { signDigest } from '../dashboard/overviews/key-signatures.ts'
 import { containerTools, writeImage, writeStorage } from './e2e/container-image.ts'
 import { processesNaming, until } from './e2e/devnet.ts'
 import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
@@ -30,7 +31,15 @@ function ask(page: Page, path: string, body?: object): Promise<string> {
     const [token, home] = [sessionStorage['inxt-token'], sessionStorage['inxt-home']]
     const headers = token ? { authorization: 'Bearer ' + token, 'inxt-home-edge': home } : {}
     const response = await fetch('${path}', { ...${init}, headers })
-    return response.status + ' ' + await response.text()
+    let text = response.status + ' '
+    for await (const part of response.body.pipeThrough(new TextDecoderStream())) {
+      text += part
+      for (const [, id, digest] of part.matchAll(/"wallet":{"id":"(.+?)".+?"(0x.+?)"/g)) {
+        const result = await signDigest(sessionStorage['inxt-key'], digest)
+        await fetch('/wallet', { method: 'POST', headers, body: JSON.stringify({ id, result }) })
+      }
+    }
+    return text
   })()`)
 }
 
@@ -50,6 +59,7 @@ for (const count of [1, 3])
       context.setDefaultTimeout(60_000)
       context.on('weberror', error => problems.push(error.error().message))
       context.on('request', one => sent.push(JSON.stringify([one.url(), one.headers(), one.postData()])))
+      await context.exposeFunction('signDigest', signDigest)
       const opened = await context.newPage()
       await opened.goto(url)
       return opened

@@ -7,7 +7,7 @@ import { PlainDialog } from '../controls/dialog.tsx'
 import { Copyable, download, Field, submitting } from '../controls/fields.tsx'
 import { Loading, Problem } from '../controls/states.tsx'
 import { accountText, suffixText } from '../format-text.ts'
-import { NetworkContext, useNetwork } from '../network/network-state.tsx'
+import { NetworkContext, type NetworkState, useNetwork } from '../network/network-state.tsx'
 import { isTeamAddress } from '../network-source.ts'
 import { useRoute, useTitle } from '../route.tsx'
 import { roleText } from '../team/role-fields.tsx'
@@ -26,7 +26,7 @@ export function SignedIn({ children }: { readonly children: ComponentChildren })
 }
 
 /** At the address of a team, the page knows nothing of the network before the sign-in. */
-function useSuffix(): { readonly suffix: string; readonly isPrivate: boolean } {
+function useSuffix(): Pick<NetworkState, 'suffix' | 'isPrivate'> {
   return useContext(NetworkContext) ?? { suffix: location.hostname, isPrivate: true }
 }
 
@@ -118,7 +118,7 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
   return (
     <>
       {signInCode !== null && (
-        <button type="button" onClick={() => attempt(() => signInLocally(signInCode))}>
+        <button type="button" onClick={() => attempt(() => signInLocally(signInCode!))}>
           Use the key of this computer
         </button>
       )}
