@@ -4,13 +4,13 @@
 // project (inxt.json), the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs
 // elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
 
-import { offerWalletFile } from '../registry-contract/built-in/io/offer-keys.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
 import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
 import type { OpenChain, OpenWallet, Patience } from '../client/wallet/chain-access.ts'
+import { offerWalletFile } from '../registry-contract/built-in/io/offer-keys.ts'
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
 import {
   defaultWalletFile,
@@ -49,7 +49,9 @@ export const devnetFolder = '.inxt'
  * With `--rpc` in place of the profile's endpoints, and `--addresses` in place of its contracts. Both together need no
  * profile. Faults: config/unreadable, state/broken.
  */
-export async function findNetwork(options: NetworkOptions & Pick<AccountOptions, 'wallet'>): Promise<Network> {
+export async function findNetwork(
+  options: NetworkOptions & Pick<AccountOptions, 'wallet'>,
+): Promise<Network> {
   const network = await withOptions(options)
   await offerWalletFile(network.addresses, walletFileOf(options, network))
   return network
@@ -84,7 +86,10 @@ async function findProfile(options: NetworkOptions & Pick<AccountOptions, 'walle
   )
 }
 
-async function chooseProfile({ network, data, rpc }: NetworkOptions, key: KeyToken | undefined): Promise<Network> {
+async function chooseProfile(
+  { network, data, rpc }: NetworkOptions,
+  key: KeyToken | undefined,
+): Promise<Network> {
   const openNamed = rpc === undefined ? openNetwork : readProfile
   if (network !== undefined) return openNamed(network)
   if (data !== undefined) return readNetwork(data)

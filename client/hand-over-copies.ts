@@ -100,7 +100,10 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
 function isReleased(edge: StoringEdge): Promise<boolean> {
   return callEdge(edge, peerApi.copies, { timeoutMs }).then(
     () => false,
-    error => !isFault(error, 'net/unreachable') && !isFault(error, 'net/limited') && !isFault(error, 'access/denied'),
+    error =>
+      !isFault(error, 'net/unreachable') &&
+      !isFault(error, 'net/limited') &&
+      !isFault(error, 'access/denied'),
   )
 }
 

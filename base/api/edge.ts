@@ -120,7 +120,10 @@ const edgeStatus = v.object({
   version: v.string(),
   commit: v.optional(v.string()),
   startedAt: v.number(),
-  isWithheld: about(v.optional(v.boolean()), 'Lists of sites, hosts and versions are empty, because they need a key.'),
+  isWithheld: about(
+    v.optional(v.boolean()),
+    'Lists of sites, hosts and versions are empty, because they need a key.',
+  ),
   redisPort: about(v.optional(v.number()), 'It is 0 if the edge accepts no Redis clients.'),
   closedPorts: about(
     v.optional(texts),

@@ -2,10 +2,10 @@
 //
 // Like an SSH agent, the process offers all its keys, and one valid key is enough. A proof permits only reading.
 
-import type { EdgePlace } from './pinned/dial.ts'
-import { keyText, processKey } from './pinned/key-certificate.ts'
 import { withoutFault } from '../fault.ts'
 import { textToSign } from '../signed-texts.ts'
+import type { EdgePlace } from './pinned/dial.ts'
+import { keyText, processKey } from './pinned/key-certificate.ts'
 
 export const proofField = 'inxt-proof'
 /** Proofs in one request. */
@@ -32,7 +32,10 @@ export function withdrawKeys(ids: Iterable<string> = offered.keys()): void {
 }
 
 /** Never add these headers to a request that is relayed for somebody else. */
-export async function proofHeaders({ peerKey, ownKey }: Pick<EdgePlace, 'peerKey' | 'ownKey'>): Promise<Record<string, string>> {
+export async function proofHeaders({
+  peerKey,
+  ownKey,
+}: Pick<EdgePlace, 'peerKey' | 'ownKey'>): Promise<Record<string, string>> {
   if (peerKey === undefined || offered.size === 0) return {}
   const holder = keyText(ownKey ?? processKey())
   // The oldest keys always stay, because one of them is an edge's own.

@@ -1,6 +1,5 @@
 // Finds out whether readers are served and changes can be made, for `inxt doctor` and `inxt status`.
 
-import { checkPrivacy } from './privacy.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { CheckResult } from '../check-result.ts'
@@ -10,6 +9,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts, suspectsIn } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
+import { checkPrivacy } from './privacy.ts'
 import { ReaderPath } from './reader-path.ts'
 import { changesFail, unknown } from './verdict.ts'
 import { reachedAt, type Viewpoint, ZonePath } from './zone-path.ts'

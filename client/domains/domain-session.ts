@@ -2,9 +2,9 @@
 //
 // With a key file, an operation needs no wallet, and the chain only to check the signatures of a team.
 
-import { offerKey } from '../../base/io/key-proofs.ts'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { offerKey } from '../../base/io/key-proofs.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'

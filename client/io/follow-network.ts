@@ -1,18 +1,21 @@
 // Brings the profile of a private network up to date, because its servers move, join and are removed over the years.
 
-import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import * as v from 'valibot'
 import { withoutFault } from '../../base/fault.ts'
 import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { knownBlock, type Network } from '../network-profile.ts'
 
 /** Returns the network unchanged if no edge answers. Fault chain/disputed. */
-export async function followNetwork(network: Network, { suffix, chainId, builtIn }: Addresses): Promise<Network> {
+export async function followNetwork(
+  network: Network,
+  { suffix, chainId, builtIn }: Addresses,
+): Promise<Network> {
   const known = parseEdgeUrls(network.rpc)
   const askSuccessors = async (): Promise<string | undefined> => {
     // Without that block, the chain of a removed server would pass too.
@@ -46,7 +49,16 @@ export async function profileFromEdges(urls: string): Promise<Network> {
     const addresses = parseAddresses(await rpc.call('inxt_addresses', []), 'the answer of the edge')
     const edges = await edgesInRegistry({ rpc, addresses, edges: [] })
     const { suffix } = addresses
-    return { version: 1, suffix, rpc: rpc.url, addresses, addressesFile: '', walletFile: '', edges, chainPid: 0 }
+    return {
+      version: 1,
+      suffix,
+      rpc: rpc.url,
+      addresses,
+      addressesFile: '',
+      walletFile: '',
+      edges,
+      chainPid: 0,
+    }
   } finally {
     await rpc.close()
   }

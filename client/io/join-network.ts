@@ -126,6 +126,8 @@ export class InvitingNetwork implements AsyncDisposable {
     const name = wanted.chosen ?? freeName(wanted.usual, others)
     if (known === undefined && isTaken(name, others)) throw nameTaken(name)
     if (known === undefined) await members.join(wallet, this.#invitation, role, name, ghostKey)
+    // With --foreground, this process goes on as the edge.
+    withdrawKeys([invitationKey(this.#invitation)])
     const rights = (await readTeam(this.#rpc, this.addresses))?.rosterOf()?.member(account)
     const membership = { account, name: known?.name ?? name, isNew: known === undefined, rights }
     if (earlier === undefined) return membership

@@ -1,7 +1,7 @@
 // Lets a program act with the token of a key, without a profile or a wallet file.
 
-import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { Fault } from '../../base/fault.ts'
+import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'

@@ -3,13 +3,13 @@
 // Before anything is read or signed, the endpoint must belong to the chain of the addresses, and our contracts must be
 // at those addresses: a transaction that is signed for a wrong chain or sent to a wrong address is lost.
 
-import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
-import { offerKey } from '../../base/io/key-proofs.ts'
-import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { offerKey } from '../../base/io/key-proofs.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { followAgain } from '../../registry-contract/built-in/io/follow-edges.ts'
+import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
+import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createRpcs, type Rpc, type RpcOptions } from '../../registry-contract/io/json-rpc.ts'

@@ -44,7 +44,12 @@ async function accessOf(keys: KeyCheck, caller: Caller): Promise<ReadAccess> {
 
 async function readName({ chain, addresses }: Parts, params: unknown): Promise<RpcAnswer> {
   const [node] = parse(v.tuple([hex(32)]), params, 'input/invalid', 'the request')
-  const { bytes } = await createQuorumHeaders({ endpoints: [chain], depth: 0 }).newest(Number.MAX_SAFE_INTEGER)
-  const { record } = await proveName(chain, bytes, { registry: addresses.contracts.NameRegistry.address, node })
+  const { bytes } = await createQuorumHeaders({ endpoints: [chain], depth: 0 }).newest(
+    Number.MAX_SAFE_INTEGER,
+  )
+  const { record } = await proveName(chain, bytes, {
+    registry: addresses.contracts.NameRegistry.address,
+    node,
+  })
   return { result: record }
 }

@@ -4,7 +4,6 @@
 // the edge's condition over HTTP. A healthy network therefore sends almost nothing. Records of the P-Grid were rejected
 // for this purpose, because an edge with a wrong clock cannot publish any.
 
-import type { KeyCheck } from '../privacy/key-check.ts'
 import { type EdgeStatus, edgeApi, withdrawnMax } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -23,6 +22,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { endpointProblem, leavesDns } from '../names/standing-text.ts'
+import type { KeyCheck } from '../privacy/key-check.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Problems } from './problems.ts'
 

@@ -1,6 +1,5 @@
 // The edge's own HTTP interface: status, provider records, certificates, and uploads (base/api/edge.ts).
 
-import type { KeyCheck } from '../privacy/key-check.ts'
 import { type EdgeStatus, edgeApi, type HoldersResponse, type RecordsResponse } from '../../base/api/edge.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
@@ -9,6 +8,7 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { publicStatus, strangersStatus } from '../health/public-status.ts'
+import type { KeyCheck } from '../privacy/key-check.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'

@@ -80,7 +80,8 @@ export async function openGrid(
   }
   const partition = openPartition(context, store, gate.validator)
   // A new edge waits for its own registration, because the others would drop its frames.
-  const admits = (peer: PeerId): boolean => admitted() === undefined || (admitted()!.has(peer) && admitted()!.has(self.id))
+  const admits = (peer: PeerId): boolean =>
+    admitted() === undefined || (admitted()!.has(peer) && admitted()!.has(self.id))
   const members: MemberList = {
     all: () => (admitted() ? membership.routable().filter(({ id }) => admits(id)) : membership.routable()),
     get: peer => (admits(peer) ? membership.routableMember(peer) : undefined),
@@ -102,7 +103,8 @@ export async function openGrid(
   })
   /** The records of the grid have the addresses of these peers, which the membership may lack. */
   const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
-  const contactOf = (peer: PeerId): Contact | undefined => admits(peer) ? (membership.routableMember(peer) ?? moved.get(peer)) : undefined
+  const contactOf = (peer: PeerId): Contact | undefined =>
+    admits(peer) ? (membership.routableMember(peer) ?? moved.get(peer)) : undefined
   const common = {
     node: host.node,
     clock,

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
 import { fromHex } from '../../base/bytes.ts'
-import { offerKey, proofField, proofHeaders, proofsMax, proofText, withdrawKeys } from '../../base/io/key-proofs.ts'
+import {
+  offerKey,
+  proofField,
+  proofHeaders,
+  proofsMax,
+  proofText,
+  withdrawKeys,
+} from '../../base/io/key-proofs.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
@@ -27,7 +34,8 @@ function callerWith(...proofs: string[]): Caller {
 function setUp() {
   const [roster, ada] = [new Roster(), newKey()]
   const state = { now: 0, open: [] as string[], catchUp() {} }
-  const change = (one: TeamChange) => roster.apply({ kind: 'changed', change: one, by: ada.account, block: 1 })
+  const change = (one: TeamChange) =>
+    roster.apply({ kind: 'changed', change: one, by: ada.account, block: 1 })
   roster.apply({ kind: 'joined', account: ada.account, name: 'ada', block: 1 })
   change({ kind: 'keysRequired' })
   const keys = new KeyCheck({
@@ -40,7 +48,8 @@ function setUp() {
     countSignature() {},
     now: () => state.now,
   })
-  const outcome = async (...proofs: string[]) => (await keys.refusalOf(callerWith(...proofs)))?.what ?? 'reads'
+  const outcome = async (...proofs: string[]) =>
+    (await keys.refusalOf(callerWith(...proofs)))?.what ?? 'reads'
   return { roster, ada, state, change, keys, outcome }
 }
 
@@ -48,7 +57,15 @@ test('each kind of key reads until it ends, and is then told why', async () => {
   const { roster, ada, state, change, outcome } = setUp()
   const [key, deployKey, invitation] = [newKey(), newKey(), newKey()]
   const { account: by } = ada
-  change({ kind: 'key', account: key.account, name: 'ci', sites: [], domains: [], scopes: ['purge'], untilAt: 5 })
+  change({
+    kind: 'key',
+    account: key.account,
+    name: 'ci',
+    sites: [],
+    domains: [],
+    scopes: ['purge'],
+    untilAt: 5,
+  })
   roster.apply({ kind: 'delegated', label: 'shop', account: deployKey.account, by, block: 1 })
   roster.apply({ kind: 'opened', key: invitation.account, by, block: 1 })
   state.open = [deployKey.account, invitation.account]

@@ -116,7 +116,11 @@ export class KeyCheck {
   async #judgeAccount(account: string): Promise<Refusal | undefined> {
     const { delegatesOf, isOpenInvitation, now } = this.#options
     const roster = this.#options.roster()!
-    const [member, key, invitation] = [roster.member(account), roster.key(account), roster.invitation(account)]
+    const [member, key, invitation] = [
+      roster.member(account),
+      roster.key(account),
+      roster.invitation(account),
+    ]
     if (member !== undefined) {
       if (!member.isRemoved) return undefined
       const removal = roster.history.findLast(event => event.kind === 'removed' && event.account === account)
@@ -145,7 +149,8 @@ export class KeyCheck {
   }
 
   #judgeDomainKey(key: DomainKey, domain = key.domain): Refusal | undefined {
-    const what = domain === key.domain ? this.#options.refusalOfDomainKey(key) : `the key is not for ${domain}`
+    const what =
+      domain === key.domain ? this.#options.refusalOfDomainKey(key) : `the key is not for ${domain}`
     return what === undefined ? undefined : { what, hint: hints.domainKey }
   }
 

@@ -1,4 +1,3 @@
-import type { KeyCheck } from './key-check.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
@@ -8,6 +7,7 @@ import { Team } from '../../registry-contract/names/team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { encodeGrant, grantText, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { accessFor } from '../chain/testing-access.ts'
+import type { KeyCheck } from './key-check.ts'
 import { TeamPrivacy } from './team-privacy.ts'
 import type { VersionVisibility } from './version-visibility.ts'
 

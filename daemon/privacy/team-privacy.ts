@@ -3,7 +3,6 @@
 // There is one rule for blocks: a stranger gets those of public versions (version-visibility.ts). Edges and members get
 // more over the encrypted channel, which proves an edge's key and binds a member's grant.
 
-import type { Caller, KeyCheck } from './key-check.ts'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
@@ -21,6 +20,7 @@ import {
 } from '../../registry-contract/signed/preview-link.ts'
 import { decodeGrant, signerOf, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
+import type { Caller, KeyCheck } from './key-check.ts'
 import type { VersionVisibility } from './version-visibility.ts'
 
 export interface TeamPrivacyOptions {

@@ -18,7 +18,12 @@ const contents: Record<string, Record<string, string>> = {
   encryptedCode: { '_functions.json': '{ "private": { "keyId": "a" } }' },
 }
 
-function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>(), requiresKeys = false) {
+function visibilityOf(
+  live: string,
+  notes: Partial<VersionNote>[] = [],
+  absent = new Set<string>(),
+  requiresKeys = false,
+) {
   return new VersionVisibility({
     sites: () => [
       ['site', live],
@@ -42,7 +47,11 @@ function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent =
 
 test('zones and applications need a key once the network requires keys', async () => {
   const audiences = (requiresKeys: boolean) =>
-    Promise.all(['files', 'zone', 'application', 'password'].map(root => visibilityOf(root, [], new Set(), requiresKeys).audienceOf(root)))
+    Promise.all(
+      ['files', 'zone', 'application', 'password'].map(root =>
+        visibilityOf(root, [], new Set(), requiresKeys).audienceOf(root),
+      ),
+    )
   assert.deepEqual(await audiences(false), ['anybody', 'anybody', 'anybody', 'site'])
   assert.deepEqual(await audiences(true), ['anybody', 'keys', 'keys', 'site'])
 })

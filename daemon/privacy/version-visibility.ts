@@ -4,7 +4,6 @@
 // or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
 // keys, zones and applications are not: any of its keys reads them.
 
-import { applicationBytesMax, applicationFile } from '../../services/hosting/application.ts'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import type { VersionNote } from '../../base/api/publisher.ts'
@@ -17,6 +16,7 @@ import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sit
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { optionsBytesMax } from '../../services/functions/options-file.ts'
+import { applicationBytesMax, applicationFile } from '../../services/hosting/application.ts'
 import type { SiteFiles } from '../../services/site-files.ts'
 
 export interface VersionSources {
@@ -82,7 +82,9 @@ export class VersionVisibility {
   async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
     const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
     if (!isZone && !(await this.#isUnprotected(root))) return 'site'
-    return this.#sources.requiresKeys() && (isZone || (await this.#mayBeApplication(root))) ? 'keys' : 'anybody'
+    return this.#sources.requiresKeys() && (isZone || (await this.#mayBeApplication(root)))
+      ? 'keys'
+      : 'anybody'
   }
 
   async #mayBeApplication(root: string): Promise<boolean> {

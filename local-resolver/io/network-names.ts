@@ -1,6 +1,5 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
-import { WithheldNames } from './withheld-names.ts'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { within } from '../../base/concurrency/within.ts'
@@ -31,6 +30,7 @@ import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edg
 import type { PublishedZones } from './published-zones.ts'
 import { openSavedNames } from './saved-names.ts'
 import type { SiteGatewayOptions } from './site-gateway.ts'
+import { WithheldNames } from './withheld-names.ts'
 
 /** The resolver must know this much of a network to answer for its names. */
 export interface ResolverNetwork {

@@ -25,8 +25,15 @@ export async function readAccess(rpc: Pick<Rpc, 'request'>): Promise<ReadAccess>
 
 export function isPublicRead({ method, params: [first] }: RpcRequest, { contracts }: Addresses): boolean {
   const address = (wanted: string) => v.pipe(v.string(), v.toLowerCase(), v.value(wanted))
-  if (method === 'eth_getLogs') return v.is(v.object({ address: address(contracts.EdgeRegistry.address) }), first)
+  if (method === 'eth_getLogs')
+    return v.is(v.object({ address: address(contracts.EdgeRegistry.address) }), first)
   if (method === 'eth_call') return v.is(v.object({ to: address(contracts.InxtToken.address) }), first)
   // A member who leaves still needs the receipt. Strangers learn only the hashes of transactions about edges.
-  return ['eth_chainId', 'eth_blockNumber', 'eth_coinbase', 'eth_getCode', 'eth_getTransactionReceipt'].includes(method)
+  return [
+    'eth_chainId',
+    'eth_blockNumber',
+    'eth_coinbase',
+    'eth_getCode',
+    'eth_getTransactionReceipt',
+  ].includes(method)
 }

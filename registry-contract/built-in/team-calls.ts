@@ -65,7 +65,9 @@ export function invitationIn(chainId: number, from: string, data: string): strin
 
 /** Reads the result of `invitations()`. Returns ms since the epoch, or 0 if the invitation is not open. */
 export function expiryOfInvitation(result: string, key: string): number {
-  const entries = tailAt(result.slice(2), 0).slice(64).match(/.{256}/g)
+  const entries = tailAt(result.slice(2), 0)
+    .slice(64)
+    .match(/.{256}/g)
   return 1000 * numberAt(entries?.find(entry => addressAt(entry, 0) === key) ?? '', 2)
 }
 

@@ -1,9 +1,9 @@
-import { administratorPaths, keyedPaths, otherPaths } from './routes.ts'
-import { apiTables } from '../manual/api-tables.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { actions } from '../../registry-contract/names/rights.ts'
+import { apiTables } from '../manual/api-tables.ts'
 import { commandNames } from '../manual/commands-page.ts'
+import { administratorPaths, keyedPaths, otherPaths } from './routes.ts'
 import { commandOf, otherCommands, rights } from './table.ts'
 
 test('the table of rights has each action once', () => {

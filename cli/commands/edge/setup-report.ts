@@ -1,7 +1,5 @@
 // The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
 
-import { keyFileIn } from './server-files.ts'
-import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-keys.ts'
 import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -10,12 +8,14 @@ import { poll } from '../../../base/io/poll.ts'
 import { parseIpv6 } from '../../../base/ip-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
+import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-keys.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { warnOfSandbox } from './check-sandbox.ts'
 import type { DerivedSettings } from './derive-settings.ts'
 import { type Offer, volumesHint } from './hosting-offer.ts'
+import { keyFileIn } from './server-files.ts'
 import { ownEndpoint } from './settings-file.ts'
 import { logHint, type ServicePaths } from './systemd-service.ts'
 

@@ -1,6 +1,5 @@
 // `inxt edge uninstall`: leaves the network, and removes the edge with its keys and its data from this machine.
 
-import { readAccess } from '../../../registry-contract/built-in/public-methods.ts'
 import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -15,6 +14,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
+import { readAccess } from '../../../registry-contract/built-in/public-methods.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'

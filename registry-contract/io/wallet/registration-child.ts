@@ -1,10 +1,10 @@
 // The child process of spawn-registration.ts: receives one registration and sends its outcome. It ends with its
 // parent.
 
-import { isEdgeUrls } from '../../built-in/edge-urls.ts'
-import { offerWalletKey } from '../../built-in/io/offer-keys.ts'
 import { once } from 'node:events'
 import { isFault } from '../../../base/fault.ts'
+import { isEdgeUrls } from '../../built-in/edge-urls.ts'
+import { offerWalletKey } from '../../built-in/io/offer-keys.ts'
 import { createRpcs } from '../json-rpc.ts'
 import { createEdgeTransactions, type SignByEdge } from './edge-transactions.ts'
 import type { ChildMessage, EdgeRegistration } from './spawn-registration.ts'
