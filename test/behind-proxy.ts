@@ -54,7 +54,10 @@ function prints(server: Server, line: string, expected: RegExp): Promise<boolean
 }
 
 for (const machine of machines) {
-  await run(machine, 'tcpdump -Z root -i any -B 16384 -U -w - >capture 2>capture.log & echo $! >capture.pid')
+  await run(
+    machine,
+    'tcpdump -Z root -i any -B 16384 -U -w - >/run/capture 2>capture.log & echo $! >capture.pid',
+  )
   await prints(machine, 'cat capture.log', /listening/)
 }
 const squid = [
@@ -104,8 +107,7 @@ await run(laptop, `XDG_CONFIG_HOME=colleague inxt network join ${invitation} --a
 assert.match(await run(laptop, members!), /confidential-ben/)
 
 const token = /inxtk1_[\w-]+/.exec(await run(laptop, `${await guide('Add a build server')}`))![0]
-const worker =
-  'export default { fetch: async (_, env) => new Response(`confidential ${env.WORD} ${await env.KV.get("k")}`) }'
+const worker = 'export default { fetch: async (_, env) => new Response("confidential" + env.WORD) }'
 await run(
   laptop,
   `mkdir site/functions; echo '{}' >site/_functions.json; echo '${worker}' >site/functions/state.js`,
@@ -145,7 +147,7 @@ assert.match(direct.stderr, /No edge/i)
 for (const machine of machines) {
   await run(machine, 'kill $(cat capture.pid)')
   await prints(machine, 'cat capture.log', /^0 packets dropped by kernel/m)
-  const capture = await readFile(`${machine.root}/var/lib/home/capture`)
+  const capture = await readFile(`${machine.root}/run/capture`)
   assert.ok(capture.includes('mysite.cdn.example.org'), 'the capture lacks even public texts')
   for (const text of privateTexts)
     for (const spelling of spellingsOf(text)) {

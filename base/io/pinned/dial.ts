@@ -61,7 +61,7 @@ export class DialError extends AggregateError {
   }
 }
 
-/** Takes any key if the edge names none. `lastResort` runs if the HTTP port is open, but shows no key. Throws a DialError. */
+/** Takes any key if the edge names none. `lastResort` runs if the HTTP port shows no key. Throws a DialError. */
 export function dialEdge(
   edge: EdgePlace,
   signal: AbortSignal,
