@@ -54,7 +54,10 @@ async function openNetwork() {
           remove: async name => void disk.delete(name),
         },
         async revoke({ chain }) {
-          assert.ok(!edges.some(edge => edge.manager.inUse().some(one => one.chain === chain)), 'still served')
+          assert.ok(
+            !edges.some(edge => edge.manager.inUse().some(one => one.chain === chain)),
+            'still served',
+          )
           if (authority.refuses === chain) throw new Fault('net/unreachable', 'no answer')
           authority.revoked.add(chain)
         },
@@ -90,7 +93,9 @@ test('a refused order or revocation is reported, and finished after a restart', 
   authority.refuses = 'site3.test'
   assert.deepEqual(await unfinishedAfter(7), ['site3.test: an edge still uses the old key: rate limit'])
   Object.assign(authority, { now: 600_000, refuses: 'old site3.test' })
-  assert.deepEqual(await unfinishedAfter(7), ['site3.test: the old certificate is not revoked yet: no answer'])
+  assert.deepEqual(await unfinishedAfter(7), [
+    'site3.test: the old certificate is not revoked yet: no answer',
+  ])
   authority.refuses = ''
   for (const edge of edges) edge.keys = await edge.reopen()
   assert.deepEqual(await unfinishedAfter(7), [])

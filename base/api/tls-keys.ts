@@ -8,7 +8,10 @@ const ids = v.array(hex(16))
 
 const tlsKeys = v.object({
   authority: v.picklist(['acme', 'local', 'none']),
-  removalBlock: about(wholeNumber, 'The newest removal for which this edge has marked its exposed keys, or 0.'),
+  removalBlock: about(
+    wholeNumber,
+    'The newest removal for which this edge has marked its exposed keys, or 0.',
+  ),
   keys: v.array(
     v.object({
       id: about(hex(16), 'The start of the SHA-256 hash of the certificate chain.'),

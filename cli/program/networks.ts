@@ -20,7 +20,10 @@ export function addNetworks(program: Command): void {
 
   example(withJson(network.command('add')), 'inxt network add inxt.example.org')
     .description('add a network after a check that its contracts are on its chain')
-    .argument('<source>', 'URL or file of a profile, domain that publishes one, edge:// URL, or folder of a devnet')
+    .argument(
+      '<source>',
+      'URL or file of a profile, domain that publishes one, edge:// URL, or folder of a devnet',
+    )
     .option('--name <name>', 'name for the network (default: its suffix)')
     .option('--rpc <url>', 'your own Ethereum endpoint, in place of that in the profile')
     .action(async (source, options) => (await networks()).networkAdd(source, options))

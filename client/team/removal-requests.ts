@@ -167,7 +167,8 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
     const plan = await team.planRemoval(chain, member)
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
     const exposure =
-      member.role === 'edge' && (await readExposure(chain, wallet, (await readTeam(chain.rpc, chain.addresses))!, member))
+      member.role === 'edge' &&
+      (await readExposure(chain, wallet, (await readTeam(chain.rpc, chain.addresses))!, member))
     return { isTeam: true, ...parties, ...plan, ...ending, ...(exposure && { exposure }) }
   }
   const held = await namesHeldBy(chain, member.account)

@@ -32,7 +32,10 @@ export const keyTexts = ({ keys, deployKeys, dnsKeys }: EndingKeys): string[] =>
   ...dnsKeys.map(({ domain, name }) => `the key ${name} of ${domain}`),
 ]
 
-export function teamWarnings(plan: RemovalPlan & EndingServices & { readonly exposure?: Exposure }, wording: Wording): string[] {
+export function teamWarnings(
+  plan: RemovalPlan & EndingServices & { readonly exposure?: Exposure },
+  wording: Wording,
+): string[] {
   const { name, role } = plan.member
   return [
     ...sentenceIf(

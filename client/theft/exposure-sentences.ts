@@ -8,7 +8,9 @@ const about = (items: readonly string[], text: (list: string) => string): string
 
 function secretsOf({ secrets }: Exposure): string[] {
   const sites = [...new Set(secrets.map(({ site }) => site))]
-  return sites.map(site => `${site} (${secrets.flatMap(one => (one.site === site ? one.key : [])).join(', ')})`)
+  return sites.map(
+    site => `${site} (${secrets.flatMap(one => (one.site === site ? one.key : [])).join(', ')})`,
+  )
 }
 
 const unreadOf = ({ unread }: Exposure): string[] =>
@@ -47,7 +49,7 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
       exposure.signedDomains,
       list =>
         `Once the zone-signing keys are replaced, replace the key-signing keys and DS records of ${list} with ` +
-        '`inxt domain zone roll --role ksk`. Until then, the thief can replay the old keys.',
+        '`inxt domain zone roll --zone DOMAIN --role ksk`. Until then, the thief can replay the old keys.',
     ),
     ...(authorities.has('acme')
       ? ['Search Certificate Transparency logs for other certificates of your hosts, and have those revoked.']

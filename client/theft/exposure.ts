@@ -46,7 +46,12 @@ const grantMs = 10 * 60_000
 export const isSignedByEdges = (log: ChangeLog): boolean => Boolean(log.settings.signing) && !isPresigned(log)
 
 /** Faults of the chain. */
-export async function readExposure(chain: OpenChain, wallet: Wallet, team: Team, server: Server): Promise<Exposure> {
+export async function readExposure(
+  chain: OpenChain,
+  wallet: Wallet,
+  team: Team,
+  server: Server,
+): Promise<Exposure> {
   const isOld = (at = 0): boolean => at <= (server.removedAt ?? Number.POSITIVE_INFINITY)
   const [{ found: logs, unread }, sites] = await Promise.all([
     fromLogs(chain, team.claims(), async log => [log]),
@@ -59,7 +64,9 @@ export async function readExposure(chain: OpenChain, wallet: Wallet, team: Team,
       .map(({ name }) => formatKeyName({ kind: 'dns', domain, name })),
   )
   return {
-    secrets: sites.flatMap(({ site, secrets = [] }) => secrets.flatMap(({ key, at }) => (isOld(at) ? { site, key } : []))),
+    secrets: sites.flatMap(({ site, secrets = [] }) =>
+      secrets.flatMap(({ key, at }) => (isOld(at) ? { site, key } : [])),
+    ),
     keys: [...tokens.map(({ name }) => name), ...tsigKeys],
     members: admittedBy(team.people, server.account),
     signedDomains: logs.filter(isSignedByEdges).map(({ id }) => id.domain),
@@ -99,7 +106,11 @@ async function readSecrets(chain: OpenChain, wallet: Wallet, sites: readonly str
   const read = async (name: string) => {
     const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
     const call = { params: { name }, authorization: await signedGrant(wallet, terms), signal }
-    return askInTurn(edges, edge => callEdge(channel.encrypted(edge), publisherApi.secretNames, call), isFault)
+    return askInTurn(
+      edges,
+      edge => callEdge(channel.encrypted(edge), publisherApi.secretNames, call),
+      isFault,
+    )
   }
   return await inBatches(sites, async site => ({
     site,

@@ -52,11 +52,14 @@ export function replaceKeys(request: ReplaceKeysRequest): Promise<ReplacedKeys> 
     const team = (await readTeam(chain.rpc, chain.addresses))!
     const server = findRemovedServer(team.people, request.server)
     const invitations = list.invitations.filter(
-      ({ key }) => !team.people.history.some(one => one.kind === 'opened' && one.key === key && one.block > server.block),
+      ({ key }) =>
+        !team.people.history.some(
+          one => one.kind === 'opened' && one.key === key && one.block > server.block,
+        ),
     )
     const details = [
       `This replaces the keys that ${server.name} had. Sites stay online.`,
-      'The edges order a new certificate for each host, and then revoke the old one.',
+      'The edges replace each certificate from an ACME authority, and then revoke the old one.',
       'Each domain that the edges sign gets a new zone-signing key.',
       ...invitations.map(({ id, role }) => `The invitation ${id} (${role}) ends.`),
     ]
@@ -94,9 +97,14 @@ export function findRemovedServer(roster: Roster, typed: string | undefined) {
     // The time of a block is rounded down to a second.
     return { account, block, name: nameOf(roster, account), removedAt: at + 999 }
   })
-  const found = removed.findLast(one => typed === undefined || one.name === typed || one.account === typed.toLowerCase())
+  const found = removed.findLast(
+    one => typed === undefined || one.name === typed || one.account === typed.toLowerCase(),
+  )
   if (found !== undefined) return found
-  const what = typed === undefined ? 'no server was removed' : `${JSON.stringify(typed.slice(0, 80))} names no removed server`
+  const what =
+    typed === undefined
+      ? 'no server was removed'
+      : `${JSON.stringify(typed.slice(0, 80))} names no removed server`
   const names = removed.map(({ name }) => name).join(', ')
   throw new Fault('input/invalid', what, {
     meaning: 'A server that is still a member would get the new keys too.',
@@ -106,7 +114,12 @@ export function findRemovedServer(roster: Roster, typed: string | undefined) {
 
 async function revoke(chain: OpenChain, wallet: Wallet, { id, key }: ListedInvitation): Promise<KeyOutcome> {
   await new Members(chain.reader, chain.addresses).revoke(wallet, key)
-  return { kind: 'invitation', subject: id, state: 'done', text: 'revoked; `inxt network invite` makes a new one' }
+  return {
+    kind: 'invitation',
+    subject: id,
+    state: 'done',
+    text: 'revoked; `inxt network invite` makes a new one',
+  }
 }
 
 /** Adds the kinds of authority that the edges use to `authorities`. */

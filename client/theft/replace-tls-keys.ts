@@ -35,14 +35,26 @@ export async function replaceTlsKeys(ask: AskAllEdges, removalBlock: number): Pr
     if (left < least) [least, idleRounds] = [left, -1]
   }
   const byHost = Map.groupBy(keys, ({ host }) => host)
-  return [...hosts.keys()].sort().map(host => outcomeOf(host, idsOf(hosts.get(host)!), byHost.get(host) ?? []))
+  return [...hosts.keys()]
+    .sort()
+    .map(host => outcomeOf(host, idsOf(hosts.get(host)!), byHost.get(host) ?? []))
 }
 
 function outcomeOf(subject: string, exposed: ReadonlySet<string>, keys: readonly Key[]): KeyOutcome {
   const isInUse = keys.some(key => key.isInUse)
   if (!isInUse && exposed.isSubsetOf(idsOf(keys.filter(({ state }) => state === 'revoked'))))
-    return { kind: 'tls', subject, state: 'done', text: 'no edge uses the old key, and its certificate is revoked' }
+    return {
+      kind: 'tls',
+      subject,
+      state: 'done',
+      text: 'no edge uses the old key, and its certificate is revoked',
+    }
   const what = isInUse ? 'an edge still uses the old key' : 'the old certificate is not revoked yet'
   const failure = keys.find(key => key.failure !== undefined)?.failure
-  return { kind: 'tls', subject, state: 'blocked', text: failure === undefined ? what : `${what}: ${failure}` }
+  return {
+    kind: 'tls',
+    subject,
+    state: 'blocked',
+    text: failure === undefined ? what : `${what}: ${failure}`,
+  }
 }

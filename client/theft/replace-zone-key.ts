@@ -20,7 +20,9 @@ type Request = SignedRequest & Pick<SigningChoices, 'keyPassphrase'>
 
 /** Edges get a zone-signing key when it becomes active. */
 export function isExposed({ keys }: Pick<Keyring, 'keys'>, removedAt: number): boolean {
-  return keys.some(({ role, state, sinceS }) => role === 'zsk' && state === 'active' && 1000 * sinceS <= removedAt)
+  return keys.some(
+    ({ role, state, sinceS }) => role === 'zsk' && state === 'active' && 1000 * sinceS <= removedAt,
+  )
 }
 
 /** Returns infinity if no step is left. */
@@ -29,7 +31,11 @@ export function nextStepAtS({ keys, timing }: Pick<Keyring, 'keys' | 'timing'>):
 }
 
 /** The edges must sign the zone of `log`. Faults as `signDomain`. */
-export async function replaceZoneKey(request: Request, log: ChangeLog, removedAt: number): Promise<KeyOutcome> {
+export async function replaceZoneKey(
+  request: Request,
+  log: ChangeLog,
+  removedAt: number,
+): Promise<KeyOutcome> {
   const { domain } = log.id
   const served = keyOctets(log.settings.signing!.keys)
   const before = await beginRollover(request, domain, served, removedAt)
@@ -41,17 +47,26 @@ export async function replaceZoneKey(request: Request, log: ChangeLog, removedAt
   const nextAtS = Math.min(nextStepAtS(ring), signed?.inheritedUntilS ?? Number.POSITIVE_INFINITY)
   const outcome = { kind: 'zone', subject: domain } as const
   if (Number.isFinite(nextAtS)) {
-    const text = `the rollover waits for caches; run this command again from ${timeText(nextAtS)} on`
+    const text = `the rollover waits for caches; run this command again from ${timeText(60 * Math.ceil(nextAtS / 60))} on`
     return { ...outcome, state: 'waiting', text, nextAt: 1000 * nextAtS }
   }
   if (isExposed(ring, removedAt) || isRolling(ring.keys, 'zsk'))
-    return { ...outcome, state: 'blocked', text: 'an earlier rollover came first; see `inxt domain zone keys`' }
+    return {
+      ...outcome,
+      state: 'blocked',
+      text: 'an earlier rollover came first; see `inxt domain zone keys`',
+    }
   if (signed?.unconfirmed.length)
     return { ...outcome, state: 'blocked', text: 'not every edge has confirmed the last step' }
   return { ...outcome, state: 'done', text: 'the zone has no zone-signing key from before the removal' }
 }
 
-async function beginRollover(request: Request, zone: string, served: readonly Uint8Array[], removedAt: number) {
+async function beginRollover(
+  request: Request,
+  zone: string,
+  served: readonly Uint8Array[],
+  removedAt: number,
+) {
   await using folder = await openKeys({ zone }, passphrasesOf(request))
   const { ring } = folder
   if (ring === undefined || !hasKeysAtHand(folder, served))

@@ -96,7 +96,11 @@ export class ExposedKeys {
   /** Tries to replace an exposed key before another edge gets it. */
   async beforeSharing(host: string): Promise<void> {
     const exposed = [...this.#entries.values()].filter(entry => entry.host === host)
-    await within(realClock, shareWaitMs, Promise.all(exposed.map(entry => this.#parts.manager.replace(entry))))
+    await within(
+      realClock,
+      shareWaitMs,
+      Promise.all(exposed.map(entry => this.#parts.manager.replace(entry))),
+    )
   }
 
   async #mark(removalBlock: number, exposed: ReadonlySet<string>): Promise<void> {

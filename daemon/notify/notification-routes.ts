@@ -12,7 +12,10 @@ export interface NotificationRouteOptions
   readonly notifier: Pick<Notifier, 'survey'>
 }
 
-export function notificationRoutes(options: NotificationRouteOptions, administrators: AdministratorCheck): Routes {
+export function notificationRoutes(
+  options: NotificationRouteOptions,
+  administrators: AdministratorCheck,
+): Routes {
   return {
     ...serve(notificationApi.show, administrators, async () => {
       await options.notices.fetch()

@@ -80,7 +80,10 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
     await running
   })
   return {
-    routes: notificationRoutes({ ...options, notifier }, administratorCheck(parts, notificationsRoot, 'Only administrators see and change the notifications.')),
+    routes: notificationRoutes(
+      { ...options, notifier },
+      administratorCheck(parts, notificationsRoot, 'Only administrators see and change the notifications.'),
+    ),
     toldSubjects: kind =>
       [...notices.told().values()].find(one => one.kind === kind && one.isOpen)?.subjects ?? [],
     start() {

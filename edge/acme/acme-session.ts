@@ -78,7 +78,11 @@ const alreadyRevoked = 'urn:ietf:params:acme:error:alreadyRevoked'
 /** Reason code of RFC 5280 §5.3.1. */
 const keyCompromise = 1
 
-type SignedPost = (url: string, payload: object | '', how?: { key?: KeyObject; kid?: string; accept?: string | undefined }) => Promise<AcmeResponse>
+type SignedPost = (
+  url: string,
+  payload: object | '',
+  how?: { key?: KeyObject; kid?: string; accept?: string | undefined },
+) => Promise<AcmeResponse>
 
 export function createSession(options: SessionOptions): Session {
   const { accountKey, directoryUrl, contact, external, now } = options
@@ -157,7 +161,10 @@ export function createSession(options: SessionOptions): Session {
     async revoke({ chain, key }) {
       const url = await addressIn('revokeCert')
       if (url === undefined) throw new Fault('certificate/refused', `${directoryUrl} offers no revocation`)
-      const payload = { certificate: new X509Certificate(chain).raw.toString('base64url'), reason: keyCompromise }
+      const payload = {
+        certificate: new X509Certificate(chain).raw.toString('base64url'),
+        reason: keyCompromise,
+      }
       const { reply, json } = await postSigned(url, payload, { key: createPrivateKey(key) })
       if (reply.status >= 300 && json['type'] !== alreadyRevoked) throw authorityError(url, reply, json)
     },

@@ -43,10 +43,17 @@ export function chooseView(views: readonly EdgeView[], witnesses: readonly EdgeV
   )
 }
 
-export function disagreement(suffix: string, views: readonly EdgeView[], witnesses: readonly EdgeView[]): Fault {
+export function disagreement(
+  suffix: string,
+  views: readonly EdgeView[],
+  witnesses: readonly EdgeView[],
+): Fault {
   const lines = [...views, ...witnesses].map(view => {
     const source = witnesses.includes(view) ? ', found in DNS,' : ''
     return `${edgeUrls([view.edge])}${source} lists ${addressList(view.edges)}`
   })
-  return new Fault('chain/disputed', [`the servers of ${suffix} disagree on who its edges are`, ...lines].join('\n'))
+  return new Fault(
+    'chain/disputed',
+    [`the servers of ${suffix} disagree on who its edges are`, ...lines].join('\n'),
+  )
 }

@@ -116,8 +116,16 @@ describe('certificates from an authority', skip || {}, () => {
     t.after(() => talk.close())
     const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
     const { directoryUrl } = pebble
-    const session = createSession({ directoryUrl, accountKey, send: talk.request, contact: [], now: Date.now })
-    await assert.rejects(session.revoke({ ...issued, key: await createKey() }), { code: 'certificate/refused' })
+    const session = createSession({
+      directoryUrl,
+      accountKey,
+      send: talk.request,
+      contact: [],
+      now: Date.now,
+    })
+    await assert.rejects(session.revoke({ ...issued, key: await createKey() }), {
+      code: 'certificate/refused',
+    })
     await session.revoke(issued)
     const { Status, Reason } = await pebble.statusOf(new X509Certificate(issued.chain).serialNumber)
     assert.deepEqual([Status, Reason], ['Revoked', 1])

@@ -95,7 +95,17 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
     (await ran('curl', ['-sS', '--cacert', certificate.file, `https://127.0.0.1:${manage}${path}`])).stdout
   const root = () => read('/roots/0')
   const statusOf = async (serial: string) => JSON.parse(await read(`/cert-status-by-serial/${serial}`))
-  return { directoryUrl, authorities: certificate.text, own, httpPort, tlsPort, dnsPort, root, statusOf, stop }
+  return {
+    directoryUrl,
+    authorities: certificate.text,
+    own,
+    httpPort,
+    tlsPort,
+    dnsPort,
+    root,
+    statusOf,
+    stop,
+  }
 }
 
 /** Pebble follows no delegation itself. Returns the port of the relay. */

@@ -91,9 +91,12 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
-      Object.entries({ ...faults, ...serverEvents, ...(options.variesThreads && threadEvents), ...(options.hasThefts && theftEvents) }).filter(
-        ([name]) => only.test(name),
-      ),
+      Object.entries({
+        ...faults,
+        ...serverEvents,
+        ...(options.variesThreads && threadEvents),
+        ...(options.hasThefts && theftEvents),
+      }).filter(([name]) => only.test(name)),
     ),
     writeLog,
     report(violation) {

@@ -112,7 +112,10 @@ export class Soak {
   async shell<T>(host: Host, line: string, expected?: RegExp): Promise<Outcome<T>> {
     const [startedAt, { boots }] = [performance.now(), host]
     const shown = line
-      .replace(/inxt1_\S+|(INXT_KEY|NODE_EXTRA_CA_CERTS)=\S+ |0x[0-9a-f]{64}| --set \S+| --json|XDG_CONFIG_HOME=~./g, '')
+      .replace(
+        /inxt1_\S+|(INXT_KEY|NODE_EXTRA_CA_CERTS)=\S+ |0x[0-9a-f]{64}| --set \S+| --json|XDG_CONFIG_HOME=~./g,
+        '',
+      )
       .slice(0, 150)
     const ran = await host.run(line).catch(({ message }: Error) => {
       if (host.isOn && host.boots === boots) throw new Violation(3, `\`${shown}\` did not end: ${message}`)
@@ -132,7 +135,9 @@ export class Soak {
   as<T>(actor: Actor, words: string, { input = '', expected }: CommandOptions = {}): Promise<Outcome<T>> {
     const home = `XDG_CONFIG_HOME=~/${actor.name}`
     // A token whose edges are all gone finds the network at https://SUFFIX/.
-    const key = isKey(actor) ? ` NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem INXT_KEY=${actor.token} KEY=${actor.name}` : ''
+    const key = isKey(actor)
+      ? ` NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem INXT_KEY=${actor.token} KEY=${actor.name}`
+      : ''
     const line = `${input && `printf "${input}" | `}${home}${key} inxt ${words} --json`
     return this.shell(this.network.laptop, line, expected)
   }

@@ -28,13 +28,16 @@ export const theftEvents: Steps = {
     const certificate = await certificateAt(stolen, site)
     const setRoutes = (verb: 'add' | 'del'): void => {
       const [program, ...words] = network.bed.inside(stolen.machine)
-      for (const { address } of others) execFileSync(program!, [...words, 'ip', 'route', verb, 'unreachable', address])
+      for (const { address } of others)
+        execFileSync(program!, [...words, 'ip', 'route', verb, 'unreachable', address])
     }
     soak.log(`${stolen} is stolen`)
     const end = soak.troubles.begin({ ...away(stolen), isCutOff: true })
     setRoutes('add')
     if (stolen === network.sequencer) await takeOver(soak, others[0]!)
-    await soak.insist(() => soak.on(network.sequencer, `network remove ${stolen.address} --yes --discard-copies`))
+    await soak.insist(() =>
+      soak.on(network.sequencer, `network remove ${stolen.address} --yes --discard-copies`),
+    )
     network.edges = others
     await updateDelegations(soak)
     await removeOthers(soak, stolen)
@@ -53,7 +56,8 @@ export const theftEvents: Steps = {
 async function removeOthers(soak: Soak, stolen: Host): Promise<void> {
   const addresses = soak.network.edges.map(({ address }) => address)
   await soak.insist(() => soak.on(stolen, `network take-over --without ${addresses}`))
-  for (const address of addresses) await soak.on(stolen, `network remove ${address} --yes --discard-copies`, /./)
+  for (const address of addresses)
+    await soak.on(stolen, `network remove ${address} --yes --discard-copies`, /./)
 }
 
 async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise<void> {
@@ -63,7 +67,9 @@ async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise
   const set = async (actor: (typeof actors)[number]) => {
     const input = soak.unique('secret')
     const options = { input, expected: /disagree/ }
-    const outcome = await secret.change(input, () => soak.as(actor, `secret set A ${site.name} --yes`, options))
+    const outcome = await secret.change(input, () =>
+      soak.as(actor, `secret set A ${site.name} --yes`, options),
+    )
     if ((await secret.read(stolen.address)) === input)
       throw new Violation(13, `${actor.name} gave a secret to ${stolen} after its removal`)
     return outcome
@@ -71,7 +77,8 @@ async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise
   for (const actor of actors) await set(actor)
   const { address } = network.sequencer
   const { rpc } = await callEdge({ address, httpPort: 80 }, chainApi.profile)
-  for (const member of team.active) await soak.insist(() => soak.as(member, `network add '${rpc.split(',')[0]}'`))
+  for (const member of team.active)
+    await soak.insist(() => soak.as(member, `network add '${rpc.split(',')[0]}'`))
   await soak.insist(() => set(team.administrators[0]!))
 }
 

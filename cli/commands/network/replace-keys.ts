@@ -23,9 +23,12 @@ export async function networkReplaceKeys(
   const { line, paint } = createTerminal()
   line()
   for (const { kind, subject, state, text } of result.outcomes)
-    line(`  ${paint(styles[state], state.padEnd(7))}  ${printableText(`${titles[kind]} ${subject}: ${text}`)}`)
+    line(
+      `  ${paint(styles[state], state.padEnd(7))}  ${printableText(`${titles[kind]} ${subject}: ${text}`)}`,
+    )
   if (result.outcomes.length === 0) line('  The network has no keys that it can replace by itself.')
-  if (open.length > 0) line(`\n  Not finished: ${counted(open.length, 'replacement')}. Run the command again to continue.`)
+  if (open.length > 0)
+    line(`\n  Not finished: ${counted(open.length, 'replacement')}. Run the command again to continue.`)
   line('\n  These steps are left to you, unless you have taken them already:\n')
   for (const [i, task] of result.tasks.entries()) line(`  ${`${i + 1}`.padStart(2)}. ${printableText(task)}`)
   line()

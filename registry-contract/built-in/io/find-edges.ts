@@ -68,12 +68,19 @@ export async function findEdges(search: Search): Promise<ChainPeer[]> {
 }
 
 /** Returns what a server says of itself. An edge lists itself first. */
-export async function greet(place: Place, signal?: AbortSignal): Promise<{ peer: ChainPeer; addresses: Addresses }> {
+export async function greet(
+  place: Place,
+  signal?: AbortSignal,
+): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
   const limit = AbortSignal.timeout(handshakeMs)
   // An edge of 0.4.0 shows no key, and is greeted over plain HTTP.
   const peerKey = await keyAt(place, signal ? AbortSignal.any([signal, limit]) : limit)
-  const { result, edges } = await callEdge({ ...place, peerKey }, chainApi.rpc, { body, timeoutMs: answerMs, ...(signal && { signal }) })
+  const { result, edges } = await callEdge({ ...place, peerKey }, chainApi.rpc, {
+    body,
+    timeoutMs: answerMs,
+    ...(signal && { signal }),
+  })
   const peer = { ...place, peerKey: peerKey ?? parseEdgeUrls(edges)[0]!.peerKey }
   return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
 }

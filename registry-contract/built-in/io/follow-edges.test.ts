@@ -17,10 +17,13 @@ async function startEdge(t: TestContext, address = '127.0.0.1', port = 0) {
   const says = { height: 1, edges: [] as ChainPeer[], addresses: {} }
   const server = createPinnedServer(async (request, response) => {
     const body = (await json(request)) as RpcRequest
-    const answer = { result: body.method === 'inxt_addresses' ? says.addresses : `0x${says.height.toString(16)}` }
+    const answer = {
+      result: body.method === 'inxt_addresses' ? says.addresses : `0x${says.height.toString(16)}`,
+    }
     const edges = edgeUrls(says.edges)
     const signature = signText(privateKey, 'rpc', rpcText(body, answer, edges))
-    if (edges !== '') response.end(JSON.stringify({ jsonrpc: '2.0', id: body.id, ...answer, edges, signature }))
+    if (edges !== '')
+      response.end(JSON.stringify({ jsonrpc: '2.0', id: body.id, ...answer, edges, signature }))
   }, privateKey)
   await once(server.listen(port, address), 'listening')
   t.after(() => server.close().closeAllConnections())
@@ -36,7 +39,12 @@ const rows: [what: string, known: string, says: Record<string, string>, followed
   ['edges that agree keep their order', 'ba', { a: '1ab', b: '1ba' }, 'ba'],
   ['a removed edge refers to the others', 'a', { a: '2b', b: '2b' }, 'b'],
   ['an edge that has missed its removal is left', 'a', { a: '1ab', b: '2b' }, 'b'],
-  ['an edge that has missed the removal of another is not asked first', 'cab', { a: '1abc', b: '2bc', c: '1cab' }, 'bc'],
+  [
+    'an edge that has missed the removal of another is not asked first',
+    'cab',
+    { a: '1abc', b: '2bc', c: '1cab' },
+    'bc',
+  ],
   ['an edge that has missed a new one stops nothing', 'abc', { a: '1ab', b: '2bac', c: '2cab' }, 'bac'],
   ['two edges that have removed each other stop a command', 'ab', { a: '9a', b: '2b' }, undefined],
   ['a removed edge cannot outvote with edges of its own', 'ab', { a: '9ac', b: '2b', c: '9ca' }, undefined],

@@ -64,7 +64,10 @@ export async function followEdges(following: Following): Promise<string | undefi
 }
 
 /** Renews an earlier result, for a program that keeps its network open. Other URLs are returned as they are. */
-export async function followAgain({ suffix, chainId }: Pick<Following, 'suffix' | 'chainId'>, urls: string): Promise<string> {
+export async function followAgain(
+  { suffix, chainId }: Pick<Following, 'suffix' | 'chainId'>,
+  urls: string,
+): Promise<string> {
   const last = results.get(urls)
   if (last === undefined || isFresh(last)) return last?.urls ?? urls
   const present = (await followEdges({ suffix, chainId, known: parseEdgeUrls(last.urls) })) ?? last.urls
