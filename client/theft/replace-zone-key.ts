@@ -47,7 +47,7 @@ export async function replaceZoneKey(
   const nextAtS = Math.min(nextStepAtS(ring), signed?.inheritedUntilS ?? Number.POSITIVE_INFINITY)
   const outcome = { kind: 'zone', subject: domain } as const
   if (Number.isFinite(nextAtS)) {
-    const text = `the rollover waits for caches; run this command again from ${timeText(60 * Math.ceil(nextAtS / 60))} on`
+    const text = `caches must expire; run this command again from ${timeText(60 * Math.ceil(nextAtS / 60))} on`
     return { ...outcome, state: 'waiting', text, nextAt: 1000 * nextAtS }
   }
   if (isExposed(ring, removedAt) || isRolling(ring.keys, 'zsk'))
