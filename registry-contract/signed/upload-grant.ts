@@ -63,6 +63,7 @@ const titlesOfWords = new Map<string, Title>([
   [secretsRoot, 'INXT secret names'],
   [valuesRoot, 'INXT stored values'],
   [keyUseRoot, 'INXT use of keys'],
+  [activityRoot, 'INXT history'],
   [versionsRoot, 'INXT read versions'],
   [notificationsRoot, 'INXT notifications'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
@@ -112,7 +113,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   const { name, root, untilAt, holder, signature } = grant
   const isForAll =
     name === allSites &&
-    [statisticsRoot, keyUseRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
+    [statisticsRoot, keyUseRoot, activityRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
