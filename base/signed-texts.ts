@@ -32,6 +32,7 @@ export type Title =
   | 'INXT trial'
   | 'INXT upload'
   | 'INXT use of keys'
+  | 'INXT history'
   | 'INXT values'
   | 'INXT: show the settings for a new edge'
 

@@ -58,6 +58,7 @@ test('signed texts keep their bytes', async () => {
     [grant('functionlogs'), 'INXT logs\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('secretnames'), 'INXT secret names\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('storedvalues'), 'INXT stored values\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
+    [grant('siteactivity'), 'INXT history\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('lastkeyuses'), 'INXT use of keys\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('readversions'), 'INXT read versions\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('notifications'), 'INXT notifications\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
