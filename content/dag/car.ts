@@ -99,8 +99,9 @@ async function* sections(
       if (next.done) return
       if (count > blocksMax) throw new Fault('bytes/too-large', `a CAR of more than ${blocksMax} blocks`)
       const { cid, bytes } = next.value
-      // A copy: the bytes are a view of a larger buffer, which a cache would keep in memory.
-      yield verifiedBlock(supportedCid(cid), bytes.slice())
+      // The bytes are a view of a buffer that a cache would keep in memory, so a small part of one is copied.
+      const isMost = bytes.length >= 0.75 * bytes.buffer.byteLength
+      yield verifiedBlock(supportedCid(cid), isMost ? bytes : bytes.slice())
     }
   } finally {
     // The library never closes its source, such as a socket.

@@ -39,16 +39,22 @@ const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
   }
 }
 
+const bufferOf = (sizeBytes: number): Uint8Array => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer)
+
+/** Returns false without the add-on, or if the file has another version. */
+async function readVersion(bytes: Uint8Array, path: string, version: FileVersion): Promise<boolean> {
+  // The add-on opens, reads and closes in one task, so a thread that crashes meanwhile leaks no descriptor.
+  const parts = fileArguments([{ path, start: 0, end: bytes.length, version }])
+  return bytes.length > 0 && (await nativeTcp()?.readFiles(bytes, ...parts))?.[0] === bytes.length
+}
+
 /** Returns the version of the file after the read, or undefined if the file is too short. */
 async function readInto(
   bytes: Uint8Array,
   path: string,
   version: FileVersion,
 ): Promise<FileVersion | undefined> {
-  // The add-on opens, reads and closes in one task, so a thread that crashes meanwhile leaks no descriptor.
-  const parts = fileArguments([{ path, start: 0, end: bytes.length, version }])
-  if (bytes.length > 0 && (await nativeTcp()?.readFiles(bytes, ...parts))?.[0] === bytes.length)
-    return version
+  if (await readVersion(bytes, path, version)) return version
   // Only Node.js reports why a read fails.
   await using file = await open(path, flags)
   for (let at = 0; at < bytes.length; ) {
@@ -103,9 +109,14 @@ export class BlockFileReader {
   async #readInPool(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
     const readAt = Date.now()
     try {
+      const known = nativeTcp() && this.#verified.get(key)
+      if (known !== undefined) {
+        const bytes = bufferOf(known.sizeBytes)
+        if (await readVersion(bytes, path, known)) return bytes
+      }
       const stats = await stat(path)
       if (!stats.isFile() || stats.size > blockBytesMax) return 'lost'
-      const bytes = new Uint8Array(Buffer.allocUnsafeSlow(stats.size).buffer)
+      const bytes = bufferOf(stats.size)
       const version = await readInto(bytes, path, versionOf(stats))
       return version && this.#isIntact(key, bytes, version, this.#verified.get(key), readAt) ? bytes : 'lost'
     } catch (cause) {
