@@ -4,7 +4,7 @@ import { utf8 } from '../../base/bytes.ts'
 import type { Content, Sites } from '../dependencies.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 
-test('a preview sends secrets only where the live version sends them, and an isolated one reaches no origin', async t => {
+test('a preview sends secrets only where the live version sends them, and an isolated one nowhere', async t => {
   const own = await startOrigin(t, (_, to) => to.end())
   const foreign = await startOrigin(t, (_, to) => to.end())
   const secretHeaders = { 'X-Key': 'KEY' }

@@ -2,7 +2,7 @@
 //
 //     npm run bench -- distant-copy
 //
-// It needs root for the test bed, whose relay delays every packet. The time includes the handshakes and TCP's slow start.
+// It needs root for the test bed, whose relay delays every packet. The time includes handshakes and slow start.
 
 import { randomBytes } from 'node:crypto'
 import { openTestbed } from '../../test/bed/testbed.ts'

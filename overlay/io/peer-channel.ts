@@ -39,7 +39,7 @@ export interface ChannelService {
 
 interface StreamOptions {
   readonly timeoutMs?: number | undefined
-  /** Prefers a TLS connection. Only for protocols that mark the end of their data, since a break may look like an end. */
+  /** Prefers a TLS connection. Only for protocols that mark the end of their data: a break may look like an end. */
   readonly isBulk?: boolean | undefined
 }
 

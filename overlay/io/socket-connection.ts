@@ -25,7 +25,7 @@ export class SocketConnection extends AbstractMultiaddrConnection {
       .resume()
   }
 
-  /** Joins the parts: Noise passes the length and the ciphertext separately, and two packets wake the receiver twice. */
+  /** Joins the parts: Noise passes length and ciphertext separately, and two packets wake the receiver twice. */
   sendData(data: { subarray(): Uint8Array }): SendResult {
     const bytes = data.subarray()
     return { sentBytes: bytes.length, canSendMore: this.#socket.write(bytes) }

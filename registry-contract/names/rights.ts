@@ -124,7 +124,7 @@ export function belongTogether(
   return first.owner === second.owner || awaitsTurn(first, second) || awaitsTurn(second, first)
 }
 
-/** Returns "ada" for a member, "ada (0x1f2e3d4c5b6a)" for one with a namesake, "the key ci" for a key, or the address. */
+/** Returns "ada" for a member, "ada (0x1f2e3d4c5b6a)" for namesakes, "the key ci" for a key, or the address. */
 export function nameOf(roster: Roster | undefined, account: string): string {
   const [member, key] = [roster?.member(account), roster?.key(account)]
   if (member?.name)
