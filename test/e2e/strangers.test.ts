@@ -272,7 +272,7 @@ describe('a stranger at a private network', () => {
       assert.match(JSON.stringify(await network.json('ada', line)), new RegExp(marker), line)
       const { stdout, stderr } = await network.run('eve', `${line} --network ${network.suffix}`)
       assert.doesNotMatch(stdout + stderr, new RegExp(marker))
-      assert.match(stdout + stderr, /needs a key of the network/)
+      assert.match(stdout + stderr, line.startsWith('diff') ? /only to their team/ : /needs a key/)
     }
     assert.match((await network.run('ada', 'publish open closed --yes')).stderr, /^password .*\/staging/m)
     await network.json('ada', 'publish open closed --weaken-protection')
