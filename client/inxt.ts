@@ -158,6 +158,7 @@ const deployKeys = () => import('./keys/deploy-keys.ts')
 export const listDeployKeys = lazy(deployKeys, 'listDeployKeys')
 export const createDeployKey = lazy(deployKeys, 'createDeployKey')
 export const revokeDeployKey = lazy(deployKeys, 'revokeDeployKey')
+export type { AppliedChange } from './await-access-change.ts'
 export type { DeployKey, DeployKeyRequest, NewDeployKey, RevokedDeployKey } from './keys/deploy-keys.ts'
 export type { KeyRequest, KeysRequest } from './keys/key-requests.ts'
 export type { KeyFilter, KeyList } from './keys/list-keys.ts'

@@ -135,8 +135,9 @@ export class KeyCheck {
     }
     if (invitation !== undefined) {
       if (!invitation.isEnded && (await isOpenInvitation(account))) return undefined
+      const maker = nameOf(roster, invitation.by)
       const what = invitation.isEnded
-        ? `the invitation has ended, because ${nameOf(roster, invitation.by)} was removed or lost the role of administrator`
+        ? `the invitation has ended, because ${maker} was removed or lost the role of administrator`
         : 'The invitation has expired, is used up, or was revoked.'
       return { what, hint: hints.invitation }
     }

@@ -33,7 +33,8 @@ curl http://192.0.2.1/inxt/status
 ${callerRows.join('\n')}
 
 A grant is sent as \`Authorization: INXT …\`. \`registry-contract/signed/upload-grant.ts\` defines its form.
-Where a private network requires a key, the header \`inxt-proof\` proves it ([decision 76](../decisions/0076-reading-a-private-network-needs-a-key.md)).
+Where a private network requires a key, the header \`inxt-proof\` proves it
+([decision 76](../decisions/0076-reading-a-private-network-needs-a-key.md)).
 
 | route | caller |
 |---|---|

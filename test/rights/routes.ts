@@ -1,5 +1,5 @@
-// Who may call the routes that name no action, in a private network that requires keys. The table is written by hand, so
-// that no new route is public by accident.
+// Who may call the routes that name no action, in a private network that requires keys. The table is written by hand,
+// so that no new route is public by accident.
 
 import { notificationsRoot, tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
 
