@@ -61,6 +61,7 @@ export function strangersStatus(whole: EdgeStatus): EdgeStatus {
   return {
     ...status,
     isWithheld: true,
+    backup: undefined,
     problems: status.problems?.map(withoutNames),
     refused: [],
     content: { ...status.content, holds: [] },
