@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { Problems } from './problems.ts'
-import { isThisMachine, publicStatus } from './public-status.ts'
+import { isThisMachine, publicStatus, strangersStatus } from './public-status.ts'
 
 test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
   const problems = new Problems(silentLog)
@@ -32,4 +32,19 @@ test('only the addresses of the server count as its own', () => {
     clients.filter(client => isThisMachine(client, ['192.0.2.1'])),
     clients.slice(0, 3),
   )
+})
+
+test('the status for a caller without a key names no site, zone or version', () => {
+  const whole = {
+    chain: {},
+    problems: [{ kind: 'damage', what: 'secret.test is damaged', hint: 'secret', subjects: ['secret.test'] }],
+    expiringNames: { soonest: [{ label: 'secret' }] },
+    refused: [{ of: 'secret' }],
+    content: { holds: ['secret'] },
+    domains: { problems: [{ domain: 'secret.test' }] },
+    zones: { problems: [{ site: 'secret' }] },
+    certificates: { letters: [{ host: 'secret.test' }], problems: [{ host: 'secret.test' }] },
+    counts: { 'dns.zone.secret.test.': 1 },
+  }
+  assert.doesNotMatch(JSON.stringify(strangersStatus(whole as unknown as EdgeStatus)), /secret/)
 })

@@ -64,6 +64,8 @@ export function strangersStatus(whole: EdgeStatus): EdgeStatus {
     backup: undefined,
     problems: status.problems?.map(withoutNames),
     refused: [],
+    // Some counters are named after zones.
+    counts: {},
     content: { ...status.content, holds: [] },
     domains: { ...status.domains, problems: [] },
     zones: { ...status.zones, problems: [] },
