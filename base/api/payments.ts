@@ -84,7 +84,6 @@ export const paymentApi = defineRoutes({
     summary:
       'Returns the signed prices of this edge, or the reports of all edges while a network takes vouchers.',
     caller: 'page',
-    needsKey: true,
     rate: { perS: 10, burst: 100 },
     query: v.object({
       from: about(second, 'The period begins at this time or later, in seconds since 1970.'),
@@ -102,7 +101,6 @@ export const paymentApi = defineRoutes({
     summary:
       'Delivers reports. Once the contract of release 0.2.0 is replaced, the edge keeps only their prices.',
     caller: 'anybody',
-    needsKey: true,
     refusal: 'payment/refused',
     rate: { perS: 20, burst: 200 },
     bytesMax: 8 * 1024 * 1024,

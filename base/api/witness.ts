@@ -43,7 +43,6 @@ export const witnessApi = defineRoutes({
     path: '/inxt/witness/digests',
     summary: 'Returns a digest for each of the 256 buckets of names.',
     caller: 'anybody',
-    needsKey: true,
     rate: { perS: 5, burst: 50 },
     response: v.object({ digests: v.pipe(v.array(digest), v.length(bucketCount)) }),
   },
@@ -52,7 +51,6 @@ export const witnessApi = defineRoutes({
     path: '/inxt/witness/names',
     summary: 'Lists the names of a bucket, each with a digest of its record.',
     caller: 'anybody',
-    needsKey: true,
     rate: { perS: 20, burst: 100 },
     query: v.object({ bucket: v.pipe(numberParameter(0, bucketCount - 1), v.integer()) }),
     response: v.object({

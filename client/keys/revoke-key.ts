@@ -92,15 +92,20 @@ async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome
   const labels = (await readLabels()).filter(label =>
     keys.some(({ sites }) => sites === 'all' || sites.includes(label)),
   )
+  const [accounts, scopes] = [keys.map(key => key.account), keys.flatMap(key => key.scopes)]
+  const canPin = scopes.includes('pin')
+  const readLeft = async () => {
+    const suspects = canPin
+      ? labels
+      : await publishedSites(session, accounts, scopes.includes('publish') ? labels : [])
+    return leftBehind(session.chain, accounts, suspects, canPin)
+  }
+  // A key that has revoked itself may no longer read a private network.
+  const before = accounts.includes(session.wallet.address.toLowerCase()) ? await readLeft() : undefined
   let sent: Outcome = { isChanged: false }
   for (const { account } of keys.filter(({ isRevoked }) => !isRevoked))
     sent = await sendChange(session, `revoke the key ${name}`, callFor({ kind: 'revoked', account }))
-  const [accounts, scopes] = [keys.map(key => key.account), keys.flatMap(key => key.scopes)]
-  const canPin = scopes.includes('pin')
-  const suspects = canPin
-    ? labels
-    : await publishedSites(session, accounts, scopes.includes('publish') ? labels : [])
-  return { ...sent, ...(await leftBehind(session.chain, accounts, suspects, canPin)) }
+  return { ...sent, ...(before ?? (await readLeft())) }
 }
 
 /** A private network rules out most sites in one request. Elsewhere, and after a failure, all remain. */

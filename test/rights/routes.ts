@@ -6,9 +6,8 @@ import { notificationsRoot, tlsKeysRoot } from '../../registry-contract/signed/u
 const paths = (text: string): string[] => text.trim().split(/\s+/)
 
 export const keyedPaths = paths(`
-  /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values /inxt/usage-reports
-  /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes
-  /inxt/witness/digests /inxt/witness/names`)
+  /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
+  /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes`)
 
 /** Paths with the purpose of their grant. */
 export const administratorPaths: Readonly<Record<string, string>> = {
@@ -18,19 +17,21 @@ export const administratorPaths: Readonly<Record<string, string>> = {
 
 export const otherPaths = {
   'the answer depends on the key': paths(`
-    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/statement`),
+    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses`),
   'only for edges': paths(`
     /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
     /inxt/chain/repair`),
   'the request has a signature or a secret': paths(`
-    /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders /inxt/vouchers
+    /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
     /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket>`),
   'public, about the edges': paths(`
-    /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned /inxt/witness
+    /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
     /v1/machines /routing/v1/peers/<id>`),
   'public, about a name or a hash that the caller knows': paths(`
     /inxt/dns /inxt/probe /inxt/why /inxt/receipts/<name> /inxt/following/<name> /inxt/domains/<domain>/delegation
     /v1/apps/<name> /inxt/apps/<name> /inxt/apps/<name>/volumes/<hash> /v1/services/<domain>
     /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>`),
+  'only in open networks': paths(`
+    /inxt/statement /inxt/usage-reports /inxt/vouchers /inxt/witness /inxt/witness/digests /inxt/witness/names`),
   'public if the operator announces sites to indexers': ['/ipni/v1/ad/<cid>'],
 }
