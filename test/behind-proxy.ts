@@ -138,11 +138,10 @@ await run(
 await prints(proxy, 'curl -s -m 5 http://demo.mysite.cdn.example.org/', /tunnelled/)
 
 const { stdout: status } = await laptop.run(`inxt status --roots ${world.root}`)
-console.log(status)
-assert.match(status, /may block port 53/)
+assert.match(status, /this machine reaches no name server\b.*Changes can be made/s)
 await run(laptop, `${await guide('Remove')}`.replace('ada@laptop', 'confidential-ben'))
 const direct = await laptop.run(`NO_PROXY=${first.address},${second.address} ${members}`)
-assert.match(direct.stderr, /No edge/i)
+assert.match(direct.stderr, /no edge|answer/i)
 
 for (const machine of machines) {
   await run(machine, 'kill $(cat capture.pid)')

@@ -11,7 +11,7 @@ export async function serveRoutes(
   routes: Routes,
   at: { readonly address: string; readonly port: number; readonly identity: KeyObject },
   stack: AsyncDisposableStack,
-): Promise<void> {
+): Promise<number> {
   const [meter, sites] = [createMeter(), { find: () => 'unknown' as const }]
   const ingress = createIngress({
     suffixes: ['inxt'],
@@ -23,4 +23,5 @@ export async function serveRoutes(
   })
   const server = await serveHttp({ ...at, ingress, log: silentLog, meter })
   stack.defer(() => server.close(0))
+  return server.port
 }
