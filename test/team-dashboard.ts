@@ -131,13 +131,12 @@ for (const count of [1, 3])
 
     async function expectOutside(stranger: Page): Promise<void> {
       await stranger.getByRole('heading', { name: 'Sign in to cdn.test' }).waitFor()
-      for (const path of 'network why site?name=shop sites site-page publications domain account visitor local-wallet'.split(
-        ' ',
-      ))
+      const reads =
+        'network why site?name=shop sites site-page publications domain account visitor local-wallet'
+      for (const path of reads.split(' '))
         assert.match(await ask(stranger, `/${path}`), /^403 .*wallet\/refused/, path)
-      for (const path of 'sign-in/local sign-in/member folder plan wallet do/join do/site do/operation'.split(
-        ' ',
-      ))
+      const changes = 'sign-in/local sign-in/member folder plan wallet do/join do/site do/operation'
+      for (const path of changes.split(' '))
         assert.match(await ask(stranger, `/${path}`, {}), /^403 .*wallet\/refused/, path)
     }
 

@@ -18,7 +18,7 @@ function edge(peer: string, isOn = true) {
       listen: (_, service) => void services.set(peer, service),
       async connect(other) {
         if (!services.has(other)) throw new Fault('net/unreachable', 'no such edge')
-        const [near, far] = duplexPair().map(side => Object.assign(side, { setTimeout() {} }))
+        const [near, far] = duplexPair().map(side => Object.assign(side, { setTimeout: () => side }))
         services.get(other)!.accept({ peer, address: '192.0.2.1' }, '')(far as never)
         return near!
       },
