@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { test } from 'node:test'
 import { hostingApi } from '../base/api/hosting.ts'
 import { targetOf } from '../base/api/route.ts'
@@ -46,7 +47,7 @@ test('a ticket opens one session over pinned TLS, and only for its holder', asyn
   const sent = Array.from({ length: 64 }, () => randomBytes(32_768))
   for (const bytes of sent) stream.write(encodeFrame(kinds.input, bytes))
   stream.write(encodeFrame(kinds.inputEnd))
-  const frames = await Array.fromAsync(readFrames(stream))
+  const frames = await Readable.from(readFrames(stream)).toArray()
   assert.deepEqual([...frames.pop()![1]], [7])
   assert.ok(Buffer.concat(frames.map(([, bytes]) => bytes)).equals(Buffer.concat(sent)))
   await assert.rejects(open(edge), /ticket is unknown/)
