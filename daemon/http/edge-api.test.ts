@@ -18,6 +18,7 @@ import type { Blocks } from '../../content/store/get-block.ts'
 import { createMemoryStore } from '../../content/store/memory-store.ts'
 import type { TestRequest } from '../../edge/testing-routes.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
+import { Roster } from '../../registry-contract/names/roster.ts'
 import { encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { accessFor } from '../chain/testing-access.ts'
 import { createRoutes } from './edge-api.ts'
@@ -34,7 +35,7 @@ const nothing = new Set<string>()
 const statusMs = 10
 
 /** One edge, whose clock stands at `at`, and what others hold. */
-function openEdge(bytesMax = 1_000_000) {
+function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegate])) {
   const store = createMemoryStore({ bytesMax })
   const elsewhere = new Map<string, Block>()
   let fetchedBytes = 0
@@ -93,7 +94,7 @@ function openEdge(bytesMax = 1_000_000) {
     siteBytesMax,
     uploadTtlMs: graceMs,
     blocks: store as unknown as Blocks,
-    access: accessFor(() => [owner, delegate]),
+    access,
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     isStranger: async () => false,
     seesDetails: () => true,
@@ -337,4 +338,37 @@ test('an upload keeps few blocks waiting for a slow disk, and reports a write th
   assert.deepEqual([writing, most], [0, 256])
   slow.mock.mockImplementationOnce(() => Promise.reject(new Fault('store/full', 'no space')))
   await assert.rejects(upload(), { code: 'store/full' })
+})
+
+test('a key for previews cannot add a stored block to a version by naming it', async () => {
+  const key = Wallet.createRandom()
+  const [by, account] = [owner.address.toLowerCase(), key.address.toLowerCase()]
+  const roster = new Roster([
+    { block: 0, kind: 'joined', account: by, name: 'ada', isEdge: true },
+    {
+      block: 1,
+      kind: 'changed',
+      by,
+      change: {
+        kind: 'key',
+        account,
+        name: 'ci',
+        scopes: ['publish-previews'],
+        sites: ['blog'],
+        domains: [],
+      },
+    },
+  ])
+  const team = () => ({ isRemoved: () => false, rosterOf: () => roster })
+  const edge = openEdge(
+    undefined,
+    accessFor(() => [owner], { team }),
+  )
+  const secret = blockOf(rawCodec, utf8('salaries'))
+  await edge.store.put(secret)
+  const [{ root }, body] = [await site(1, 1), utf8(JSON.stringify({ cids: [formatCid(secret.cid)] }))]
+  assert.deepEqual(await edge.post(publisherApi.missing, 'blog', root, body, key), { missing: [] })
+  assert.equal(edge.pinned(), 0)
+  await edge.post(publisherApi.missing, 'blog', root, body)
+  assert.ok(edge.pinned() > 0)
 })

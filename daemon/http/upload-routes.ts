@@ -69,14 +69,17 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   /** Uploads that a nearly full store took without pins. Their later blocks may have evicted the earlier ones. */
   const unpinned = new LRUCache<string, true>({ max: unpinnedUploadsMax })
 
-  const missing = serve(publisherApi.missing, granted, async ({ caller: { grant }, body }) => {
+  const missing = serve(publisherApi.missing, granted, async ({ caller: { grant, account }, body }) => {
     const root = parseCid(grant.root)
+    // Whoever may read a root may read the blocks pinned for it, and a key for previews could name any block here.
+    const mayPin = await options.access.require(account, 'publish', grant.name).catch(withoutFault)
     const absent: string[] = []
     for (const text of body.cids) {
       await inSlice()
       const cid = parseCid(text)
       const sizeBytes = await store.sizeBytes(cid)
       if (sizeBytes === undefined) absent.push(formatCid(cid))
+      if (mayPin === undefined) continue
       // Above the quota a block is not pinned. It stays while nothing else needs the space.
       if (!quota.hasRoom(grant.name, grant.root, sizeBytes ?? Number.POSITIVE_INFINITY, steadyNow())) continue
       const { pinnedBytes } = store.usage()
