@@ -55,9 +55,10 @@ export function versionHosts(
 /** Another version reaches the same origin with the same secrets, so it must not be a way around a newer rule. */
 export function currentAccessRules(sites: Sites, ruleCache: RuleCache, access: IngressStep): IngressStep {
   return (context, next) => {
-    const { label, root } = required(context, 'site')
+    const { label, root, isPreview } = required(context, 'site')
     const current = sites.find(label)
-    if (typeof current === 'string' || current.root === root) return next(context)
+    // An isolated preview skips its own rules, even if it has the same files as the live version.
+    if (typeof current === 'string' || (current.root === root && !isPreview)) return next(context)
     const rules = ruleCache.cached(current.root) ?? ruleCache.load(current.root, context.request.signal)
     const target = withoutEmptySegments(required(context, 'target'))
     // The version's own rules may need the password too, which `access` removes.
