@@ -1,7 +1,8 @@
 // Keeps a preview from showing the protected files of another site.
 //
 // A version may link to any stored block. The roots of all sites are on the chain, while the other blocks of a
-// protected version are known only to those who can read it. So it is enough to look for roots.
+// protected version are known only to those who can read it. So the check looks for roots. It misses those of versions
+// that are no longer kept, whose blocks may still be stored.
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
