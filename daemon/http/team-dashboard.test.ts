@@ -31,7 +31,7 @@ function edge(peer: string, isOn = true) {
 
 const [first, , off] = [edge('first')!, edge('second'), edge('off', false)]
 
-async function post(headers: Record<string, string>, target = '/wallet') {
+async function post(headers: Record<string, string>, target = '/wallet', more = {}) {
   const { status, fields, body } = await first({
     method: 'POST',
     target,
@@ -42,6 +42,7 @@ async function post(headers: Record<string, string>, target = '/wallet') {
     fields: Object.entries({ host: 'cdn.test', ...headers }),
     body: Readable.from([Buffer.from('"text"')]),
     signal: new AbortController().signal,
+    ...more,
   })
   const bytes = body instanceof Uint8Array ? body : await collect(body!, 1000)
   return { status, home: fieldValue(fields, homeEdgeField), ...JSON.parse(`${Buffer.from(bytes)}`) }
@@ -73,4 +74,22 @@ test('requests of the pages of sites are refused', async () => {
 test('one client cannot flood the sign-in', async () => {
   const answers = await Promise.all(Array.from({ length: 300 }, () => post({}, '/a/../sign-in/text')))
   assert.ok(answers.some(({ status }) => status === 429))
+})
+
+test('slow requests of one client take only a share of the channel', async () => {
+  const [home, end] = [{ [homeEdgeField]: 'second' }, Promise.withResolvers<void>()]
+  async function* slowly() {
+    await end.promise
+    yield Buffer.from('1')
+  }
+  const open = Array.from({ length: 200 }, () => post(home, '/wallet', { body: slowly() }))
+  assert.equal((await post(home)).status, 429)
+  assert.equal((await post(home, '/wallet', { client: '192.0.2.10' })).status, 200)
+  end.resolve()
+  await Promise.all(open)
+  assert.equal((await post(home)).status, 200)
+})
+
+test('a target that is no URL is refused', async () => {
+  assert.equal((await post({}, '//')).code, 'input/invalid')
 })

@@ -1,11 +1,13 @@
 // The dashboard at https://SUFFIX/ (decision 78). Keeps the pages of sites out, and takes each request to the edge that
 // holds its sign-in, its uploads and its running actions.
 
-import type { Duplex } from 'node:stream'
+import { type Duplex, finished } from 'node:stream'
 import { homeEdgeField } from '../../base/api/dashboard.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { networkOf } from '../../base/ip-address.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
+import { FairShare } from '../../base/limits/fair-share.ts'
 import { forwardRequest } from '../../edge/io/forward-request.ts'
 import { type StreamHandler, type StreamRequest, StreamServer } from '../../edge/io/serve-stream.ts'
 import { faultJson } from '../../edge/json-response.ts'
@@ -28,6 +30,8 @@ export interface TeamDashboardOptions {
 }
 
 const service = 'dashboard'
+/** Strangers can have requests forwarded, and stores and functions need the channel's other streams. */
+const forwardedMax = 256
 
 /** Sites are "same-site" with the suffix, so browsers would otherwise let them share a process and window handles. */
 const isolation: readonly Field[] = [
@@ -46,6 +50,7 @@ export const notSignedIn = (): Fault =>
 export function openTeamDashboard(options: TeamDashboardOptions): () => Handler | undefined {
   const { peer, channel, isOn, answer, onBug } = options
   const { countSignature } = createClientLimits(realClock.now)
+  const forwarded = new FairShare(forwardedMax)
   const here = async (request: StreamRequest): Promise<IngressResponse> => {
     if (!isOn()) throw notSignedIn()
     return withFields(await answer(request), [[homeEdgeField, peer]])
@@ -60,12 +65,18 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
       throw new Fault('access/denied', 'Only the page of the dashboard may send this request.', {
         hint: 'Open the address of the network itself.',
       })
-    if (URL.parse(request.target, 'https://suffix')?.pathname.startsWith('/sign-in'))
-      countSignature(request.client)
+    const url = URL.parse(request.target, 'https://suffix')
+    if (url === null) throw new Fault('input/invalid', 'The dashboard has no such address.')
+    if (url.pathname.startsWith('/sign-in')) countSignature(request.client)
     const home = fieldValue(request.fields, homeEdgeField) ?? peer
     if (home === peer) return here(request)
-    const stream = await channel.connect(home, service).catch(withoutFault)
-    if (stream === undefined) throw notSignedIn()
+    const network = networkOf(request.client, 32)
+    if (!forwarded.acquire(network)) throw new Fault('net/limited', 'Too many requests are open.')
+    const stream = await channel.connect(home, service).catch(error => {
+      forwarded.release(network)
+      throw isFault(error) ? notSignedIn() : error
+    })
+    finished(stream, () => forwarded.release(network))
     return forwardRequest(stream, request)
   }
   const handler: Handler = async request => withFields(await route(request).catch(asJson), isolation)

@@ -4,6 +4,7 @@
 import { randomUUID } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { FairShare } from '../../base/limits/fair-share.ts'
 import type { ProgressEvent } from '../../client/progress.ts'
 import type { IngressResponse } from '../../edge/semantics/message.ts'
 import { WalletError } from '../../registry-contract/io/wallet/external-wallet.ts'
@@ -30,12 +31,13 @@ const closed = (): WalletError => new WalletError(4900, 'The page was closed.')
 
 const stopped = (): Fault => new Fault('net/limited', 'The page has stopped reading.')
 
-const runningMax = 32
+/** One account gets at most three quarters of these. */
+const runningMax = 48
 /** A page that leaves this many events unread has left. */
 const unreadMax = 20_000
 
 export class PageRequests {
-  #running = 0
+  readonly #running = new FairShare(runningMax)
   readonly #waiting = new Map<string, Waiting>()
 
   /** Passes on what the wallet of this account answered. Answers to ended actions are ignored. */
@@ -52,8 +54,7 @@ export class PageRequests {
    * the body ends. Fault net/limited.
    */
   respond(address: string, left: AbortSignal, run: (page: Page) => Promise<unknown>): IngressResponse {
-    if (this.#running >= runningMax)
-      throw new Fault('net/limited', `${runningMax} actions are running already.`)
+    if (!this.#running.acquire(address)) throw new Fault('net/limited', 'Too many actions are running.')
     const own = new Set<string>()
     const cancelled = new AbortController()
     const signal = AbortSignal.any([left, cancelled.signal])
@@ -80,10 +81,9 @@ export class PageRequests {
       }
       // The action may take long to notice.
       signal.addEventListener('abort', () => end(errorEvent(isFault(left.reason) ? left.reason : stopped())))
-      this.#running++
       void resultOf(run({ signal, emit, onProgress: progress => emit({ progress }), askWallet })).then(
         event => {
-          this.#running--
+          this.#running.release(address)
           end(event)
           cancelled.abort()
         },

@@ -120,3 +120,14 @@ test('a removal ends a running request within 5 s, also for the key of this mach
     await assert.rejects(signIn.requireNotRemoved(address, Date.now()), { code: 'access/denied' })
   }
 })
+
+test('the prompts and sign-ins of another account displace nobody', async () => {
+  const signIn = new SignIn(openNetwork)
+  const token = await tokenOf(signIn)
+  const { nonce, text } = signIn.prompt(request)
+  const address = `0x${'19'.repeat(20)}`
+  for (let i = 0; i < 200; i++) signIn.prompt({ ...request, address })
+  for (let i = 0; i < 1001; i++) signIn.admit({ address }, now)
+  assert.equal(signIn.visitorOf(token, now).signedOut.signal.aborted, false)
+  await signIn.confirm({ nonce, signature: await wallet.signMessage(text), host, now }, withoutCode)
+})

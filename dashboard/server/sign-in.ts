@@ -20,8 +20,11 @@ import type { Membership } from './membership.ts'
 /** A visitor has this long to confirm the request in the wallet. */
 const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
-/** This limits prompts and visitors each. A new one replaces the one that was not used for longest. */
-const countMax = 100
+/** Strangers can ask for prompts, and each new one displaces the oldest. One takes about 1 kB. */
+const promptsMax = 10_000
+const visitorsMax = 1000
+/** Sign-ins of one account, so that it cannot displace those of others. */
+const accountSignInsMax = 20
 const invitationHint = 'Ask an administrator for an invitation.'
 /** Requests that come often, such as those of an upload, share the list of members for this long. */
 export const sharedMs = 1000
@@ -85,10 +88,10 @@ export interface Watch extends Disposable {
 export class SignIn {
   readonly #readMembers: () => Promise<Members>
   #known: { readonly at: number; readonly members: Members } | undefined
-  readonly #prompts = new LRUCache<string, Prompt>({ max: countMax })
+  readonly #prompts = new LRUCache<string, Prompt>({ max: promptsMax })
   /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
   readonly #visitors = new LRUCache<string, Visitor>({
-    max: countMax,
+    max: visitorsMax,
     ttl: sessionMs,
     ttlAutopurge: true,
     dispose: ({ signedOut }) => signedOut.abort(),
@@ -161,6 +164,8 @@ export class SignIn {
   admit(visitor: Omit<Visitor, 'expiresAt' | 'signedOut'>, now: number): Admission {
     const token = randomBytes(32).toString('hex')
     const expiresAt = now + sessionMs
+    const own = [...this.#visitors].filter(([, { address }]) => address === visitor.address)
+    for (const [unused] of own.slice(accountSignInsMax - 1)) this.#visitors.delete(unused)
     this.#visitors.set(token, { ...visitor, expiresAt, signedOut: new AbortController() })
     return { address: visitor.address, expiresAt, token }
   }
