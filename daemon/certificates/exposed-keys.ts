@@ -10,6 +10,7 @@ import { realClock } from '../../base/io/clock.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import type { Infer } from '../../base/schema.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
+import { withdrawFromThreads } from '../../edge/io/workers/thread-certificates.ts'
 import type { EncryptedFiles } from '../../services/io/encrypted-files.ts'
 
 const entrySchema = v.object({
@@ -122,6 +123,7 @@ export class ExposedKeys {
 
   async #revoke(id: string, entry: Entry): Promise<void> {
     await this.#parts.manager.discard(entry)
+    withdrawFromThreads(entry.chain)
     if (entry.isRevoked) return
     try {
       await this.#parts.revoke(entry)

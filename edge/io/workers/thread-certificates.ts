@@ -4,6 +4,7 @@
 // main thread is busy, the handshake goes on with the known one.
 
 import { X509Certificate } from 'node:crypto'
+import { BroadcastChannel } from 'node:worker_threads'
 import { LRUCache } from 'lru-cache'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
 import { type Link, topic } from '../../../base/io/threads/link.ts'
@@ -39,6 +40,15 @@ export function shareCertificates(
   })
 }
 
+const withdrawals = 'http.withdrawn-certificates'
+
+/** Removes a certificate from all threads, which would otherwise serve it once more after its revocation. */
+export function withdrawFromThreads(chain: string): void {
+  const channel = new BroadcastChannel(withdrawals)
+  channel.postMessage(chain)
+  channel.close()
+}
+
 interface Held extends Certificate {
   readonly expiresAt: number
 }
@@ -51,6 +61,7 @@ export class ThreadCertificates implements Certificates {
   readonly #byName = new LRUCache<string, { readonly chain: string; checkAt: number }>({ max: namesMax })
   /** The names of a wildcard get one object, because TLS contexts are cached by it. */
   readonly #byChain = new LRUCache<string, Held>({ max: certificatesMax })
+  readonly #withdrawals = new BroadcastChannel(withdrawals)
   ticketKeys = Buffer.alloc(0)
 
   constructor(link: Link, server: number, clock = realClock) {
@@ -58,6 +69,8 @@ export class ThreadCertificates implements Certificates {
     this.#server = server
     this.#clock = clock
     this.#pace = createPacer(clock)
+    this.#withdrawals.onmessage = event => void this.#byChain.delete(event.data)
+    this.#withdrawals.unref()
   }
 
   find(name: string | undefined): ReturnType<Certificates['find']> {
