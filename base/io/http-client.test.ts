@@ -231,3 +231,18 @@ describe('connections', () => {
     assert.equal(sockets.size, 1)
   })
 })
+
+test('streams that are still being opened count against the limit, and a failure frees its place', async () => {
+  const { url, sockets } = await serve((_, response) => response.end())
+  const burst = (options: Partial<HttpRequestOptions>) =>
+    Array.from({ length: 20 }, () => client.request(url, { ...bounds, totalMs: 30_000, ...options }))
+  const open = async () => connect(Number(new URL(url).port), '127.0.0.1')
+  const refused = burst({ connect: () => Promise.reject(new Error('refused')) })
+  const aborted = burst({ connect: open, signal: AbortSignal.abort() })
+  await Promise.all([
+    ...refused.map(one => assert.rejects(one, /refused/)),
+    ...aborted.map(one => assert.rejects(one, /aborted/)),
+    ...burst({ connect: open }),
+  ])
+  assert.equal(sockets.size, 2)
+})

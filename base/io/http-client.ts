@@ -8,6 +8,7 @@ import type { Agent, AgentOptions, ClientRequest, ClientRequestArgs, IncomingHtt
 import * as https from 'node:https'
 import { isIPv6, type LookupFunction, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { createKeyedSemaphore } from '../concurrency/keyed-semaphore.ts'
 import { TransientMap } from '../transient-map.ts'
 import { openTcp, proxyFor, startTls } from './https-proxy.ts'
 import { http } from './node-http.ts'
@@ -149,11 +150,22 @@ function honourProxy(agent: https.Agent): void {
 const socketMethods = { setKeepAlive() {}, ref() {}, unref() {} }
 
 /** Keeps the streams that the option `connect` of its requests opens. */
-function streamAgent(options: AgentOptions): Agent {
-  return Object.assign(new http.Agent(options), {
+function streamAgent(options: AgentOptions & { maxSockets: number }): Agent {
+  const agent = new http.Agent(options) as Agent & {
+    addRequest(request: ClientRequest, target: ClientRequestArgs): void
+  }
+  const add = agent.addRequest.bind(agent)
+  const places = createKeyedSemaphore({ takenMax: options.maxSockets, waitingMax: Number.POSITIVE_INFINITY })
+  return Object.assign(agent, {
+    // An agent counts a stream only once it is open, so each request of a burst would begin a handshake.
+    async addRequest(request: ClientRequest, target: ClientRequestArgs) {
+      const release = (await places.take(agent.getName(target), new AbortController().signal))!
+      if (request.destroyed) release()
+      else add(request.once('close', release), target)
+    },
     getName: ({ host, port, pool }: ClientRequestArgs & { pool?: string } = {}) => `${host} ${port} ${pool}`,
     createConnection({ connect }: HttpRequestOptions, done: (error: unknown, stream?: Duplex) => void) {
-      connect!().then(
+      new Promise<Duplex>(resolve => resolve(connect!())).then(
         stream => done(null, stream instanceof Socket ? stream : Object.assign(stream, socketMethods)),
         done,
       )
