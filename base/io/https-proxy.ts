@@ -15,7 +15,7 @@ import { http } from './node-http.ts'
 const loopback = ['localhost', '127.0.0.0/8', '::1']
 let isIgnored = false
 
-/** An edge calls this, because others must see its own address. */
+/** For an edge, its child processes, its set-up and its checks: other edges must see the server's own address. */
 export function ignoreProxy(): void {
   isIgnored = true
 }

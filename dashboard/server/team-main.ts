@@ -1,10 +1,12 @@
 // Entry point of the child process of team-process.ts. Receives the options, reports its port, and ends with the edge.
 
 import { once } from 'node:events'
+import { ignoreProxy } from '../../base/io/https-proxy.ts'
 import { findEdges } from '../../cli/open-chain.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { startDashboard } from './start.ts'
 
+ignoreProxy()
 const ended = Promise.race(['disconnect', 'SIGINT', 'SIGTERM'].map(event => once(process, event)))
 const [options] = (await once(process, 'message')) as [DashboardOptions]
 const server = await startDashboard({ address: '127.0.0.1', port: 0 }, () => findEdges(options), options)

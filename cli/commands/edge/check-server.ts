@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
+import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
 import { checkNetwork } from '../../../client/checks/check-network.ts'
 import { affecting, asWarning, causedBy, isAmong } from '../../../client/checks/verdict.ts'
@@ -54,6 +55,7 @@ export async function checkSettings(options: EdgeOptions): Promise<CheckResult[]
 }
 
 async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
+  ignoreProxy()
   const { data, settings } = await edgeSettings(options)
   const viewpoint = viewpointOf(settings, options.roots)
   const account = {

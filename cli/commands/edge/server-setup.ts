@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { installForService } from '../../../base/io/optional-packages.ts'
 import { listNetworks } from '../../../client/io/network-list.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -80,6 +81,7 @@ export class ServerSetup {
 
   /** Changes nothing. Faults: config/*, input/invalid, state/broken. */
   static async open(options: SetupOptions): Promise<ServerSetup> {
+    ignoreProxy()
     if (options.foreground && !options.start)
       throw new Fault('input/invalid', '--foreground contradicts --no-start')
     if (options.hosting && options.foreground && process.getuid?.() !== 0)

@@ -3,6 +3,7 @@
 
 import { once } from 'node:events'
 import { isFault } from '../../../base/fault.ts'
+import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { isEdgeUrls } from '../../built-in/edge-urls.ts'
 import { offerWalletKey } from '../../built-in/io/offer-keys.ts'
 import { createRpcs } from '../json-rpc.ts'
@@ -33,6 +34,7 @@ async function register(registration: EdgeRegistration): Promise<ChildMessage> {
   }
 }
 
+ignoreProxy()
 process.once('disconnect', () => process.exit())
 process.once('message', async (registration: EdgeRegistration) => {
   const outcome = await register(registration)
