@@ -36,7 +36,12 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
   return [
     'Remove the server from the parent zone and from registrars. `inxt doctor` shows the records.',
     'Run `sudo inxt edge join` on each remaining server, so that its own commands forget the removed one.',
-    ...about(exposure.members, list => `Remove those of these members that you do not know: ${list}.`),
+    ...about(
+      exposure.members,
+      list =>
+        `Remove those of these members that you do not know: ${list}. ` +
+        'After you remove an edge, run this command again, because that edge has the new keys.',
+    ),
     'Remove and invite again each member who has used a dashboard of the network since the theft.',
     'Look for changes by the thief with `inxt network history`.',
     ...about(secretsOf(exposure), list => `Get new secrets from their issuers, and set them: ${list}.`),
