@@ -8,8 +8,19 @@ import type { EdgeReport } from './status.ts'
 /** Loads a function at its first call, because wallets, projects and the encrypted channel are slow to load. */
 function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
   const call = async (...given: unknown[]) =>
-    ((await load())[name] as (...all: unknown[]) => unknown)(...given)
+    ((await load())[name] as (...all: unknown[]) => unknown)(...(await Promise.all(given.map(renewed))))
   return ((...given: unknown[]) => call(...given).catch(explainOldNode)) as Module[Name]
+}
+
+/** Gives a private network, or a request that has one, its present edges. Other arguments stay as they are. */
+async function renewed<T>(argument: T): Promise<T> {
+  const network = ((argument as { network?: unknown } | undefined)?.network ?? argument) as
+    | Network
+    | undefined
+  if (network?.addresses?.builtIn === undefined || typeof network.rpc !== 'string') return argument
+  const present = await (await import('./io/follow-network.ts')).renewNetwork(network, network.addresses)
+  if (present === network) return argument
+  return (network === argument ? present : { ...argument, network: present }) as T
 }
 
 // ## Networks and signers
@@ -49,7 +60,7 @@ export const listSites = lazy(team, 'listSites')
 
 /** Returns the status of every edge of the network. */
 export async function status(network: Network): Promise<EdgeReport[]> {
-  return (await import('./status.ts')).edgeReports(network)
+  return (await import('./status.ts')).edgeReports(await renewed(network))
 }
 export type { EdgeStatus } from '../base/api/edge.ts'
 export type { OwnSite } from './own-sites.ts'

@@ -5,13 +5,13 @@ import { withoutFault } from '../../base/fault.ts'
 import { edgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
-import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
+import { followAgain, followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { knownBlock, type Network } from '../network-profile.ts'
 
-/** Returns the network unchanged if no edge answers. Fault chain/disputed. */
+/** Keeps the known edges if none answers. Fault chain/disputed. */
 export async function followNetwork(
   network: Network,
   { suffix, chainId, builtIn }: Addresses,
@@ -26,12 +26,29 @@ export async function followNetwork(
     return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found })
   }
   const rpc = (await followEdges({ suffix, chainId, known })) ?? (await askSuccessors())
-  if (rpc === undefined) return network
+  if (rpc === undefined) return withEndpoints(network, network.rpc)
   const present = parseEdgeUrls(rpc)
   const gone = known.filter(({ peerKey }) => !present.some(edge => edge.peerKey === peerKey))
-  const edges = network.edges.filter(({ address }) => !gone.some(edge => edge.address === address))
   const block = (gone.length === 0 && network.block) || (await newestBlock(edgeUrls(present.slice(0, 1))))
-  return { ...network, rpc, edges, block }
+  return { ...withEndpoints(network, rpc), block }
+}
+
+/** Release 0.4.0 left removed servers in `edges`, which commands ask whenever the chain does not answer. */
+function withEndpoints(network: Network, rpc: string): Network {
+  const keys = parseEdgeUrls(rpc).map(({ peerKey }) => peerKey)
+  return {
+    ...network,
+    rpc,
+    edges: network.edges.filter(({ peerKey = '', pid }) => pid !== 0 || keys.includes(peerKey)),
+  }
+}
+
+/** Keeps a long-running program from calling servers that were removed since its start. Faults: chain/*. */
+export async function renewNetwork(network: Network, addresses: Addresses): Promise<Network> {
+  const rpc = await followAgain(addresses, network.rpc)
+  if (`${rpc.split(',').sort()}` === `${network.rpc.split(',').sort()}`) return network
+  const { withRegisteredEdges } = await import('../registry-from-edges.ts')
+  return withRegisteredEdges(withEndpoints(network, rpc))
 }
 
 export async function newestBlock(urls: string): Promise<Network['block']> {
