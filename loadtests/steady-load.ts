@@ -50,7 +50,9 @@ await using network = new PrivateNetwork(flags.profile)
 await network.start()
 await network.publishPage(probedSite)
 if (!flags.json)
-  console.log('row          DNS 99%  HTTP 99% probe 99%   longest    lost   seconds     CPU s   meanwhile')
+  console.log(
+    'row          DNS 99%  HTTP 99% probe 99%   longest probe max      lost   seconds     CPU s   meanwhile',
+  )
 for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) {
   const work = await row.prepare(network)
   const usedUs = cpuTimeUs(network.sequencer)
@@ -68,6 +70,7 @@ for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) 
     httpP99Ms: p99(http),
     probeP99Ms: p99(own),
     longestMs: percentile([...dns, ...http], 1),
+    probeLongestMs: percentile(own, 1),
     lost,
     s: rounded((endUs - dns[0]!.dueUs) / 1e6),
     cpuS: rounded((cpuTimeUs(network.sequencer) - usedUs) / 1e6),
