@@ -60,6 +60,7 @@ export interface HostParts
   readonly privacy: TeamPrivacy
   readonly activity: Activity | undefined
   readonly isUnpaid: HostedSites['isUnpaid']
+  readonly isIsolated: HostedSites['isIsolated']
   readonly labelOf: HostedSites['labelOf']
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
@@ -138,6 +139,7 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
     ...sites,
     labelOf: parts.labelOf,
     isUnpaid: parts.isUnpaid,
+    isIsolated: parts.isIsolated,
     edgesOf,
     registeredEdgesOf: label => admit(label, network.registered()),
     trustedEdgesOf(label) {

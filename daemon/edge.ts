@@ -471,6 +471,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     ownerZones: naming.ownerZones,
     certificates: naming.certificates,
     isUnpaid: early.isUnpaid,
+    isIsolated: (label, root) => naming.otherVersions.kept.isIsolated(label, root),
     siteRules: early.siteRules,
     admittedTo: admission.admittedTo,
     origins,

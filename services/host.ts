@@ -204,6 +204,8 @@ export interface HostedSites extends RegisteredSites {
   labelOf(host: string): string | undefined
   /** Whether the owner of a name owes this edge too much. */
   isUnpaid(label: string): boolean
+  /** Whether a preview comes from an account that could not make it live. */
+  isIsolated(label: string, root: string): boolean
   /** Returns the live edges that the owner's zone admits. There are none while that zone or the owner is unknown. */
   edgesOf(label: string): readonly Peer[]
   /** Works like `edgesOf`, but includes the edges that are not alive, so all edges agree on the result. */

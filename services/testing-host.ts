@@ -158,6 +158,7 @@ export class TestNetwork {
         may: (key, _action, label) => key !== undefined && owners.get(label) === key,
         hasEverActed: (key, label) => key !== undefined && owners.get(label) === key,
         isUnpaid: label => this.unpaid.has(label),
+        isIsolated: () => false,
         edgesOf: members,
         trustedEdgesOf: members,
         logs: new SiteLogs(),

@@ -81,6 +81,12 @@ export function createGuard({
   }
 }
 
+/** Returns a guard that also refuses the private networks which `guard` allows. */
+export function publicPartOf(guard: Guard): Guard {
+  const publicOnly = createGuard({ allowed: [], isOurs: () => false })
+  return { ...guard, permits: address => publicOnly.permits(address) && guard.permits(address) }
+}
+
 /** The networks of this machine, which may change while the process runs. */
 function interfaceNetworks(): string[] {
   const all = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])

@@ -78,6 +78,7 @@ export async function openFunctions(
     elsewhere: others.request,
     onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
+    isIsolated: sites.isIsolated,
     use: usage => host.usage.add({ service: 'functions', ...usage }),
     onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),
   })

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { noBody } from '../../edge/semantics/body.ts'
-import { createOutbound } from './outbound-fetch.ts'
+import { createOutbound, outboundRulesOf } from './outbound-fetch.ts'
 
 test('requests above the limit wait for a slot, and a full queue is reported', async ({ signal }) => {
   await using server = createServer((_, response) => response.writeHead(204).end()).listen(0, '127.0.0.1')
@@ -34,4 +34,16 @@ test('requests above the limit wait for a slot, and a full queue is reported', a
   )
   send.close()
   assert.deepEqual([outcomes, refusals], [[...Array(17).fill(204), 'function/limited'], 1])
+})
+
+test('an isolated preview loses the private networks that the operator has allowed', () => {
+  const settings = settingsFrom([{ source: 'test', values: { 'origin.privateNetworks': '127.0.0.1/32' } }])
+  const rules = createOriginRules({ settings, onReload() {} }, { suffix: 'inxt', isOurs: () => false })
+  const sources = { rules, isIsolated: (_: string, root: string) => root === 'isolated' }
+  const reaches = (root: string, isPreview: boolean): boolean =>
+    outboundRulesOf({ label: 'shop', root, isPreview }, sources).guard.permits('127.0.0.1')
+  assert.deepEqual(
+    [reaches('isolated', true), reaches('of a member', true), reaches('isolated', false)],
+    [false, true, true],
+  )
 })

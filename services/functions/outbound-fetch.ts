@@ -2,6 +2,7 @@
 
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault } from '../../base/fault.ts'
+import { publicPartOf } from '../../base/io/public-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { createOrigin, type OriginClient } from '../../edge/io/origin/origin-client.ts'
 import { createOriginClients } from '../../edge/io/origin/origin-clients.ts'
@@ -9,10 +10,19 @@ import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-ru
 import { endToEnd } from '../../edge/proxy/origin-messages.ts'
 import { isNamed } from '../../edge/semantics/message.ts'
 import type { Binding } from './binding-messages.ts'
+import type { FunctionSite } from './function-site.ts'
 import { visitField } from './runtime-fields.ts'
 
 const serversMax = 16
 const waitingPerSlot = 16
+
+/** The live site's databases may be in `origin.privateNetworks`, so an isolated preview does not reach those. */
+export function outboundRulesOf(
+  { label, root, isPreview }: Pick<FunctionSite, 'label' | 'root' | 'isPreview'>,
+  { rules, isIsolated }: { rules: OriginRules; isIsolated?: (label: string, root: string) => boolean },
+): OriginRules {
+  return isPreview && isIsolated?.(label, root) ? { ...rules, guard: publicPartOf(rules.guard) } : rules
+}
 
 /** Sites share no client, and so no connections. Faults: access/denied, function/limited, net/unreachable. */
 export function createOutbound(

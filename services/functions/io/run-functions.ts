@@ -25,7 +25,7 @@ import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from 
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
 import { bucketBinding } from '../objects/bucket-binding.ts'
-import { createOutbound } from '../outbound-fetch.ts'
+import { createOutbound, outboundRulesOf } from '../outbound-fetch.ts'
 import { poolLimits } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { ProcessPool } from '../process-pool.ts'
@@ -68,6 +68,7 @@ export interface FunctionSources
   readonly rootOf: (label: string) => string | undefined
   readonly schedules: ScheduleStore
   readonly rules: OriginRules
+  readonly isIsolated?: Host['sites']['isIsolated']
   readonly use: (usage: FunctionUsage) => void
   /** Passes a request to another edge if this one cannot run functions. */
   readonly elsewhere?: OtherEdges['request']
@@ -310,7 +311,8 @@ export class FunctionRunner {
 
   async #start(site: FunctionSite): Promise<Process> {
     const { label, tenure, root, isPreview } = site
-    const { settings, meter, log, keysOf, rules, onLog } = this.sources
+    const { settings, meter, log, keysOf, onLog } = this.sources
+    const rules = outboundRulesOf(site, this.sources)
     const sandbox = await this.#openSandbox()
     const { program, filesRoot } = await this.#programOf(site)
     const databases = databaseBindings(program.options.databases, {

@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { connect, isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
-import { createGuard, type Guard, literalOf, lookupBy, NotPublic } from '../../../base/io/public-address.ts'
+import { type Guard, literalOf, lookupBy, NotPublic, publicPartOf } from '../../../base/io/public-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { hasPort, type OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import { tlsIdLength as idLength, tlsHost } from '../link-modules.ts'
@@ -29,8 +29,6 @@ interface Server {
   readonly socket: Socket
   readonly name: string
 }
-
-const publicOnly = createGuard({ allowed: [], isOurs: () => false })
 
 /** Serves one process. */
 export class TcpTunnels {
@@ -94,7 +92,7 @@ export class TcpTunnels {
     const refusal = rules.refuses(`http://${hostname}:${port}`)
     if (refusal === undefined) return rules.guard
     if (!hasPort(settings['functions.tcpPorts'], port)) throw new Error(refusal)
-    return { ...rules.guard, permits: address => publicOnly.permits(address) && rules.guard.permits(address) }
+    return publicPartOf(rules.guard)
   }
 
   async #opened(socket: Socket, event: 'connect' | 'secureConnect'): Promise<Socket> {
