@@ -274,14 +274,14 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
       type: '_http._tcp',
       hash: '0',
       id: '0',
+      ticket: '0',
       cid: (await callEdge(edge!, edgeApi.status)).content.holds[0]!,
     }
     const answered: string[] = []
     for (const route of (await apiTables()).flatMap(({ routes }) => routes)) {
       const { method, path, caller, response: schema } = route
       // Only the edges of a private network have a chain of their own, and administrators.
-      if (path.startsWith('/inxt/chain/') || ['/inxt/notifications', '/inxt/tls-keys'].includes(path))
-        continue
+      if (/^\/inxt\/(chain\/|(notifications|tls-keys|activity)$)/.test(path)) continue
       const target = path.replace(/<(\w+)>/g, (_, name: keyof typeof params) => params[name])
       const response = await fetch(
         `http://${edge!.address}:${edge!.httpPort}${target}?name=welcome&key=name/inxt/welcome`,
