@@ -2,7 +2,7 @@
 
 import type { Network } from '../../client/network-profile.ts'
 import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
-import { bestUrl } from '../../client/publish/site-urls.ts'
+import { bestUrl, safestUrls } from '../../client/publish/site-urls.ts'
 import { askerFor, confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
@@ -60,12 +60,12 @@ export function localUrls(urls: readonly string[], { suffix, localhostPort }: Ne
 export function printAddresses(terminal: Terminal, urls: readonly string[], network: Network): void {
   for (const url of localUrls(urls, network))
     terminal.line(`  ${terminal.paint('cyan', url)}  in a browser of this machine`)
-  for (const url of urls) terminal.line(`  ${terminal.paint('cyan', url)}`)
+  for (const url of safestUrls(urls)) terminal.line(`  ${terminal.paint('cyan', url)}`)
 }
 
 /** Returns the URL that a browser of this machine can open. */
 export function browserUrl(urls: readonly string[], network: Network): string | undefined {
-  return localUrls(urls, network)[0] ?? bestUrl(urls)
+  return localUrls(urls, network)[0] ?? bestUrl(safestUrls(urls))
 }
 
 /** Formats a time in the local time zone. */
