@@ -43,7 +43,8 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
         'After you remove an edge, run this command again, because that edge has the new keys.',
     ),
     'Remove and invite again each member who has used a dashboard of the network since the theft.',
-    'Look for changes by the thief with `inxt network history`.',
+    'Look for changes by the thief with `inxt network history`, and for rules and secrets with ' +
+      '`inxt network history SITE` for each site. Do so before you set secrets: only the last change of each is kept.',
     ...about(secretsOf(exposure), list => `Get new secrets from their issuers, and set them: ${list}.`),
     ...about(exposure.keys, list => `Revoke these keys, and make new ones: ${list}.`),
     ...unreadOf(exposure),
