@@ -25,7 +25,8 @@ export interface DelegationCheck {
 /** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
 const serversMax = 6
 
-const hostOf = (suffix: string, { peerKey }: Edge): string => `${serverName(peerKey)}.ns.${suffix}`
+export const hostOf = (suffix: string, { peerKey }: Pick<Edge, 'peerKey'>): string =>
+  `${serverName(peerKey)}.ns.${suffix}`
 
 /**
  * Chooses among the edges at port 53, because resolvers look for name servers nowhere else. The hosts that are

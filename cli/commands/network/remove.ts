@@ -1,5 +1,6 @@
 // `inxt network remove`, and `inxt edge leave` on a private network.
 
+import { hostOf } from '../../../client/checks/delegation.ts'
 import { openToRead } from '../../../client/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
 import {
@@ -137,6 +138,12 @@ async function reportRemoval(
   const terminal = createTerminal()
   if (records !== undefined) printRecordChanges(terminal, suffix, records)
   else terminal.line('\n  The rules and passwords of sites stay. Review them with `inxt rule list SITE`.')
+  if (records?.delegation.unclear !== undefined && gone.peerKey !== undefined) {
+    const host = hostOf(suffix, { peerKey: gone.peerKey })
+    terminal.line(
+      `\n  Remove any NS, A and AAAA records that name ${host} (${gone.address}) from the parent zone.`,
+    )
+  }
   if (invitations.length > 0)
     terminal.line(`\n  Open invitations: ${invitations.join(', ')}. Revoke those that ${gone.name} may know.`)
   terminal.line()
