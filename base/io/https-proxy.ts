@@ -64,8 +64,10 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   if (statusCode >= 200 && statusCode < 300) return socket.setNoDelay().on('error', () => {})
   socket.destroy()
   if (statusCode >= 500) throw new Error(`the proxy ${url.host} cannot reach ${path} (status ${statusCode})`)
-  const advice =
-    statusCode === 407 ? 'put user and password into HTTPS_PROXY' : 'check HTTPS_PROXY and NO_PROXY'
+  // tinyproxy answers a wrong password with 401.
+  const advice = [401, 407].includes(statusCode)
+    ? 'put the right user and password into HTTPS_PROXY'
+    : 'check HTTPS_PROXY and NO_PROXY'
   throw new Error(`the proxy ${url.host} refused ${path} with status ${statusCode}: ${advice}`)
 }
 

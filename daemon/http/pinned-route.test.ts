@@ -147,10 +147,11 @@ test('a front that ends TLS carries the API, but cannot read it', async t => {
 
 test('connections go through HTTPS_PROXY, whose password stays out of errors', async t => {
   const [edge, targets] = [await startEdge(t), [] as unknown[]]
+  let refusal = 407
   const proxy = createHttpServer().on('connect', ({ url, headers }, socket) => {
     targets.push(url)
     if (headers['proxy-authorization'] !== `Basic ${btoa('ada:p@ss')}`)
-      return void socket.end('HTTP/1.1 407 \r\n\r\n')
+      return void socket.end(`HTTP/1.1 ${refusal} \r\n\r\n`)
     socket.write('HTTP/1.1 200 \r\n\r\n')
     relayTo(edge.httpPort, [])(socket as Socket)
   })
@@ -162,6 +163,9 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
   env.https_proxy = `http://ada:wrong@${address}:${port}`
   const request = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })
   await assert.rejects(request, ({ message }: Error) => /status 407/.test(message) && !/wrong/.test(message))
+  refusal = 401
+  const again = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })
+  await assert.rejects(again, /status 401: .*password/)
 })
 
 test('the URL of an edge is valid for both kinds of addresses', () => {

@@ -19,6 +19,7 @@ export interface ServiceTarget {
 
 export const linkKeys = ['buckets', 'services', 'hyperdrive'] as const
 const linksMax = 32
+const bucketRule = "; a bucket's name has 3 to 63 lower-case letters, digits and inner hyphens"
 
 export const isServiceName = (name: string): boolean => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)
 
@@ -38,5 +39,9 @@ export function linkErrors(json: Record<string, unknown>, isName: (name: string)
   }
   return linkKeys
     .filter(key => json[key] !== undefined && !v.is(forms[key][0], json[key]))
-    .map(key => `"${key}" must have the form ${forms[key][1]}, with at most ${linksMax} names`)
+    .map(
+      key =>
+        `"${key}" must have the form ${forms[key][1]}, with at most ${linksMax} names` +
+        (key === 'buckets' ? bucketRule : ''),
+    )
 }
