@@ -281,7 +281,8 @@ class PublishCommand {
       return line(
         `\n  ${name} is unchanged. This build is for ${builtFor}; \`inxt publish\` builds the live version.\n`,
       )
-    line(`\n  ${name} is unchanged. To make the preview its live version:`)
+    const who = preview.isPrivate ? ', somebody with the right to publish runs' : ''
+    line(`\n  ${name} is unchanged. To make the preview its live version${who}:`)
     line(`  inxt promote ${name}\n`)
   }
 
