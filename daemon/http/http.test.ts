@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { processKey } from '../../base/io/pinned/key-certificate.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { openHttp } from './http.ts'
@@ -8,8 +9,9 @@ import type { HttpSources } from './http-sources.ts'
 /** The edge has only what it needs to make its table of routes. */
 function openWith(route: string): Promise<void> {
   const onChange = (): void => {}
+  const overlay = { key: processKey(), publicKey: new Uint8Array(32) }
   const sources = {
-    network: { onChange, overlay: {}, follower: { registry: {} } },
+    network: { onChange, overlay, follower: { registry: {} } },
     content: { onDenyListChange: onChange, blocks: {} },
     payments: { onChange },
     otherVersions: {},
