@@ -38,18 +38,23 @@ function service(name: string, script: string, own: Partial<FullService> = {}): 
   }
 }
 
+// A probe of the port hangs up without reading, which `cat` would report.
 const db = service(
   'db',
-  'cat /proc/sys/kernel/random/uuid > /id; exec nc -ll -p 81 -e /bin/cat /id /settings',
+  'cat /proc/sys/kernel/random/uuid > /id; exec nc -ll -p 81 -e /bin/cat /id /settings 2>/dev/null',
   {
     copies: [{ entry: 0, path: '/settings', isReadOnly: true }],
   },
 )
 const web = (version: string) =>
-  service('web', `exec nc -ll -p 80 -e /bin/sh -c 'echo $VERSION; nc db 81 -e /bin/sh -c "cat >&3" 3>&1'`, {
-    environment: { VERSION: version },
-    isEntrance: true,
-  })
+  service(
+    'web',
+    `exec nc -ll -p 80 -e /bin/sh -c 'echo $VERSION; nc db 81 -e /bin/sh -c "cat >&3" 3>&1' 2>/dev/null`,
+    {
+      environment: { VERSION: version },
+      isEntrance: true,
+    },
+  )
 const job = service('job', 'exit 0')
 
 describe('an application in a pod', { skip }, () => {
