@@ -242,8 +242,8 @@ for (const name of globSync('**/*.d.ts', { cwd: dist })) {
     names
       .split(', ')
       .map(one => one.replace(/^type /, ''))
-      // A declaration may also name a function, as in `ReturnType<typeof f>`.
-      .map(one => `type ${one} = unknown; declare const ${one}: (...input: any[]) => unknown;`)
+      // A declaration may also name a function, as in `ReturnType<typeof f>`, or members, as in `Pick<T, 'a'>`.
+      .map(one => `type ${one} = any; declare const ${one}: (...input: any[]) => unknown;`)
       .join(' '),
   )
   if (plain !== text) writeFileSync(path, plain)
