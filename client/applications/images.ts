@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import ignorePackage from 'ignore'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import type { ComposeService, Recipe } from '../../services/hosting/compose/compose-service.ts'
+import type { ComposeService, NamedImage, Recipe } from '../../services/hosting/compose/compose-service.ts'
 import { pathBeside } from './project.ts'
 
 /** The fields have the names of an image's configuration. */
@@ -73,8 +73,7 @@ async function saveImage(
   options: ImageOptions,
 ): Promise<PackedImage> {
   const tool = await findTool()
-  const id =
-    'image' in source ? await findImage(tool, source.image, options) : await build(tool, source, options)
+  const id = 'image' in source ? await findImage(tool, source, options) : await build(tool, source, options)
   const found = (await inspect(tool, id))!
   const [image, words] =
     tool === 'podman'
@@ -128,9 +127,21 @@ async function findTool(): Promise<'podman' | 'docker'> {
   })
 }
 
-/** Images that this machine does not have for the architecture are fetched from their registry. */
-async function findImage(tool: string, image: string, { architecture }: ImageOptions): Promise<string> {
-  if ((await inspect(tool, image))?.Architecture === architecture) return image
+/** By default, images that this machine does not have for the architecture are fetched from their registry. */
+async function findImage(
+  tool: string,
+  { image, pull }: NamedImage,
+  { architecture }: ImageOptions,
+): Promise<string> {
+  if (pull !== 'always' && (await inspect(tool, image))?.Architecture === architecture) return image
+  if (pull === 'never')
+    throw new Fault(
+      'input/invalid',
+      `${tool} has no image ${image} for ${architecture}, and pull_policy is never`,
+      {
+        hint: 'Build or pull the image, or remove pull_policy.',
+      },
+    )
   await runTool(tool, ['pull', '--quiet', `--platform=linux/${architecture}`, fullImageName(image)])
   return fullImageName(image)
 }
@@ -144,7 +155,7 @@ async function inspect(tool: string, image: string): Promise<Inspected | undefin
 
 async function build(
   tool: string,
-  { folder, file, target, args }: Recipe,
+  { folder, file, target, args, pullsBase, skipsCache }: Recipe,
   options: ImageOptions,
 ): Promise<string> {
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
@@ -157,6 +168,8 @@ async function build(
     `--platform=linux/${options.architecture}`,
     // OCI's format has no HEALTHCHECK.
     ...(tool === 'podman' ? ['--format=docker'] : []),
+    ...(pullsBase ? [tool === 'podman' ? '--pull-always' : '--pull'] : []),
+    ...(skipsCache ? ['--no-cache'] : []),
     ...(file === '' ? [] : [`--file=${resolve(context, file)}`]),
     ...(target === '' ? [] : [`--target=${target}`]),
     ...Object.entries(args).map(([key, value]) => `--build-arg=${key}=${value}`),

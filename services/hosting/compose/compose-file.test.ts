@@ -360,3 +360,43 @@ describe('a file as people write it', () => {
     assert.match(`${problemsOf(web('', '[private-images: true]'))}`, /x-inxt: it must have keys/)
   })
 })
+
+test('pull_policy and the switches of a build reach the source of the image', () => {
+  const fileWith = (keys: string) => `services: { a: { ports: [80], ${keys} } }`
+  const sourceOf = (keys: string) => readCompose(fileWith(keys), {}).services[0]!.source
+  for (const [policy, pull] of [
+    ['always', 'always'],
+    ['every_12h', 'always'],
+    ['never', 'never'],
+    ['missing'],
+  ])
+    assert.deepEqual(sourceOf(`image: x, pull_policy: ${policy}`), { image: 'x', ...(pull && { pull }) })
+  assert.partialDeepStrictEqual(sourceOf('build: { pull: true, no_cache: true }'), {
+    pullsBase: true,
+    skipsCache: true,
+  })
+  assert.match(problemsOf(fileWith('image: x, pull_policy: allways'))[0]!, /pull_policy: it must be/)
+})
+
+test('keys without effect are named, at every depth', () => {
+  const text = `
+services:
+  a:
+    build: { cache_from: [x] }
+    logging: { driver: none }
+    ports: [{ target: 80, host_ip: 127.0.0.1 }]
+    deploy: { placement: {}, x-own: 1, resources: { limits: { pids: 5 } } }
+    networks: { back: { ipv4_address: 10.0.0.2 } }
+    volumes: ["data:/data:nocopy"]
+  unused: { image: x, profiles: [other], labels: [a] }
+networks: { back: { internal: true, driver: bridge } }`
+  assert.deepEqual(readCompose(text, {}).notes.join().replaceAll('services.a.', '').split(/[:,] /).slice(1), [
+    'logging',
+    'build.cache_from',
+    'deploy.resources.limits.pids',
+    'networks.back.ipv4_address',
+    'ports.host_ip',
+    'networks.back.internal',
+    'volumes.volume.nocopy',
+  ])
+})

@@ -6,6 +6,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { type Application, type FurtherEntrance, servicesMax, volumesMax, volumesOf } from '../application.ts'
 import { findEntrance, findFurtherEntrances } from './compose-entrance.ts'
+import { ignoredKeys } from './compose-ignored.ts'
 import { type FolderUse, readOptions } from './compose-options.ts'
 import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
@@ -73,6 +74,8 @@ export function readCompose(
   if (Object.keys(tableOf(root['networks'])).length > 1)
     notes.push('networks: all services share one network, and can reach each other')
   if (problems.length > 0) throw new Fault('config/invalid', listed(problems))
+  const ignored = ignoredKeys({ ...root, services: Object.fromEntries(active) })
+  if (ignored.length > 0) notes.push(`these keys have no effect here: ${ignored.join(', ')}`)
   for (const name of project.interpolation.unset)
     notes.push(`the variable ${name} is not set, so it is empty`)
   return {

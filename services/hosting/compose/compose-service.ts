@@ -16,6 +16,7 @@ import {
   type HealthCheck,
   type Runtime,
 } from '../sealed-services.ts'
+import { buildToolKeys, toolKeys } from './compose-ignored.ts'
 import { type Mounts, readMounts } from './compose-mounts.ts'
 import type { ComposeProject } from './compose-project.ts'
 import {
@@ -38,13 +39,21 @@ export interface Recipe {
   readonly file: string
   readonly target: string
   readonly args: Readonly<Record<string, string>>
+  readonly pullsBase?: boolean
+  readonly skipsCache?: boolean
+}
+
+export interface NamedImage {
+  readonly image: string
+  /** Default: only a missing image is pulled. */
+  readonly pull?: 'always' | 'never'
 }
 
 export interface ComposeService
   extends Omit<Service, 'image' | keyof Mounts>,
     Omit<Runtime, keyof Mounts | 'seeds' | 'health'>,
     Mounts {
-  readonly source: { readonly image: string } | Recipe
+  readonly source: NamedImage | Recipe
   /** What is left out comes from the image. */
   readonly health: Partial<HealthCheck>
   readonly links: readonly { readonly service: string; readonly alias: string }[]
@@ -77,12 +86,10 @@ const refused = new Map([
 const read = `image build entrypoint command environment env_file user working_dir tmpfs ports expose cpus mem_limit
   deploy scale volumes secrets configs platform container_name hostname networks links external_links restart
   depends_on healthcheck init read_only cap_add cap_drop security_opt shm_size stop_grace_period stop_signal
-  profiles stdin_open tty`
-/** These concern the user's own tools, and change nothing in a container. */
-const forTools = 'labels annotations attach develop pull_policy logging'
+  profiles stdin_open tty pull_policy`
 const withoutEffect = 'ulimits pids_limit memswap_limit mem_reservation'.split(' ')
-const known = new Set(`${read} ${forTools}`.split(/\s+/))
-const buildKeys = 'context dockerfile target args labels tags cache_from cache_to pull no_cache'.split(' ')
+const known = new Set([...read.split(/\s+/), ...toolKeys])
+const buildKeys = [...'context dockerfile target args pull no_cache'.split(' '), ...buildToolKeys]
 
 export function replicasOf(service: ComposeObject): number {
   return Number(tableOf(service['deploy'])['replicas'] ?? service['scale'] ?? 1)
@@ -161,17 +168,42 @@ export class ServiceReader {
 
   #source(): ComposeService['source'] {
     const { build, image } = this.#keys
+    const pull = this.#pullPolicy()
     if (typeof build !== 'string' && !isObject(build)) {
       if (typeof image !== 'string' || !/^[^\s-]\S*$/.test(image))
         this.#report('', '"image" or "build" is missing')
-      return { image: `${image}` }
+      return { image: `${image}`, ...(pull && { pull }) }
     }
     const { context = '.', dockerfile = '', target = '', args } = isObject(build) ? build : { context: build }
     for (const key of Object.keys(tableOf(build)))
       if (!buildKeys.includes(key) && !key.startsWith('x-'))
         this.#report(`build.${key}`, 'this key is not supported; build the image yourself, and name it')
     const values = definedPairs(pairsOf(args, this.#project.variables))
-    return { folder: `${context}`, file: `${dockerfile}`, target: `${target}`, args: values }
+    if (pull === 'always')
+      this.#project.notes.push(
+        `services.${this.#name}.pull_policy: a service with "build" is built, and not pulled`,
+      )
+    return {
+      folder: `${context}`,
+      file: `${dockerfile}`,
+      target: `${target}`,
+      args: values,
+      ...(isOn(tableOf(build)['pull']) && { pullsBase: true }),
+      ...(isOn(tableOf(build)['no_cache']) && { skipsCache: true }),
+    }
+  }
+
+  #pullPolicy(): NamedImage['pull'] {
+    const policy = textOf(this.#keys['pull_policy'] ?? '') ?? 'no text'
+    if (policy === 'never') return policy
+    // Nothing records the last pull, so a period always counts as over. `newer` is Podman's word.
+    if (/^(always|newer|refresh|daily|weekly|every_\w+)$/.test(policy)) return 'always'
+    if (!['', 'missing', 'if_not_present', 'build'].includes(policy))
+      this.#report(
+        'pull_policy',
+        'it must be always, never, missing, build, daily, weekly or such as every_12h',
+      )
+    return undefined
   }
 
   #words(key: string): string[] | undefined {
