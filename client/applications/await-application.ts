@@ -54,7 +54,8 @@ export async function awaitApplication(
     if (running !== undefined) return running
     const back = isFirst ? '' : ` To return to a previous version: inxt rollback ${name}`
     throw new Fault('publish/timeout', shortage, {
-      meaning: 'The version is published. The machines go on starting it, without a time limit.',
+      meaning:
+        'The version is published, and the machines go on starting it. An update falls back if its port stays closed.',
       hint: `Follow it with \`inxt app logs ${name}\`.${back}`,
     })
   })

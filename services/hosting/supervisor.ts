@@ -51,6 +51,8 @@ const quickExitsMax = 5
 const awaitedExitsMax = 2
 /** The entrance is restarted when the owner's `health` path has failed for this long. */
 const silentMs = 30_000
+/** A start has failed if the port stays closed for this long. A program may migrate its database before it listens. */
+const closedMinutesMax = 5
 const updated: Ending = { cause: 'update', what: 'was stopped for an update' }
 
 export class Supervisor {
@@ -65,6 +67,8 @@ export class Supervisor {
   #owner: Owner | undefined
   #entrance = new EntranceHealth()
   #isProbing = false
+  /** Time since which the port has been closed, also across crashes of its program. */
+  #closedAt: number | undefined
   /** No program starts, and no check. */
   #isPaused = false
   readonly #bugs: unknown[] = []
@@ -106,7 +110,8 @@ export class Supervisor {
     this.isReady ||=
       this.#all.every(
         one => one.isStopped || one.isCompleted || isUp(one) || (hasFailed(one) && this.#isOptional(one)),
-      ) && ['running', 'stopped'].includes(this.state())
+      ) &&
+      (this.state() === 'stopped' || (this.state() === 'running' && this.#entrance.hasAnswered))
     if (this.#bugs.length > 0) throw this.#bugs.splice(0)[0]
   }
 
@@ -129,6 +134,9 @@ export class Supervisor {
         Object.assign(this.#programs.get(service.name) ?? new Program(service), { service })
       this.#programs = new Map(next.services.map(service => [service.name, programOf(service)]))
       this.#healthPath = next.healthPath
+      // The version may name another port of a program that goes on.
+      this.#entrance = Object.assign(new EntranceHealth(), { isAnswering: this.#entrance.isAnswering })
+      this.#closedAt = undefined
     } finally {
       this.#isPaused = false
     }
@@ -184,6 +192,8 @@ export class Supervisor {
       one => !this.#isOptional(one) && (hasFailed(one) || one.quickExits > quickExitsMax),
     )
     if (failed !== undefined) return `the service ${failed.service.name} ${failureOf(failed)}`
+    if (this.#now() >= (this.#closedAt ?? Infinity) + 60_000 * closedMinutesMax)
+      return `its port for visitors did not open within ${closedMinutesMax} minutes; it must listen at 0.0.0.0`
     const isOver =
       this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
     return isOver ? this.problem() || 'the service for visitors has ended' : ''
@@ -336,7 +346,9 @@ export class Supervisor {
     program.mustEnd = program.health = undefined
     program.isCompleted = false
     program.phase = 'waiting'
-    if (service.isEntrance) this.#resetEntrance(program)
+    if (!service.isEntrance) return
+    this.#resetEntrance(program)
+    this.#closedAt = undefined
   }
 
   #ended(program: Program, ending: Ending, isSuccess: boolean): void {
@@ -389,6 +401,8 @@ export class Supervisor {
       this.answerMs = this.#healthPath === '' ? 0 : this.#now() - askedAt
       if (probe !== 'well' && !entrance.hasAnswered) entrance.isAnswering = false
       entrance.add(probe, this.#now())
+      if (entrance === this.#entrance)
+        this.#closedAt = probe === 'closed' ? (this.#closedAt ?? askedAt) : undefined
     })
   }
 
