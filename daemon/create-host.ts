@@ -80,6 +80,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     clock: realClock,
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),
+    setProblem: (kind, findings) => parts.health.problems.setAll(kind, findings),
     mayBeTrial: () => parts.copy.isUnconfirmed,
     random: realRandom,
     every(intervalMs, what, task) {

@@ -6,6 +6,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { CID } from 'multiformats/cid'
+import type { ProblemKind } from '../base/api/edge.ts'
 import type { Clock } from '../base/io/clock.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
@@ -66,6 +67,8 @@ export interface BaseHost {
   readonly meter: Meter
   /** Tells the operator of limits that are nearly used up or refuse requests. */
   readonly limits: LimitReports
+  /** Replaces the findings of a problem that `inxt doctor` and notifications show. An empty list ends it. */
+  setProblem(kind: ProblemKind, findings: readonly Record<'subject' | 'cause' | 'hint', string>[]): void
   readonly usage: UsageLog
   /** Admission control for child processes. */
   readonly memory: ProcessMemory

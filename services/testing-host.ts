@@ -124,6 +124,7 @@ export class TestNetwork {
       damage,
       onReload() {},
       beforeLeaving() {},
+      setProblem() {},
       networkId: 'test',
       isPrivateNetwork: this.trustsEdges,
       log: Object.assign(Object.create(silentLog), { error: onBug }),

@@ -100,6 +100,11 @@ const serviceOrder = v.object({
   signature: hex(65),
 })
 
+export const diskUse = v.object({
+  usedBytes: nonNegative,
+  bytesMax: about(nonNegative, 'The limit, or less if the disk of the machine is nearly full.'),
+})
+
 const states = ['starting', 'running', 'failing', 'stopped', 'refused', 'none'] as const
 
 const instance = v.object({
@@ -129,6 +134,7 @@ const instance = v.object({
   ),
   services: about(v.optional(v.array(serviceState)), 'It is present if the machine has containers for them.'),
   exits: about(v.optional(v.array(serviceExit)), 'The last exits on this machine, the newest one last.'),
+  volumeUse: about(v.optional(diskUse), 'The size of all volumes, on the machine that runs the application.'),
   keepers: about(
     v.optional(v.array(v.string())),
     'The peers that keep the volumes, as the writer knows them.',
@@ -294,6 +300,7 @@ export function orderText(
   })
 }
 
+export type DiskUse = Infer<typeof diskUse>
 export type EngineName = Infer<typeof engine>
 export type MachineTerms = NonNullable<Infer<typeof terms>>
 export type SessionRequest = Infer<typeof sessionRequest>

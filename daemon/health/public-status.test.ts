@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { applicationSource } from '../../services/hosting/pod-addresses.ts'
 import { Problems } from './problems.ts'
 import { isThisMachine, publicStatus, strangersStatus } from './public-status.ts'
 
@@ -32,6 +33,7 @@ test('only the addresses of the server count as its own', () => {
     clients.filter(client => isThisMachine(client, ['192.0.2.1'])),
     clients.slice(0, 3),
   )
+  assert.ok(!isThisMachine(applicationSource, []))
 })
 
 test('the status for a caller without a key names no site, zone or version', () => {

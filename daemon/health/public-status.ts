@@ -3,6 +3,7 @@
 
 import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
 import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
+import { applicationSource } from '../../services/hosting/pod-addresses.ts'
 import { effectOf } from './problems.ts'
 
 /** The texts of these kinds contain names. */
@@ -13,6 +14,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   delegation: 'a delegation differs from the edges',
   pages: 'a site fails or is stale here, unlike at other edges',
   errors: 'a site answers with server errors',
+  application: 'a service or an update of an application has failed',
   backup: 'the scheduled backup has failed or is overdue',
   webhook: 'the webhook takes no message',
 }
@@ -76,5 +78,6 @@ export function strangersStatus(whole: EdgeStatus): EdgeStatus {
 /** `own` are the addresses at which the edge listens. */
 export function isThisMachine(client: string, own: readonly string[]): boolean {
   const address = client.replace(/^::ffff:/, '')
+  if (address === applicationSource) return false
   return address.startsWith('127.') || address === '::1' || own.includes(address)
 }

@@ -24,10 +24,10 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
   })
 }
 
-export function appRoutes(runner: Runner | undefined, answer: (name: string) => AppResponse): Routes {
+export function appRoutes(runner: () => Runner | undefined, answer: (name: string) => AppResponse): Routes {
   return {
     ...serve(hostingApi.volume, ({ params }) => {
-      const stream = runner?.readVolume(params.name, params.hash)
+      const stream = runner()?.readVolume(params.name, params.hash)
       if (stream === undefined)
         throw new Fault('content/missing', 'this machine has no such copy of a volume')
       return stream

@@ -1,5 +1,6 @@
 // An application as a machine runs it.
 
+import type { DiskUse } from '../../base/api/hosting.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Supervisor } from './supervisor.ts'
 
@@ -15,6 +16,10 @@ export interface Instance {
   readonly socket: string
   /** It is undefined in a cluster, which supervises the services itself. */
   readonly supervisor?: Pick<Supervisor, 'follow' | 'isReady' | 'startFailure' | 'services'>
+  /** Last measured use of the volumes. */
+  readonly volumeUse?: DiskUse | undefined
+  /** Last measured use of the space outside volumes. */
+  readonly layerUse?: DiskUse | undefined
   /** It is `running` while the entrance answers. */
   state(): ReturnType<Supervisor['state']>
   /** Names the services that are down now. */

@@ -34,6 +34,8 @@ import { openServiceOrders } from './owner-orders.ts'
 import { runsNone } from './placement.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 
+const engineRetryMs = 60_000
+
 /** `acceptCacheClient` serves a Redis client of an application. */
 export async function openHosting(
   host: Host,
@@ -68,14 +70,27 @@ export async function openHosting(
     )
   const leases = createEpoch()
   const own = { find, folder, states, orders: orders.of, onListed, onStopping: () => revokeLeases(leases) }
-  if (settings['hosting.run'] === 'on')
-    runner = await offerMachine(host, own, links).catch(error => {
+  let engine: Engine | undefined
+  const tryEngine = async (): Promise<void> => {
+    if (engine !== undefined) return
+    try {
+      engine = await openEngine(host, folder, links)
+      runner = await offerMachine(host, { ...own, engine })
+    } catch (error) {
       if (!isFault(error)) throw error
-      log.warn({ what: error.message, hint: error.hint }, runsNone)
+      const before = why
       why = `${runsNone}: ${lastWords(error.message)}`
-      return undefined
-    })
-  else
+      if (why === before) return
+      log.warn({ what: error.message, hint: error.hint }, runsNone)
+      withdrawOffer(peers, folder).catch(err =>
+        log.warn({ err }, 'the offer of this machine could not be withdrawn'),
+      )
+    }
+  }
+  if (settings['hosting.run'] === 'on') {
+    await tryEngine()
+    if (engine === undefined) host.every(engineRetryMs, 'opening the container engine', tryEngine)
+  } else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the containers and images of applications could not be deleted'),
     )
@@ -84,7 +99,7 @@ export async function openHosting(
     routes: {
       ...machinesRoute(host, measured, peer => engineOf(states, peer)),
       ...orders.routes,
-      ...appRoutes(runner, answer),
+      ...appRoutes(() => runner, answer),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
       ...sessionRoutes(host, (name, task) => requireRunner().prepareSession(name, task)),
@@ -94,7 +109,7 @@ export async function openHosting(
         execute: async (name, service, command) => requireRunner().execute(name, service, command),
       }),
     },
-    application: originsOf(host, { peers, checkCaller, find, states, socketOf }, leases, runner),
+    application: originsOf(host, { peers, checkCaller, find, states, socketOf }, leases, () => runner),
   }
 }
 
@@ -102,7 +117,7 @@ function originsOf(
   host: Host,
   sources: RouteSources,
   leases: Epoch,
-  runner?: Runner,
+  runner: () => Runner | undefined,
 ): Service['application'] & {} {
   const { settings, usage, sites, peers } = host
   sites.onChange(() => revokeLeases(leases))
@@ -114,39 +129,29 @@ function originsOf(
     onDown: sources.states.failed,
     onRequests(site, machine, amount) {
       usage.add({ service: 'hosting', site, unit: 'requests', amount })
-      if (machine === peers.self) runner?.visited(site, machine, amount)
+      if (machine === peers.self) runner()?.visited(site, machine, amount)
     },
   }
   const open: OpenApplication = rule => createAppOrigin(rule, options)
   return Object.assign(open, { share: (group: ThreadGroup) => shareApplications(group, leases, options) })
 }
 
-/** Faults of the engine. The offer of an earlier run is withdrawn then. */
-async function offerMachine(
-  host: Host,
-  own: Pick<RunnerOptions, 'find' | 'folder' | 'states' | 'orders' | 'onListed' | 'onStopping'>,
-  links: Links,
-): Promise<Runner> {
+/** Faults of the engine. */
+async function offerMachine(host: Host, own: Omit<RunnerOptions, 'onFree' | 'exits'>): Promise<Runner> {
   const { settings, log, peers } = host
   // Most edges never need this code.
   const { Runner } = await import('./io/run-applications.ts')
   const publish = createOfferPublication(peers, own.folder)
   const warn = (err: unknown): void => log.warn({ err }, 'the offer of this machine could not be published')
-  try {
-    const engine = await openEngine(host, own.folder, links)
-    const onFree: RunnerOptions['onFree'] = free =>
-      void publish({
-        ...termsOf(settings),
-        ...free,
-        ...(engine.volumes === undefined && { diskBytes: 0 }),
-      }).catch(warn)
-    const runner = await Runner.open(host, { ...own, engine, onFree, exits: await ExitHistory.open(host) })
-    onFree(runner.free())
-    return runner
-  } catch (error) {
-    withdrawOffer(peers, own.folder).catch(warn)
-    throw error
-  }
+  const onFree: RunnerOptions['onFree'] = free =>
+    void publish({
+      ...termsOf(settings),
+      ...free,
+      ...(own.engine.volumes === undefined && { diskBytes: 0 }),
+    }).catch(warn)
+  const runner = await Runner.open(host, { ...own, onFree, exits: await ExitHistory.open(host) })
+  onFree(runner.free())
+  return runner
 }
 
 /** Faults: tool/missing, config/invalid, app/failed. */

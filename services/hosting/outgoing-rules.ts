@@ -29,6 +29,21 @@ export function outgoingRules(subnet: string): string {
 `
 }
 
+/** Returns the rules for a container's namespace. Configurations of nginx and HAProxy name Docker's resolver. */
+export function dockerResolverRules(own: string, bridge: string): string {
+  return `table ip resolver {
+  chain ask {
+    type nat hook output priority -100;
+    ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport ${dnsPort} dnat to ${bridge}
+  }
+  chain leave {
+    type nat hook postrouting priority 100;
+    ct status dnat snat to ${own}
+  }
+}
+`
+}
+
 export const destinationBytes = 6
 
 /** The forwarder sends these bytes to the edge before those of the container. */

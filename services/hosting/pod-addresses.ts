@@ -1,17 +1,27 @@
 // The addresses in the private network of an application.
 
-/** RFC 5737 reserves this range for examples, so no program means a real host by it. */
-const prefix = '192.0.2.'
-export const podSubnet = `${prefix}0/24`
-export const bridgeAddress = `${prefix}1`
 export const slotMax = 97
 
-/** A service keeps its slot while its pod exists, also when other services come and go. */
-export function serviceAddress(slot: number): string {
-  return `${prefix}${slot + 2}`
+/** A pod keeps its addresses until it ends. */
+export interface Addressed {
+  /** Absent for pods that release 0.4.0 started. */
+  readonly hasPrivateSubnet?: boolean
 }
 
-/** Each link to something outside the application (io/links.ts) has one of these addresses. */
-export function linkAddress(index: number): string {
-  return `${prefix}${index + 100}`
+export type PodAddresses = ReturnType<typeof podAddresses>
+
+export function podAddresses({ hasPrivateSubnet }: Addressed) {
+  // Programs trust proxies in private ranges. Real networks avoid this one, which is part of Docker's default bridge.
+  const prefix = hasPrivateSubnet ? '172.17.255.' : '192.0.2.'
+  return {
+    subnet: `${prefix}0/24`,
+    bridge: `${prefix}1`,
+    /** A service keeps its slot while its pod exists, also when other services come and go. */
+    service: (slot: number) => `${prefix}${slot + 2}`,
+    /** Each link to something outside the application (io/links.ts) has one of these addresses. */
+    link: (index: number) => `${prefix}${index + 100}`,
+  }
 }
+
+/** Source of an application's connections to the edge of its own machine, which must not take it for the operator. */
+export const applicationSource = '127.17.255.1'

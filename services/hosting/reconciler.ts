@@ -99,6 +99,7 @@ export class Reconciler {
       ...(failedRoot !== '' && { failedRoot }),
       ...(copies && { volumes: replica?.holds ? 'writing' : 'none' }),
       ...(replica?.holds && { keepers: [...replica.members] }),
+      ...(running?.instance.volumeUse && { volumeUse: running.instance.volumeUse }),
       ...(last.length > 0 && { exits: [...last] }),
     }
   }

@@ -22,6 +22,7 @@ import { openStandbyMachines, type StandbyMachines } from './standby-machines.ts
 import { type Definition, Supervisor } from './supervisor.ts'
 import { takeoverOf } from './takeover.ts'
 import { type Script, TestContainers } from './testing-containers.ts'
+import { watchApplications } from './watch-applications.ts'
 
 const keyOf = (digit: string): string => `0x${digit.repeat(64)}`
 const [ownerKey, strangerKey, deployKey] = [keyOf('1'), keyOf('2'), keyOf('3')]
@@ -47,6 +48,7 @@ class Machines extends TestNetwork {
   /** The version `endless` starts beside the running one, and never opens its port. */
   readonly beside = new TestContainers(this.clock, { web: { answers: () => 'closed' } })
   readonly #machines = new Map<string, Machine>()
+  problems: string[] = []
   #published!: PublishedApplication
 
   constructor() {
@@ -125,8 +127,13 @@ class Machines extends TestNetwork {
           }
           await makeRoom(before !== undefined)
           const supervisor = before?.instance.supervisor as Supervisor | undefined
-          await supervisor?.update(definitionOf(deployment), ['web'], async () => {})
+          await supervisor?.update(
+            definitionOf(deployment),
+            deployment.application.entrance.port === 80 ? ['web'] : [],
+            async () => {},
+          )
           this.scripts['web'] = deployment.root === 'broken' ? { ends: [1, 3] } : {}
+          if (deployment.root === 'closed') this.scripts['web'] = { answers: () => 'closed' }
           return {
             ...deployment,
             pod: '',
@@ -137,6 +144,8 @@ class Machines extends TestNetwork {
       },
     })
     this.#machines.set(self, { reconciler, find, orders, host, invite, states })
+    host.setProblem = (_, findings) => (this.problems = findings.map(({ cause }) => cause))
+    watchApplications(host, reconciler)
     host.stack.defer(() => reconciler.close())
     if (containers.events.length === 0) return
     const deployment = { ...this.#published, name: 'app', tenure: host.tenures.keyOf('app') }
@@ -363,3 +372,33 @@ for (const [volumes, states, keepers, expected] of [
       .map((state, i) => ({ peer: `${i}`, state: state as 'none', why: '', keepers: [...keepers] }))
     assert.match(takeoverOf({ services }, machines).why, expected)
   })
+
+for (const [how, build, port] of [
+  ['beside the old version', 'endless', 80],
+  ['in place', 'closed', 80],
+  ['of the port alone', 'closed', 81],
+] as const)
+  test(`an update ${how} falls back if the port never opens`, async () => {
+    const machines = await started(1)
+    machines.publish(build, { entrance: { port, health: '' } })
+    await machines.pass(290_000)
+    assert.equal(machines.answerOf(1).failedRoot, undefined)
+    await machines.pass(40_000)
+    assert.partialDeepStrictEqual(machines.answerOf(1), {
+      state: 'running',
+      root: 'first',
+      failedRoot: build,
+    })
+    assert.match(machines.problems.join(), /^in app, its port for visitors did not open/)
+  })
+
+test('a dead service is a problem of its machine, and a stopped one is not', async () => {
+  const machines = await started(1)
+  assert.deepEqual(machines.problems, [])
+  machines.scripts['db'] = { ends: [1, 3] }
+  await machines.pass(30_000)
+  assert.deepEqual(machines.problems, ['in app, the service db ended with exit code 3'])
+  await machines.order('stop', 'db')
+  await machines.pass(10_000)
+  assert.deepEqual(machines.problems, [])
+})

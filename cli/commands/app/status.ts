@@ -1,6 +1,7 @@
 // `inxt app status`: the machines of an application, its services, and their last exits.
 
 import type { ApplicationResponse } from '../../../base/api/hosting.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
@@ -24,6 +25,10 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
   printTable(terminal, ['machine', 'state', 'round trip', ''], machineRows(application))
   printTable(terminal, ['service', 'machine', 'state', 'restarts'], serviceRows(application))
   printTable(terminal, ['time', 'service', 'machine', 'event'], exitRows(application))
+  for (const { usedBytes, bytesMax } of machines.flatMap(({ volumeUse }) => volumeUse ?? [])) {
+    const full = usedBytes >= bytesMax ? ' They are full, and refuse writes.' : ''
+    terminal.line(`\n  Its volumes use ${sizeText(usedBytes)} of ${sizeText(bytesMax)}.${full}`)
+  }
   if (takeover?.isPossible) terminal.line('\n  It would survive the death of its machine.')
   else if (takeover)
     terminal.line(`\n  It would not survive the death of its machine: ${printableText(takeover.why)}.`)

@@ -1,16 +1,24 @@
 // Shows whether this machine runs applications, for `inxt doctor`.
 
-import { withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
-import { isServed } from '../../../services/hosting/privileged/open-runtime.ts'
+import { podmanProblem } from '../../../services/hosting/privileged/container-podman.ts'
+import { isServed, tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
 import { runtimeFolderOf, serviceFolder, socketOf } from '../../../services/hosting/privileged/places.ts'
 import { ownOffer, refusalOf, volumesHint } from './hosting-offer.ts'
 import { hostingHint } from './settings-file.ts'
 
 const name = 'applications'
+const podmanHint = 'Use Debian 12, Ubuntu 24.04 or a later system, or run this server without applications.'
+
+/** Fault tool/missing. */
+export async function requireRecentPodman(): Promise<void> {
+  const problem = await podmanProblem()
+  if (problem !== undefined) throw new Fault('tool/missing', problem, { hint: podmanHint })
+}
 
 /** `ownFolder` is `hosting` in the data folder. */
 export async function checkHosting(
@@ -26,6 +34,8 @@ export async function checkHosting(
       ? ok(name, what)
       : warning(name, what, 'Follow docs/operating/kubernetes.md, or set hosting.run to off.')
   }
+  const tooOld = await podmanProblem()
+  if (tooOld !== undefined) return warning(name, tooOld, podmanHint)
   if (!isRunning)
     return isInstalled('podman')
       ? ok(name, 'Podman is installed; the edge tries it at its start')
@@ -34,7 +44,11 @@ export async function checkHosting(
   if (refusal !== undefined) return warning(name, printableText(refusal), hostingHint)
   if ((await runtimeFolderOf(ownFolder)) === serviceFolder && !(await isServed(socketOf(serviceFolder))))
     return warning(name, 'the service inxt-hosting does not run', hostingHint)
+  const isRoot = process.getuid?.() === 0
+  const failure = isRoot && (await tryRuntime(ownFolder).catch((fault: Fault) => fault))
+  if (failure) return warning(name, printableText(failure.message), failure.hint)
   if ((await ownOffer(settings))?.diskBytes === 0)
     return warning(name, 'those with volumes are refused', volumesHint)
-  return ok(name, 'run in containers, with volumes and quotas')
+  if (!isRoot) return ok(name, 'are accepted; `sudo inxt doctor` also runs a test container')
+  return ok(name, 'run in containers, with volumes and quotas; a test container answered')
 }

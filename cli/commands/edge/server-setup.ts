@@ -18,8 +18,10 @@ import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
 import { reportError } from '../../report-error.ts'
 import { printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
+import { requireRecentPodman } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import {
   type DerivedSettings,
@@ -179,7 +181,11 @@ export class ServerSetup {
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService),
       )
       if (!hosting) return report(isChanged)
-      const offered = this.terminal.step('this machine takes applications', () => awaitOffer(settings))
+      const offered = this.terminal.step('this machine takes applications', async () => {
+        const offer = await awaitOffer(settings)
+        if (usesPodman(settings)) await tryRuntime(resolve(this.data, 'hosting'))
+        return offer
+      })
       // The invitations of a new network are printed only once.
       const offer = await offered.catch(withoutFault)
       if (offer !== undefined || isNew) await report(isChanged, offer)
@@ -191,7 +197,7 @@ export class ServerSetup {
       return edge({ ...paths, preset: 'internet', set: [] })
     }
     const hasNewRuntime = usesPodman(settings) && (await installHostingService(paths, hosting))
-    // An edge tries its engine only at its start.
+    // The edge would try its engine again only after a minute.
     const hasRefused = hosting && (await refusalOf(settings).catch(withoutFault)) !== undefined
     const isOutdated = hasNewFiles || hasNewRuntime || hasRefused || !(await runsWith(settings))
     const isStarted = await this.terminal.step('the service inxt-edge runs', () =>
@@ -205,7 +211,12 @@ export class ServerSetup {
   async #installForHosting(settings: Settings): Promise<boolean> {
     const { hosting, start } = this.#options
     if (!usesPodman(settings) || !start) return false
-    if (hosting) return this.terminal.step('Podman and btrfs are installed', installHostingPackages)
+    if (hosting)
+      return this.terminal.step('Podman and btrfs are installed', async () => {
+        const hasInstalled = await installHostingPackages()
+        await requireRecentPodman()
+        return hasInstalled
+      })
     if (!this.#isService) return false
     return installHostingPackages().catch(({ message }: Fault) => {
       printWarning(message)

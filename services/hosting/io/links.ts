@@ -8,7 +8,6 @@ import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
 import type { RouteSources } from '../app-routes.ts'
-import { linkAddress } from '../pod-addresses.ts'
 import type { FullService } from '../sealed-services.ts'
 import { connectLocally, connectToApplication } from './application-channel.ts'
 import type { Internet } from './internet-proxy.ts'
@@ -31,6 +30,11 @@ export interface Outside {
 
 export interface Outgoing {
   readonly permits: (address: string) => boolean
+  /** Returns how to connect if an edge serves sites at this address and port. */
+  readonly routeToSites?: (
+    address: string,
+    port: number,
+  ) => { host: string; localAddress?: string } | undefined
   /** Returns addresses in the form of `dns.getServers`. */
   readonly nameServers: () => readonly string[]
 }
@@ -51,6 +55,7 @@ export function linksOf(
   name: string,
   services: readonly Pick<FullService, 'externalLinks'>[],
   links: Links,
+  linkAddress: (index: number) => string,
 ): (WayOut & { readonly names: readonly string[] })[] {
   const cache = (host: string, site: string | undefined) => ({
     names: [host],

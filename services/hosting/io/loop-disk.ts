@@ -5,6 +5,7 @@ import { mkdir, open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder } from '../../../base/io/file.ts'
+import { spareBytes } from '../../../content/io/disk-space.ts'
 import { isInstalled, runTool } from './run-tool.ts'
 
 const mountOptions = 'loop,noatime,nodev,nosuid,discard'
@@ -64,6 +65,14 @@ export async function growDisk(file: string, sizeBytes: number): Promise<void> {
   await truncate(file, sizeBytes)
   const devices = await runTool('losetup', '--noheadings', '--output', 'NAME', '--associated', file)
   for (const device of devices.match(/\S+/g) ?? []) await runTool('losetup', '--set-capacity', device)
+}
+
+/**
+ * Returns how much a disk whose file is in `folder` may grow until the next measurement. The files are sparse, and their
+ * sizes may add up to more than the machine has. Several can grow at once, so each gets a part of what is left.
+ */
+export async function growthBytesMax(folder: string): Promise<number> {
+  return Math.max(0, Math.floor((await spareBytes(folder)) / 3))
 }
 
 export function isMounted(folder: string): boolean {

@@ -7,11 +7,13 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { decodeMessage } from '../../../resolver/wire/message.ts'
 import { encodeDestination } from '../outgoing-rules.ts'
+import { applicationSource } from '../pod-addresses.ts'
 import { framed, readMessage } from './dns-frames.ts'
 import type { Outgoing } from './links.ts'
 import { outgoingWays } from './outgoing-connections.ts'
-import { grantedTerms } from './outside.ts'
+import { grantedTerms, siteRoutesOf } from './outside.ts'
 
 async function listening(t: TestContext, server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -19,9 +21,11 @@ async function listening(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
+const hosts = [2, 3].map(last => ({ address: `172.17.255.${last}`, names: [`Web_${last}`, 'web'] }))
+
 async function openWays(t: TestContext, outgoing: Outgoing | undefined) {
   const lines: string[] = []
-  const ways = outgoingWays(outgoing, '192.0.2.1', text => lines.push(text))
+  const ways = outgoingWays(outgoing, '192.0.2.1', hosts, text => lines.push(text))
   const ports = await Promise.all(
     ways.map(way =>
       listening(
@@ -111,4 +115,30 @@ test('only a private network has ordinary connections and services without limit
     ['true direct', 'true direct', 'true none'],
   )
   assert.deepEqual([terms(false), terms(false, 'on')], ['false none', 'false proxy'])
+})
+
+test('the names of services are answered without a resolver', async t => {
+  const { askByUdp, lines } = await openWays(t, undefined)
+  const ask = (name: string, type: number) =>
+    askByUdp(Buffer.from([...query.subarray(0, 12), name.length, ...Buffer.from(name), 0, 0, type, 0, 1]))
+  assert.equal((await ask('wEB_3', 1)).subarray(-4).join('.'), '172.17.255.3')
+  assert.equal(decodeMessage(await ask('web', 1)).answers.length, 2)
+  const { flags, answers } = decodeMessage(await ask('web', 28))
+  assert.deepEqual([flags, answers, lines], [0x8580, [], []])
+})
+
+test('only the ports of sites are open at edges, and the own edge recognises an application', async t => {
+  const httpPort = await listening(
+    t,
+    createServer(socket => socket.end(socket.remoteAddress!)),
+  )
+  const edges = [1, 2].map(peer => ({ peer, address: `192.0.2.${peer}`, httpPort, httpsPort: 0 }))
+  const host = { peers: { self: 1, members: () => edges }, addresses: { listening: ['0.0.0.0'] } } as never
+  const routeToSites = siteRoutesOf(host, () => false)
+  assert.deepEqual(routeToSites('192.0.2.2', 443), { host: '192.0.2.2' })
+  assert.deepEqual([routeToSites('192.0.2.1', 6379), routeToSites('192.0.2.3', 80)], [undefined, undefined])
+  assert.equal(siteRoutesOf(host, () => true)('192.0.2.1', 443)?.localAddress, applicationSource)
+  assert.equal(routeToSites('192.0.2.1', httpPort)?.host, '127.0.0.1')
+  const { connectTo } = await openWays(t, { permits: () => false, nameServers: () => [], routeToSites })
+  assert.equal(`${await connectTo('192.0.2.1', httpPort)}`, applicationSource)
 })

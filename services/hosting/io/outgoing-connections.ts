@@ -1,4 +1,4 @@
-// Makes the outgoing TCP connections of an application, and passes its DNS queries on to the machine's resolvers.
+// Makes the outgoing TCP connections of an application, and answers or forwards its DNS queries.
 //
 // Both arrive through the forwarder (outgoing-rules.ts). The edge checks the address that it connects to, so a name
 // that leads into a private network changes nothing.
@@ -8,8 +8,10 @@ import { once } from 'node:events'
 import { connect, isIPv6, type Socket } from 'node:net'
 import { inTurn } from '../../../base/concurrency/in-turn.ts'
 import { decodeDestination, destinationBytes, dnsPort, outgoingPort } from '../outgoing-rules.ts'
+import type { PodNetwork } from '../privileged/container-operations.ts'
 import { framed, readExactly, readMessage } from './dns-frames.ts'
 import type { Outgoing, WayOut } from './links.ts'
+import { answerServiceName, readLookUp } from './service-names.ts'
 
 type Report = (text: string) => void
 type Ask = (host: string, port: number, query: Buffer) => Promise<Buffer>
@@ -32,6 +34,7 @@ const closedText =
 export function outgoingWays(
   outgoing: Outgoing | undefined,
   bridgeAddress: string,
+  hosts: PodNetwork['hosts'],
   report: Report,
 ): WayOut[] {
   const seldom = withoutRepeats(report)
@@ -40,7 +43,7 @@ export function outgoingWays(
   const dns = (ask: Ask) => ({
     address: bridgeAddress,
     port: dnsPort,
-    accept: accepting(socket => passQueries(socket, ask, outgoing, seldom)),
+    accept: accepting(socket => passQueries(socket, ask, { outgoing, hosts }, seldom)),
   })
   return [
     {
@@ -54,26 +57,27 @@ export function outgoingWays(
 }
 
 /** Says why an application may not connect to an IPv4 address, and what to do. */
-function refusalOf(outgoing: Outgoing | undefined, address: string): string | undefined {
+function refusalOf(outgoing: Outgoing | undefined, address: string, isOfSites: boolean): string | undefined {
   if (outgoing === undefined) return closedText
   // Origins may be allowed there. Linux takes 0.0.0.0 for the loopback interface too.
   if (/^(0|127)\./.test(address)) return 'the loopback interface of the machine is never reached'
-  if (outgoing.permits(address)) return undefined
+  if (isOfSites || outgoing.permits(address)) return undefined
   return (
-    `it is a private address, or that of an edge; the operator allows a private one by adding ${address}/32 to ` +
-    'origin.privateNetworks, and external_links leads to your other applications'
+    `it is a private address, or a port of an edge that serves no sites; the operator allows a private address ` +
+    `by adding ${address}/32 to origin.privateNetworks`
   )
 }
 
 async function passConnection(socket: Socket, outgoing: Outgoing | undefined, report: Report): Promise<void> {
   const { address, port } = decodeDestination(await readExactly(socket, destinationBytes))
-  const refusal = refusalOf(outgoing, address)
+  const route = outgoing?.routeToSites?.(address, port)
+  const refusal = refusalOf(outgoing, address, route !== undefined)
   if (refusal !== undefined) {
     report(`the connection to ${address}:${port} was refused: ${refusal}`)
     return void socket.destroy()
   }
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }
-  const server = connect({ host: address, port, timeout: connectMs, ...options })
+  const server = connect({ host: address, port, timeout: connectMs, ...options, ...route })
   socket.on('close', () =>
     socket.readableEnded && !server.connecting ? server.destroySoon() : server.destroy(),
   )
@@ -90,27 +94,21 @@ async function passConnection(socket: Socket, outgoing: Outgoing | undefined, re
 async function passQueries(
   socket: Socket,
   ask: Ask,
-  outgoing: Outgoing | undefined,
+  { outgoing, hosts }: { outgoing: Outgoing | undefined; hosts: PodNetwork['hosts'] },
   report: Report,
 ): Promise<void> {
   socket.setTimeout(dnsIdleMs, () => socket.destroy())
   for (;;) {
     const query = await readMessage(socket)
-    if (!isLookUp(query)) return void socket.destroy()
-    const answer = outgoing && (await lookUp(outgoing.nameServers(), ask, query))
-    if (outgoing === undefined) report(`a name was not looked up: ${closedText}`)
-    else if (answer === undefined) report('a name was not looked up: no resolver of the machine answers')
+    const asked = readLookUp(query)
+    // A name server may trust the machine with updates and zone transfers. An application gets neither.
+    if (asked === undefined || transferTypes.includes(asked.type)) return void socket.destroy()
+    const answer =
+      answerServiceName(asked, hosts) ?? (outgoing && (await lookUp(outgoing.nameServers(), ask, query)))
+    if (answer === undefined)
+      report(`a name was not looked up: ${outgoing ? 'no resolver of the machine answers' : closedText}`)
     if (!socket.write(framed(answer ?? failureFor(query)))) await once(socket, 'drain')
   }
-}
-
-/** A name server may trust the machine with updates and zone transfers. An application gets neither. */
-function isLookUp(query: Buffer): boolean {
-  // RFC 1035 §4.1: a standard query has one question, whose type follows its name.
-  if ((query[2]! & 0xf8) !== 0 || query.readUInt16BE(4) !== 1) return false
-  let at = 12
-  while (query[at]! > 0 && query[at]! < 64) at += query[at]! + 1
-  return query[at] === 0 && at + 3 <= query.length && !transferTypes.includes(query.readUInt16BE(at + 1))
 }
 
 function lookUp(servers: readonly string[], ask: Ask, query: Buffer): Promise<Buffer | undefined> {

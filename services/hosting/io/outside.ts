@@ -1,12 +1,15 @@
 // Decides what the applications of this machine may reach, and what it grants them.
 
 import { getServers } from 'node:dns'
+import { isIPv4 } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import type { MachineTerms } from '../../../base/api/hosting.ts'
 import { createGuard, lookupBy } from '../../../base/io/public-address.ts'
 import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Host } from '../../host.ts'
+import { applicationSource } from '../pod-addresses.ts'
 import type { Internet } from './internet-proxy.ts'
-import type { Links, Outside } from './links.ts'
+import type { Links, Outgoing, Outside } from './links.ts'
 import { isInstalled } from './run-tool.ts'
 
 /** The pods of a cluster have its network policies in place of these ways, and always have limits. */
@@ -22,11 +25,36 @@ export function grantedTerms(
 }
 
 export function outsideOf(host: Host, links: Links): Outside {
-  const outgoing = { permits: host.origins.guard.permits, nameServers: getServers }
+  const outgoing = {
+    permits: host.origins.guard.permits,
+    nameServers: getServers,
+    routeToSites: siteRoutesOf(host),
+  }
   return {
     links,
     internet: host.settings['hosting.internet'] === 'on' ? proxyRulesOf(host) : undefined,
     outgoing: grantedTerms(host).outgoing === 'direct' ? outgoing : undefined,
+  }
+}
+
+/** Applications call their own public URL, as WordPress does for scheduled tasks. They count as ordinary visitors. */
+export function siteRoutesOf(
+  { peers, addresses }: Pick<Host, 'peers' | 'addresses'>,
+  isLocal = (address: string) =>
+    Object.values(networkInterfaces())
+      .flat()
+      .some(one => one?.address === address),
+): NonNullable<Outgoing['routeToSites']> {
+  return (address, port) => {
+    const edges = peers.members().filter(edge => edge.address === address)
+    const listener = edges.find(({ httpPort, httpsPort }) => port === httpPort || port === httpsPort)
+    // A proxy in front of an edge has the ports of browsers.
+    if (edges.length === 0 || (listener === undefined && port !== 80 && port !== 443)) return undefined
+    if (isLocal(address)) return { host: address, localAddress: applicationSource }
+    // Behind NAT, a machine often cannot reach its own public address.
+    const own = listener?.peer === peers.self ? addresses.listening.find(isIPv4) : undefined
+    if (own === undefined) return { host: address }
+    return { host: own === '0.0.0.0' ? '127.0.0.1' : own, localAddress: applicationSource }
   }
 }
 

@@ -2,7 +2,7 @@
 
 import type { Reports } from '../engine.ts'
 import { entranceSocket } from '../entrance-socket.ts'
-import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
+import { podAddresses } from '../pod-addresses.ts'
 import type { PodNetwork } from '../privileged/container-operations.ts'
 import type { Forwarding } from './forwarder-control.ts'
 import { proxyPort, proxyVariables, serveInternet } from './internet-proxy.ts'
@@ -26,13 +26,15 @@ export interface NetworkPlan {
 /** The forwarder's socket of the main entrance has this name. */
 export const mainSocket = 'in'
 
-export function planNetwork({ deployment, services }: PodVersion, options: NetworkOptions): NetworkPlan {
+export function planNetwork(version: PodVersion, options: NetworkOptions): NetworkPlan {
+  const { deployment, services } = version
+  const addresses = podAddresses(version)
   const { internet, bytesPerSMax } = options
   const { entrance, furtherEntrances = [] } = deployment.application
   const isShared = sharesLoopback(deployment)
-  const addressOf = ({ slot }: { slot: number }): string => (isShared ? '127.0.0.1' : serviceAddress(slot))
+  const addressOf = ({ slot }: { slot: number }): string => (isShared ? '127.0.0.1' : addresses.service(slot))
   // On a shared loopback interface, the links would take the ports of the application's own servers.
-  const links = isShared ? [] : linksOf(deployment.name, services, options.links)
+  const links = isShared ? [] : linksOf(deployment.name, services, options.links, addresses.link)
   const hosts = [
     ...services.map(one => ({
       address: addressOf(one),
@@ -40,9 +42,11 @@ export function planNetwork({ deployment, services }: PodVersion, options: Netwo
     })),
     ...links.map(({ address, names }) => ({ address, names })),
   ]
-  const proxyAddress = isShared ? '127.0.0.1' : bridgeAddress
+  const proxyAddress = isShared ? '127.0.0.1' : addresses.bridge
   const report = (text: string): void => options.onLine('inxt', 'warn', text)
-  const ways: WayOut[] = isShared ? [] : [...outgoingWays(options.outgoing, bridgeAddress, report), ...links]
+  const ways: WayOut[] = isShared
+    ? []
+    : [...outgoingWays(options.outgoing, addresses.bridge, hosts, report), ...links]
   if (internet !== undefined)
     ways.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
   const entrances = [

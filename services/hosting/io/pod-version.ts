@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto'
 import { limitsOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
+import type { Addressed } from '../pod-addresses.ts'
 import { type Container, type ContainerDefinition, waitMsMax } from '../privileged/container-operations.ts'
 import type { FullService } from '../sealed-services.ts'
 
@@ -15,7 +16,7 @@ export interface PodService extends FullService {
   readonly slot: number
 }
 
-export interface PodVersion {
+export interface PodVersion extends Addressed {
   readonly deployment: Deployment
   readonly services: readonly PodService[]
   /** Holds the ID of each copy, by its entry in the archive. */
@@ -63,15 +64,21 @@ export function containersOf(
   return new Map(services.map(service => [service.name, containerOf(service)]))
 }
 
-export function formatNote({ deployment, services, copyIds }: PodVersion): string {
+/** After a downgrade, release 0.4.0 replaces a pod with a note of version 2, whose addresses it does not know. */
+export function formatNote({ deployment, services, copyIds, hasPrivateSubnet }: PodVersion): string {
   const { name, tenure, root, application } = deployment
-  return JSON.stringify({ version: 1, deployment: { name, tenure, root, application }, services, copyIds })
+  return JSON.stringify({
+    version: hasPrivateSubnet ? 2 : 1,
+    deployment: { name, tenure, root, application },
+    services,
+    copyIds,
+  })
 }
 
 /** Returns undefined if the pod has no note, or one of a later release. */
 export function parseNote(note: string): PodVersion | undefined {
   const { version, ...rest } = JSON.parse(note || '{}')
-  return version === 1 ? rest : undefined
+  return [1, 2].includes(version) ? { ...rest, hasPrivateSubnet: version === 2 } : undefined
 }
 
 /** Another result for the same service would make the upgrade of an edge restart it. Leave new fields out if unset. */

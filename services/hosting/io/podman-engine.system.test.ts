@@ -146,8 +146,15 @@ describe('an application in a pod', { skip }, () => {
     assert.ok(await deploy([service('added', 'exec sleep 999'), web('2'), db]))
     assert.equal(await visit(), firstAnswer.replace('1', '2'))
     const { stdout } = await engine.execute(running!, 'db', ['/bin/cat', '/etc/hosts'])
-    assert.match(stdout, /192\.0\.2\.5 added\n192\.0\.2\.3 web\n192\.0\.2\.2 db\n/)
+    assert.match(stdout, /172\.17\.255\.5 added\n172\.17\.255\.3 web\n172\.17\.255\.2 db\n/)
     assert.doesNotMatch(stdout, /job/)
+  })
+
+  test("finds services in DNS, also at the address of Docker's resolver", async () => {
+    for (const server of [[], ['127.0.0.11']]) {
+      const { stdout } = await engine.execute(running!, 'web', ['/bin/busybox', 'nslookup', 'db', ...server])
+      assert.match(stdout, /Address: 172\.17\.255\.2\n/)
+    }
   })
 
   test('returns from a failed update in the same way', async () => {

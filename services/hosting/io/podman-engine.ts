@@ -92,7 +92,7 @@ export class PodmanEngine implements Engine {
 
   async start(launch: Launch): Promise<Instance> {
     const { deployment, folder, pod, before } = launch
-    const { settings, isPrivateNetwork } = this.#host
+    const { settings } = this.#host
     if (volumesOf(deployment.application).length > 0 && this.volumes === undefined)
       throw new Fault('app/failed', `the machine keeps no volumes: ${this.#volumes.problem}`)
     const imageIds = new Map<string, string>()
@@ -110,9 +110,10 @@ export class PodmanEngine implements Engine {
     }
     await this.#removingLeftovers
 
+    const common = { deployment, copyIds, hasPrivateSubnet: true }
     const present = before && this.#instances.get(before.pod)
     if (present !== undefined) {
-      const next = { deployment, services: withSlots(services, present.version.services), copyIds }
+      const next = { ...common, services: withSlots(services, present.version.services) }
       if (await updatesInPlace(present, next, launch.mustReplace)) {
         await addCopies(before!.pod)
         await launch.makeRoom(true)
@@ -121,9 +122,9 @@ export class PodmanEngine implements Engine {
       }
     }
     await launch.makeRoom(false)
-    const instance = this.#instanceOf(pod, { deployment, services: withSlots(services, []), copyIds }, launch)
+    const instance = this.#instanceOf(pod, { ...common, services: withSlots(services, []) }, launch)
     try {
-      const writtenBytesMax = isPrivateNetwork ? undefined : settings['hosting.volumeBytesMax']
+      const writtenBytesMax = settings['hosting.volumeBytesMax']
       await this.#ask(operations.createPod, {
         pod,
         sharesLoopback: sharesLoopback(deployment),
@@ -199,6 +200,7 @@ export class PodmanEngine implements Engine {
       pod,
       stateFolder: join(this.#folder, 'sockets'),
       bytesPerSMax: settings['hosting.bytesPerSMax'],
+      volumeBytesMax: settings['hosting.volumeBytesMax'],
       barrierOf: (tenure: string) => this.#volumes.of(tenure).replica.barrier(),
       onContainers: () => this.#shareMemory(),
       onEnd: () => void this.#instances.delete(pod),
@@ -237,7 +239,7 @@ async function updatesInPlace(
 ): Promise<boolean> {
   const [before, after] = [present.version.deployment, next.deployment]
   const isSamePod = before.tenure === after.tenure && sharesLoopback(before) === sharesLoopback(after)
-  if (!isSamePod || present.failure() !== '') return false
+  if (!isSamePod || !present.version.hasPrivateSubnet || present.failure() !== '') return false
   return mustReplace || (await present.changedBy(next)).length < next.services.length
 }
 

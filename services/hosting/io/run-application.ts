@@ -3,6 +3,7 @@
 // An instance is started, or adopted from an earlier process of the edge. An update changes it in place.
 
 import { join } from 'node:path'
+import type { DiskUse } from '../../../base/api/hosting.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
@@ -11,6 +12,7 @@ import type { Deployment, Instance } from '../deployment.ts'
 import type { Reports, ServiceUsage } from '../engine.ts'
 import { entranceSocket } from '../entrance-socket.ts'
 import { type Container, containerOperations as operations } from '../privileged/container-operations.ts'
+import { volumeOperations } from '../privileged/volume-operations.ts'
 import { type Definition, Supervisor } from '../supervisor.ts'
 import { probeEntrance, slowMs } from './entrance-check.ts'
 import { Forwarder } from './forwarder-control.ts'
@@ -24,6 +26,7 @@ export interface InstanceOptions extends Reports, NetworkOptions {
   readonly pod: string
   /** The edge makes its own sockets in this folder. */
   readonly stateFolder: string
+  readonly volumeBytesMax: number
   /** Fault app/failed unless the volumes are open. */
   readonly barrierOf: (tenure: string) => Holding['barrier']
   /** Called when containers were created or removed. */
@@ -38,6 +41,8 @@ const checkIntervalMs = 10_000
 /** Its methods fail with Fault app/failed. */
 export class PodInstance implements Instance {
   readonly supervisor: Supervisor
+  volumeUse: DiskUse | undefined
+  layerUse: DiskUse | undefined
   readonly #options: InstanceOptions
   readonly #containers: PodContainers
   #version: PodVersion
@@ -112,6 +117,7 @@ export class PodInstance implements Instance {
       void this.#repeat(turnIntervalMs, () => this.#keepForwarder())
       void this.#repeat(turnIntervalMs, () => this.#measureLoad())
       void this.#repeat(checkIntervalMs, () => this.#check())
+      void this.#repeat(checkIntervalMs, () => this.#fitVolumes())
     })
     return this.#opening
   }
@@ -243,6 +249,14 @@ export class PodInstance implements Instance {
     const { ask, pod } = this.#options
     this.#failure ||= await ask(operations.check, { pod })
     await this.#containers.measure()
+    this.layerUse = (await ask(operations.fitLayers, { pod })) ?? undefined
+  }
+
+  async #fitVolumes(): Promise<void> {
+    const { ask, volumeBytesMax: bytesMax } = this.#options
+    const { application, tenure } = this.#version.deployment
+    const hasVolumes = volumesOf(application).length > 0
+    this.volumeUse = hasVolumes ? await ask(volumeOperations.fit, { tenure, bytesMax }) : undefined
   }
 
   /** The load is the mean of about five measurements. */

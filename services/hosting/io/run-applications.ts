@@ -15,6 +15,7 @@ import { engineProblem } from '../engine-choice.ts'
 import { imageArchitecture } from '../placement.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
+import { watchApplications } from '../watch-applications.ts'
 import { exportFolder } from './export-folder.ts'
 import { openFiles } from './sealed-files.ts'
 import type { PrepareSession } from './sessions.ts'
@@ -85,6 +86,7 @@ export class Runner {
       await engine.close()
     })
     host.every(usageIntervalMs, 'measuring applications', () => runner.#measure())
+    watchApplications(host, runner.#reconciler)
     return runner
   }
 

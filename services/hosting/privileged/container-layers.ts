@@ -2,19 +2,37 @@
 //
 // Podman can limit a layer only on XFS with project quotas. So the folders of each layer move to a disk of their own.
 
-import { mkdir, rm, symlink } from 'node:fs/promises'
+import { mkdir, open, rm, statfs, symlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { diskProblem, mountDisk, unmount } from '../io/loop-disk.ts'
+import type { DiskUse } from '../../../base/api/hosting.ts'
+import { withoutFault } from '../../../base/fault.ts'
+import { diskProblem, growthBytesMax, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
 import { runTool } from '../io/run-tool.ts'
 
-/** Returns whether `folder` is a disk. A machine that cannot make one measures the layers. Fault app/failed. */
+/** Returns whether `folder` is a disk. A machine that cannot make one measures the layers. */
 export async function createLayers(folder: string, bytesMax: number | undefined): Promise<boolean> {
   await mkdir(folder, { recursive: true })
   if (bytesMax === undefined || (await diskProblem('ext4')) !== undefined) return false
   // The kernel frees the space of the deleted file when the disk is unmounted.
   const file = `${folder}.img`
-  await mountDisk('ext4', file, bytesMax, folder).finally(() => rm(file, { force: true }))
-  return true
+  // A server in a container may have loop devices, and lack the right to mount them.
+  const mounting = mountDisk('ext4', file, bytesMax, folder).catch(withoutFault)
+  return (await mounting.finally(() => rm(file, { force: true }))) !== undefined
+}
+
+/** Blocks the free space that the machine lacks with a ballast file, whose unwritten blocks take no real space. */
+export async function fitLayers(folder: string): Promise<DiskUse | null> {
+  if (!isMounted(folder)) return null
+  const path = join(folder, 'ballast')
+  await using ballast = await open(path, 'a', 0o600)
+  const [{ size }, { bsize, blocks, bfree, bavail }] = [await ballast.stat(), await statfs(folder)]
+  const freeBytes = bsize * bavail + size
+  const blockedBytes = Math.max(0, freeBytes - (await growthBytesMax(dirname(folder))))
+  if (blockedBytes < size) await ballast.truncate(blockedBytes)
+  // If a program takes some of the space meanwhile, the ballast gets the rest.
+  if (blockedBytes > size) await runTool('fallocate', '--length', `${blockedBytes}`, path).catch(withoutFault)
+  const usedBytes = Math.max(0, bsize * (blocks - bfree) - size)
+  return { usedBytes, bytesMax: usedBytes + freeBytes - blockedBytes }
 }
 
 /** Moves the upper folder of an overlay that is not mounted yet into the new folder `to`. Fault app/failed. */
@@ -28,7 +46,7 @@ export async function moveLayer(upper: string, to: string): Promise<void> {
 
 export async function bytesIn(folders: readonly string[]): Promise<number> {
   // Files vanish while they are counted, which `du` reports as an error beside its result.
-  const output = await runTool('sh', '-c', 'du -csxk "$@" || true', 'sh', ...folders)
+  const output = await runTool('sh', '-c', 'du -csxk "$@" 2> /dev/null || true', 'sh', ...folders)
   return 1024 * Number(/(\d+)\D*$/.exec(output)?.[1])
 }
 

@@ -11,8 +11,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { isInstalled } from '../io/run-tool.ts'
-import { localRoute, outgoingRules } from '../outgoing-rules.ts'
-import { bridgeAddress, podSubnet, serviceAddress } from '../pod-addresses.ts'
+import { dockerResolverRules, localRoute, outgoingRules } from '../outgoing-rules.ts'
+import type { PodAddresses } from '../pod-addresses.ts'
 import { removeTree } from './container-layers.ts'
 import type { PodNetwork } from './container-operations.ts'
 import { identify, type KnownProcess } from './container-process.ts'
@@ -22,14 +22,14 @@ const forwarderProgram = fileURLToPath(new URL('../io/port-forwarder.ts', import
 const forwarderStartMs = 30_000
 
 /** Without nft, outgoing connections are refused at once. Fault app/failed. */
-export async function createBridge(podPid: number): Promise<void> {
+export async function createBridge(podPid: number, { bridge, subnet }: PodAddresses): Promise<void> {
   await configure(podPid, [
     'link add services address 02:00:00:00:00:01 type bridge',
-    `address add ${bridgeAddress}/24 dev services`,
+    `address add ${bridge}/24 dev services`,
     'link set services up',
     localRoute,
   ])
-  if (isInstalled('nft')) await configure(podPid, [outgoingRules(podSubnet)], ['nft', '-f', '-'])
+  if (isInstalled('nft')) await configure(podPid, [outgoingRules(subnet)], ['nft', '-f', '-'])
 }
 
 /** Addresses that are no longer used may stay. Fault app/failed. */
@@ -42,11 +42,15 @@ export async function configureBridge(podPid: number, { addresses }: PodNetwork)
 }
 
 /** Writes `hosts` and `resolv.conf` in place, because running containers have them mounted. */
-export async function writeNetworkFiles(folder: string, { hosts }: PodNetwork): Promise<void> {
+export async function writeNetworkFiles(
+  folder: string,
+  { hosts }: PodNetwork,
+  { bridge }: PodAddresses,
+): Promise<void> {
   const lines = hosts.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
   const files = {
     hosts: ['127.0.0.1 localhost\n', ...lines].join(''),
-    'resolv.conf': `nameserver ${bridgeAddress}\n`,
+    'resolv.conf': `nameserver ${bridge}\n`,
   }
   for (const [name, text] of Object.entries(files)) {
     await using file = await open(join(folder, name), constants.O_WRONLY | constants.O_CREAT)
@@ -57,7 +61,12 @@ export async function writeNetworkFiles(folder: string, { hosts }: PodNetwork): 
 }
 
 /** Connects a container whose program has not started yet. Fault app/failed. */
-export async function connectService(podPid: number, pid: number, slot: number): Promise<void> {
+export async function connectService(
+  podPid: number,
+  pid: number,
+  slot: number,
+  { bridge, service }: PodAddresses,
+): Promise<void> {
   // The others remember this address, so it must be the same after a restart.
   const hardware = `02:00:00:00:01:${slot.toString(16).padStart(2, '0')}`
   await configure(podPid, [
@@ -65,10 +74,12 @@ export async function connectService(podPid: number, pid: number, slot: number):
     `link set to${pid} master services up`,
   ])
   await configure(pid, [
-    `address add ${serviceAddress(slot)}/24 dev eth0`,
+    `address add ${service(slot)}/24 dev eth0`,
     'link set eth0 up',
-    `route add default via ${bridgeAddress}`,
+    `route add default via ${bridge}`,
   ])
+  if (isInstalled('nft'))
+    await configure(pid, [dockerResolverRules(service(slot), bridge)], ['nft', '-f', '-'])
 }
 
 /**

@@ -4,6 +4,7 @@
 // `attach` and `execute` may be repeated without harm. Paths and commands in requests apply inside a container.
 
 import * as v from 'valibot'
+import { diskUse } from '../../../base/api/hosting.ts'
 import type { Infer } from '../../../base/schema.ts'
 import { serviceNamePattern } from '../application.ts'
 import { slotMax } from '../pod-addresses.ts'
@@ -27,7 +28,7 @@ const digest = matching(/^[0-9a-f]{64}$/)
 const bytes = whole(1, 2 ** 50)
 const text = v.pipe(v.string(), v.excludes('\0'))
 const hostName = matching(/^\w[\w.-]{0,252}$/)
-const address = matching(/^(127\.0\.0\.1|192\.0\.2\.(25[0-4]|2[0-4]\d|1\d\d|[1-9]\d?))$/)
+const address = matching(/^(127\.0\.0\.1|(172\.17\.255|192\.0\.2)\.(25[0-4]|2[0-4]\d|1\d\d|[1-9]\d?))$/)
 /** A colon or a comma would begin an option of the mount. */
 const innerPath = matching(/^(?!.*\/\.\.(\/|$))\/[^\p{Cc}:,]{0,1000}$/u)
 const mount = { path: innerPath, isReadOnly: v.boolean() }
@@ -134,6 +135,8 @@ export const containerOperations = defineOperations('containers', {
   },
   /** Says why the pod cannot go on. The text is empty otherwise. */
   check: { request: ofPod, response: v.string() },
+  /** Adjusts the space for files outside volumes, and returns its use. Null if they have no disk of their own. */
+  fitLayers: { request: ofPod, response: v.nullable(diskUse) },
   /** Returns the hash of the container of each service. */
   hashes: { request: ofPod, response: v.array(v.tuple([service, v.string()])) },
   /** The figures count from the start of each running container. */

@@ -11,12 +11,14 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, mkdtempDisposable, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import type { DiskUse } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { isDiskFull, readJson, unlessMissing } from '../../../base/io/file.ts'
+import { type Addressed, podAddresses } from '../pod-addresses.ts'
 import type { TmpfsOptions } from '../tmpfs-options.ts'
 import { addCopies, fillVolume } from './container-files.ts'
 import { countMemoryKills, readUsage } from './container-groups.ts'
-import { bytesIn, createLayers, moveLayer, removeLayers, removeTree } from './container-layers.ts'
+import { bytesIn, createLayers, fitLayers, moveLayer, removeLayers, removeTree } from './container-layers.ts'
 import {
   configureBridge,
   connectService,
@@ -48,7 +50,7 @@ export interface PodContext extends RuntimeContext {
   ) => Promise<string>
 }
 
-interface PodRecord {
+interface PodRecord extends Addressed {
   readonly holder: KnownProcess
   readonly forwarder?: KnownProcess
   readonly sharesLoopback: boolean
@@ -126,15 +128,16 @@ export class Pod {
     await mkdir(this.#folder, { recursive: true })
     // Podman's runtime mounts the files for /etc as root of the application.
     await chmod(this.#folder, 0o711)
-    await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] })
+    const addressed = { hasPrivateSubnet: true }
+    await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] }, podAddresses(addressed))
     const hasDisk = await createLayers(this.#layers, writtenBytesMax)
     const network = ['--share', 'net', '--network', 'none', '--no-hosts', lowPortsOption]
     await this.#podman.createPod(['--name', this.name, ...network, '--uidmap', users, '--gidmap', users])
     await this.#podman.run(['pod', 'start', this.name])
     const infra = await this.#podman.run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', this.name])
     const holder = await this.#processOf(infra)
-    if (!sharesLoopback) await createBridge(holder.pid)
-    await this.#writeJson('pod.json', { holder, sharesLoopback, writtenBytesMax, hasDisk })
+    if (!sharesLoopback) await createBridge(holder.pid, podAddresses(addressed))
+    await this.#writeJson('pod.json', { holder, sharesLoopback, writtenBytesMax, hasDisk, ...addressed })
   }
 
   async remove(): Promise<void> {
@@ -158,9 +161,9 @@ export class Pod {
   }
 
   async setNetwork(network: PodNetwork): Promise<void> {
-    const { holder, sharesLoopback } = await this.#live()
-    await writeNetworkFiles(this.#folder, network)
-    if (!sharesLoopback) await configureBridge(holder.pid, network)
+    const pod = await this.#live()
+    await writeNetworkFiles(this.#folder, network, podAddresses(pod))
+    if (!pod.sharesLoopback) await configureBridge(pod.holder.pid, network)
   }
 
   async startForwarder(): Promise<string> {
@@ -192,6 +195,10 @@ export class Pod {
     const layers = [...(await this.#records()).values()].flatMap(({ layer }) => layer ?? [])
     if ((await bytesIn([this.#layers, ...layers])) <= writtenBytesMax) return ''
     return `its containers have written more than ${writtenBytesMax} bytes outside volumes`
+  }
+
+  fitLayers(): Promise<DiskUse | null> {
+    return fitLayers(this.#layers)
   }
 
   async hashes(): Promise<[string, string][]> {
@@ -273,7 +280,7 @@ export class Pod {
   }
 
   async start(service: string, attempt: string): Promise<void> {
-    const { holder, sharesLoopback } = await this.#live()
+    const pod = await this.#live()
     const record = await this.#settled(service)
     if (record.hash === '') throw new Fault('app/failed', `the container of ${service} is incomplete`)
     if (record.run !== undefined && (record.run.attempt === attempt || record.run.exit === undefined)) return
@@ -287,7 +294,7 @@ export class Pod {
     const process = await this.#processOf(container)
     await handOverPipes(process)
     await prepareTmpfs(process.pid, record.tmpfsOptions ?? [])
-    if (!sharesLoopback) await connectService(holder.pid, process.pid, record.slot)
+    if (!pod.sharesLoopback) await connectService(pod.holder.pid, process.pid, record.slot, podAddresses(pod))
     const kills = { count: await countMemoryKills(), seenAt: 0 }
     const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }
     await this.#keep(service, { ...record, run })

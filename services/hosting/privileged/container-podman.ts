@@ -23,7 +23,7 @@ import { shellLine } from '../../../base/io/shell.ts'
 import type { Command } from '../engine.ts'
 import { limitBytes } from '../io/limit-bytes.ts'
 import { unmount } from '../io/loop-disk.ts'
-import { isInstalled } from '../io/run-tool.ts'
+import { isInstalled, runTool } from '../io/run-tool.ts'
 import { grantedCapabilities } from '../sealed-services.ts'
 
 const execFileAsync = promisify(execFile)
@@ -93,7 +93,17 @@ export async function containerProblem(): Promise<string | undefined> {
   if (process.getuid?.() !== 0) return 'containers need root'
   for (const program of ['podman', 'nsenter', 'ip'])
     if (!isInstalled(program)) return `${program} is not installed`
-  return undefined
+  return podmanProblem()
+}
+
+/** Podman 3 pulls its pause image from a registry, which the runtime cannot reach, and lacks `rm --time`. */
+export async function podmanProblem(
+  printVersion = () => runTool('podman', '--version'),
+): Promise<string | undefined> {
+  const [version, major] = /(\d+)\.[\d.]+/.exec((await printVersion().catch(withoutFault)) ?? '') ?? []
+  return Number(major) < 4
+    ? `Podman ${version} is too old, and applications need version 4 or later`
+    : undefined
 }
 
 async function freeBytes(folder: string): Promise<number> {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { createReadStream, existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -13,11 +13,12 @@ import { silentLog } from '../../../base/io/log.ts'
 import { Forwarder } from '../io/forwarder-control.ts'
 import { hashOf } from '../io/pod-version.ts'
 import { runTool } from '../io/run-tool.ts'
-import { bridgeAddress, serviceAddress } from '../pod-addresses.ts'
+import { podAddresses } from '../pod-addresses.ts'
 import { grantedCapabilities } from '../sealed-services.ts'
 import { connectToSocket, createRuntimeClient } from './client.ts'
 import { type ContainerDefinition, containerOperations as operations } from './container-operations.ts'
-import { Podman, runningFolder } from './container-podman.ts'
+import { Podman, podmanProblem, runningFolder } from './container-podman.ts'
+import { tryContainer } from './container-trial.ts'
 import { forwarderUser } from './container-users.ts'
 import { endContainers } from './open-runtime.ts'
 import type { RuntimeParts } from './operation.ts'
@@ -28,6 +29,7 @@ import { skip, until, writeImage } from './testing-containers.ts'
 
 const root = await mkdtemp(join(tmpdir(), 'inxt-containers-'))
 after(() => rm(root, { recursive: true, force: true }))
+const { bridge: bridgeAddress, service: serviceAddress } = podAddresses({ hasPrivateSubnet: true })
 const mib = 2 ** 20
 
 test('a store opens by a relative path and after a move, and keeps its volumes', { skip }, async () => {
@@ -53,6 +55,12 @@ test('containers that cannot be ended are an error', { skip }, async t => {
   await mkdir(join(folder, 'pods', 'app'), { recursive: true })
   await writeFile(join(folder, 'store'), 'no folder')
   await assert.rejects(endContainers(folder), { code: 'app/failed' })
+})
+
+test('the Podman of Ubuntu 22.04 is too old', async () => {
+  const problemOf = (version: string) => podmanProblem(async () => `podman version ${version}\n`)
+  assert.match((await problemOf('3.4.4'))!, /3.4.4 is too old/)
+  for (const version of ['4.3.1', '10.0.0-dev']) assert.equal(await problemOf(version), undefined)
 })
 
 describe('a pod', { skip }, () => {
@@ -248,6 +256,12 @@ describe('a pod', { skip }, () => {
     assert.equal(await named(), '')
     await call(operations.createPod, { pod: 'next', sharesLoopback: true })
     await call(operations.removePod, { pod: 'next' })
+  })
+
+  test('goes on beside a trial, which leaves no pod and no volume', async () => {
+    await tryContainer({ call }, folder)
+    assert.deepEqual(await call(operations.list, {}), [{ pod, isAlive: true }])
+    assert.deepEqual(await readdir(join(folder, 'volumes')), [])
   })
 
   test('refuses fields that are not valid', async () => {

@@ -73,6 +73,7 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
     startForwarder: ({ pod }) => alone(pod, one => one.startForwarder()),
     addCopies: ({ pod, copies }, { input }) => alone(pod, one => one.addCopies(input, copies)),
     check: ({ pod }) => podOf(pod).check(),
+    fitLayers: ({ pod }) => alone(pod, one => one.fitLayers()),
     hashes: ({ pod }) => podOf(pod).hashes(),
     usage: ({ pod }) => podOf(pod).usage(),
     create: ({ pod, service, ...request }) => alone(pod, one => one.createService(service, request)),

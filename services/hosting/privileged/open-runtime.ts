@@ -47,6 +47,18 @@ function folderFor(ownFolder: string): Promise<string> | string {
   return process.getuid?.() === 0 ? runtimeFolderOf(ownFolder) : serviceFolder
 }
 
+/** Runs a container in the runtime of a running edge. Needs root. Fault app/failed. */
+export async function tryRuntime(ownFolder: string): Promise<void> {
+  const runtime = separateRuntime(socketOf(await folderFor(ownFolder)))
+  await runtime.call(runtimeOperations.trial, {}).catch(cause => {
+    throw new Fault('app/failed', `a test container failed: ${cause.message}`, {
+      meaning: 'The edge serves sites, but applications would fail on this machine.',
+      hint: 'Fix the cause, or withdraw the offer: `sudo inxt edge join --set hosting.run=off`',
+      cause,
+    })
+  })
+}
+
 /** Ends the containers of an earlier run and deletes their images, if a runtime has outlived that run. */
 export async function clearRuntime(ownFolder: string): Promise<void> {
   const path = socketOf(await folderFor(ownFolder))

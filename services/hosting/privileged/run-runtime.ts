@@ -8,6 +8,9 @@ import { isFault } from '../../../base/fault.ts'
 import { keepAliveClock } from '../../../base/io/clock.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
 import { createLog } from '../../../base/io/log.ts'
+import { connectToSocket, createRuntimeClient } from './client.ts'
+import { containerOperations } from './container-operations.ts'
+import { tryContainer } from './container-trial.ts'
 import { handle, type RuntimeContext, type RuntimeParts } from './operation.ts'
 import { runtimeOperations } from './own-operations.ts'
 import { openParts } from './parts.ts'
@@ -20,6 +23,7 @@ const finishMs = 20_000
 export class RuntimeProcess {
   readonly #context: RuntimeContext
   #opened: Promise<RuntimeParts> | undefined
+  #trial: Promise<void> | undefined
   #close = async (): Promise<void> => {}
 
   /** The members of `group` may call it. */
@@ -71,11 +75,26 @@ export class RuntimeProcess {
 
   async #listen(): Promise<void> {
     const { folder, log } = this.#context
-    const own = handle(runtimeOperations, { check() {}, clear: () => this.#clear() })
-    const find = async (name: string) =>
-      [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
+    const own = handle(runtimeOperations, {
+      check() {},
+      trial: () => this.#try(),
+      clear: () => this.#clear(),
+    })
+    const find = async (name: string) => {
+      // Pruning would remove the image of a trial before its container exists.
+      if (name === containerOperations.prune.name) await this.#trial?.catch(() => {})
+      return [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
+    }
     const server = await serveOperations(socketOf(folder), find, log)
     this.#close = () => within(keepAliveClock, finishMs, server.close())
+  }
+
+  /** Callers share a trial, which cleans up even if they have gone. */
+  #try(): Promise<void> {
+    const { folder } = this.#context
+    const runtime = createRuntimeClient(() => connectToSocket(socketOf(folder)))
+    this.#trial ??= tryContainer(runtime, folder).finally(() => (this.#trial = undefined))
+    return this.#trial
   }
 
   async #clear(): Promise<void> {

@@ -13,11 +13,12 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { DiskUse } from '../../../base/api/hosting.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { makeFolder } from '../../../base/io/file.ts'
 import { Shell } from '../../../base/io/shell.ts'
-import { growDisk, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
+import { growDisk, growthBytesMax, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
 import { lastWords, runTool } from '../io/run-tool.ts'
 import type { Copy } from '../volume-replica.ts'
 import {
@@ -34,6 +35,7 @@ import {
   sendSubvolume,
   writeDiskState,
 } from './volume-files.ts'
+import { setQuota, VolumeQuota } from './volume-quota.ts'
 
 type About = Omit<Copy, 'id'>
 
@@ -41,6 +43,7 @@ type About = Omit<Copy, 'id'>
 export class VolumeDisk {
   readonly #folder: string
   readonly #live: string
+  readonly #quota: VolumeQuota
   /** The empty key is that of the copies and the volumes, and each draft has its own. */
   readonly #inTurn = createKeyedMutex()
   readonly #shell = new Shell(
@@ -55,6 +58,7 @@ export class VolumeDisk {
   constructor(folder: string) {
     this.#folder = folder
     this.#live = this.#path('live')
+    this.#quota = new VolumeQuota(this.#live)
   }
 
   /** Further fault: state/broken. */
@@ -69,7 +73,7 @@ export class VolumeDisk {
       await growDisk(join(this.#folder, diskFile), diskBytesOf(bytesMax))
       await this.#prepare()
       await this.#sweep(state)
-      if (existsSync(this.#live)) await limit(this.#live, bytesMax)
+      if (existsSync(this.#live)) await this.#quota.reset(bytesMax)
       return [state, await readdir(this.#path('drafts'))] as const
     })
     for (const draft of drafts) await this.discard(draft)
@@ -104,6 +108,14 @@ export class VolumeDisk {
 
   restore(bytesMax: number): Promise<void> {
     return this.#use(bytesMax, state => this.#restore(state, bytesMax))
+  }
+
+  /** Counting files can take long, so copies do not wait for it. */
+  async fit(bytesMax: number): Promise<DiskUse> {
+    await checked(this.#live)
+    const { quotaBytes, ...use } = await this.#quota.measure(bytesMax, await growthBytesMax(this.#folder))
+    await this.#inTurn('', () => this.#quota.set(quotaBytes))
+    return use
   }
 
   hasChanged(): Promise<boolean> {
@@ -159,7 +171,7 @@ export class VolumeDisk {
       this.#isReceiving = true
       try {
         await Promise.all([...this.#startingSends, this.#created?.generation])
-        await receiveSubvolume(this.#path('copies'), parts)
+        await receiveSubvolume(this.#path('copies'), whileRoomIn(this.#folder, parts))
         await this.#shell.run('sync', '--file-system', await this.#pathOf(id))
       } catch (error) {
         await this.#sweep(state)
@@ -181,7 +193,7 @@ export class VolumeDisk {
     return this.#use(bytesMax, async () => {
       const draft = newId()
       await btrfs('subvolume', 'create', this.#path('drafts', draft))
-      if (isLimited) await limit(this.#path('drafts', draft), bytesMax)
+      if (isLimited) await setQuota(this.#path('drafts', draft), bytesMax)
       return draft
     })
   }
@@ -210,12 +222,12 @@ export class VolumeDisk {
         // After a failure or a crash, the volumes are restored from the newest copy.
         await this.#save({ ...state, isOwn: false })
         if (!state.isOwn) await this.#restore(state, bytesMax)
-        await limit(this.#live, 'none')
+        await setQuota(this.#live, 'none')
         for (const name of await readdir(folder)) {
           await runTool('rm', '-rf', join(this.#live, name))
           await runTool('cp', '--archive', '--reflink=auto', join(folder, name), this.#live)
         }
-        await limit(this.#live, bytesMax)
+        await this.#quota.reset(bytesMax)
         return this.#add(state, about)
       }),
     )
@@ -261,7 +273,7 @@ export class VolumeDisk {
     await discard(this.#live)
     if (source === undefined) await btrfs('subvolume', 'create', this.#live)
     else await btrfs('subvolume', 'snapshot', source, this.#live)
-    await limit(this.#live, bytesMax)
+    await this.#quota.reset(bytesMax)
   }
 
   async #add({ copies }: DiskState, about: About): Promise<DiskState> {
@@ -307,6 +319,14 @@ export class VolumeDisk {
   }
 }
 
-function limit(subvolume: string, bytesMax: number | 'none'): Promise<string> {
-  return btrfs('qgroup', 'limit', `${bytesMax}`, subvolume)
+/** A copy that fills the machine's disk would cause I/O errors in the volumes of all applications. */
+async function* whileRoomIn(folder: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  let allowedBytes = 0
+  for await (const part of parts) {
+    if (allowedBytes < part.length) allowedBytes = await growthBytesMax(folder)
+    allowedBytes -= part.length
+    if (allowedBytes < 0)
+      throw new Fault('app/failed', 'the disk of the machine has no space left for a copy')
+    yield part
+  }
 }

@@ -53,6 +53,7 @@ export async function openVolumes(
       await diskOf(tenure).delete()
     },
     restore: ({ tenure, bytesMax }) => diskOf(tenure).restore(bytesMax),
+    fit: ({ tenure, bytesMax }) => diskOf(tenure).fit(bytesMax),
     hasChanged: ({ tenure }) => diskOf(tenure).hasChanged(),
     add: ({ tenure, about }) => diskOf(tenure).add(about),
     remove: ({ tenure, ids }) => diskOf(tenure).remove(ids),

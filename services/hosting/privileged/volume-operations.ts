@@ -1,6 +1,7 @@
 // What an edge may ask of the hosting runtime about volumes. Each operation stays within the disk of one application.
 
 import * as v from 'valibot'
+import { diskUse } from '../../../base/api/hosting.ts'
 import { wholeNumber } from '../../../base/schema.ts'
 import { volumePattern } from '../application.ts'
 import { copy, copyId } from '../volume-replica.ts'
@@ -35,6 +36,8 @@ export const volumeOperations = defineOperations('volumes', {
 
   /** Replaces the volumes by the newest copy. */
   restore: { request: v.strictObject({ tenure, bytesMax }) },
+  /** Adjusts the quota to the files and to the free space of the machine, and returns the use. */
+  fit: { request: v.strictObject({ tenure, bytesMax }), response: diskUse },
   hasChanged: { request: v.strictObject({ tenure }), response: v.boolean() },
   /** Makes a copy of the volumes. */
   add: { request: v.strictObject({ tenure, about }), response: diskState },

@@ -1,0 +1,45 @@
+// Tells the operator of applications that need a person: failed services and updates, and disks that fill up.
+
+import type { DiskUse } from '../../base/api/hosting.ts'
+import type { LimitUse } from '../../base/limits/limit-monitor.ts'
+import type { Host } from '../host.ts'
+import type { Reconciler } from './reconciler.ts'
+
+const lookMs = 10_000
+const setting = 'hosting.volumeBytesMax'
+const hint = `Delete files of the application, raise ${setting}, or free space on the server's disk.`
+
+export function watchApplications(host: Host, reconciler: Reconciler): void {
+  host.limits.watch(() =>
+    reconciler
+      .allRunning()
+      .flatMap(({ name, instance }) => [
+        ...limitUse(setting, name, instance.volumeUse),
+        ...limitUse(`${setting} outside volumes`, name, instance.layerUse),
+      ]),
+  )
+  // The applications of an open network belong to strangers.
+  if (!host.isPrivateNetwork) return
+  let before = new Set<string>()
+  host.every(lookMs, 'looking for failed applications', async () => {
+    const failures = reconciler.knownNames().flatMap(name => {
+      const { why, failedRoot } = reconciler.answer(name)
+      // A standby machine also has reasons not to run an application.
+      if (why === '' || (failedRoot ?? reconciler.running(name)) === undefined) return []
+      const hint = `\`inxt app status ${name}\` shows its services, and \`inxt app logs ${name}\` their output.`
+      return { subject: name, cause: `in ${name}, ${why}`, hint }
+    })
+    // A failure that only one look finds is a restart.
+    host.setProblem(
+      'application',
+      failures.filter(({ subject }) => before.has(subject)),
+    )
+    before = new Set(failures.map(({ subject }) => subject))
+  })
+}
+
+function limitUse(name: string, site: string, use: DiskUse | undefined): LimitUse[] {
+  return use === undefined
+    ? []
+    : [{ name, site, hint, used: use.usedBytes, max: use.bytesMax, unit: 'bytes' }]
+}
