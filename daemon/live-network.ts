@@ -146,7 +146,10 @@ export function createNetwork(
       const own = overlay.self()
       // An edge that has left is all that its readers have when the others go too.
       const others = own.status === 'left' ? liveEdges(registry.edges(), overlay.routable()) : []
-      return (alive = others.length > 0 ? others : liveEdges(registry.edges(), [own, ...overlay.routable()]))
+      const edges = others.length > 0 ? others : liveEdges(registry.edges(), [own, ...overlay.routable()])
+      return (alive = edges.map(edge =>
+        withdrawals.of(edge.peer)?.lacksIpv6 ? { ...edge, ipv6: '' } : edge,
+      ))
     },
     registered: () => (registered ??= registry.edges().map(withPeer)),
     exclude(reason, peers) {

@@ -330,6 +330,10 @@ export const edgeApi = defineRoutes({
           'Whether its endpoints lag, so that it refuses uploads.',
         ),
         hasFullDisk: v.boolean(),
+        lacksIpv6: about(
+          v.optional(v.boolean()),
+          'Whether the machine has lost its registered IPv6 address.',
+        ),
         deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
         incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
         unpaidSites: about(

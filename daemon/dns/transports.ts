@@ -5,6 +5,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Listener } from '../../base/io/listen.ts'
+import { listenOnAll } from '../../base/io/wildcard-listeners.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { type ServeTcpOptions, serveTcp } from '../../resolver/io/tcp.ts'
 import { type ServeTlsOptions, serveTls, type TlsListener } from '../../resolver/io/tls.ts'
@@ -15,7 +16,6 @@ import {
   readCertificate,
 } from '../certificates/certificate-files.ts'
 import { type EdgeContext, listenAddresses } from '../edge-context.ts'
-import { listenOnAll } from '../io/wildcard-listeners.ts'
 import { workersFrom } from './responder-options.ts'
 
 type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload'>

@@ -24,6 +24,7 @@ import type { Network } from '../live-network.ts'
 import { endpointProblem, leavesDns } from '../names/standing-text.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import { compareClocks } from './compare-clocks.ts'
+import { Ipv6Presence } from './ipv6-presence.ts'
 import { Problems } from './problems.ts'
 
 const turnMs = 1000
@@ -49,6 +50,7 @@ export class Health {
   readonly #folder: string
   readonly #settings: EdgeContext['settings']
   readonly #parts: Parts
+  readonly #ipv6: Ipv6Presence
   readonly #schedule = new ReadSchedule()
   /** The difference between the system clock and the monotonic one at the last vote. Setting the clock changes it. */
   #votedDriftMs = driftMs()
@@ -66,6 +68,7 @@ export class Health {
     this.#folder = folder
     this.#settings = settings
     this.#parts = parts
+    this.#ipv6 = new Ipv6Presence(settings)
     this.#published = this.#withdrawal()
   }
 
@@ -151,6 +154,7 @@ export class Health {
   }
 
   async #checkSelf(): Promise<void> {
+    await this.#ipv6.check(realClock.now())
     const isFull = isDiskFull(this.#folder, this.problems.has('disk'))
     this.problems.set('disk', isFull ? `the disk of ${this.#folder} is full` : undefined)
     this.problems.set('endpoint', endpointProblem(this.#settings, this.#parts.network.standing))
@@ -196,6 +200,7 @@ export class Health {
       hasOldRights: network.standing.isBehind,
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,
+      lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
       incompleteSites: [...incomplete, ...this.#unpaidSites].sort().slice(0, withdrawnMax),
       unpaidSites: this.#unpaidSites,

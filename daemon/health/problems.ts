@@ -124,9 +124,9 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   ipv6: {
-    effect: 'DNS names this address only for sites that have no other IPv6 address',
+    effect: 'DNS avoids this address, and IPv4 is not affected',
     hint: 'Check the route, the firewall and any proxy for IPv6, or turn it off: inxt edge init --ipv6 none',
-    end: 'other edges get answers over IPv6 again',
+    end: 'IPv6 works again',
     isWarning: true,
   },
   damage: {
@@ -146,6 +146,11 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the webhook takes messages again',
     isWarning: true,
   },
+}
+
+export function lostIpv6Hint(isPrivate: boolean): string {
+  const repair = isPrivate ? 'run `sudo inxt edge join` on this server' : 'change edge.ipv6'
+  return `The edge uses the address again when it returns. If it is gone for good, ${repair}.`
 }
 
 export const effectOf = (kind: ProblemKind): string => texts[kind].effect

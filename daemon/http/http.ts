@@ -10,6 +10,7 @@ import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { expandWildcards, listenOnAll } from '../../base/io/wildcard-listeners.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { Sites } from '../../edge/dependencies.ts'
@@ -20,7 +21,6 @@ import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import { combineRoutes } from '../../services/combine-services.ts'
 import { contentFor } from '../content/content.ts'
 import { addressesOf, type EdgeContext, listenAddresses, type ServiceContext } from '../edge-context.ts'
-import { expandWildcards } from '../io/wildcard-listeners.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { createPortCheck } from '../reachability/io/port-check-route.ts'
@@ -198,11 +198,12 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
     certificates: gateway?.beside(certificates) ?? certificates,
     onHandshake: onRoundTrip,
   }
-  for (const address of listenAddresses(settings)) {
-    await listeners.open({ address, port: settings['http.port'] })
-    if (secure === undefined || settings['http.tlsPort'] === 0) continue
-    await listeners.open({ address, port: settings['http.tlsPort'] }, secure)
+  const openPort = async (port: number, tls?: typeof secure): Promise<void> => {
+    const open = async (address: string) => void (await listeners.open({ address, port }, tls))
+    stack.use(await listenOnAll(listenAddresses(settings), open, context.log, { bindsWildcards: true }))
   }
+  await openPort(settings['http.port'])
+  if (secure !== undefined && settings['http.tlsPort'] !== 0) await openPort(settings['http.tlsPort'], secure)
   await listeners.openHttp3(isRunning => health.setHttp3(isRunning))
 }
 

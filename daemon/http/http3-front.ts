@@ -13,7 +13,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
 import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
+import { isMissingIpv6 } from '../../base/io/missing-address.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { HttpLimits } from '../../edge/io/http-limits.ts'
@@ -24,7 +26,7 @@ import type { EdgeContext } from '../edge-context.ts'
 
 export interface FrontOptions {
   readonly program: string
-  /** The edge serves HTTPS over TCP at these addresses. */
+  /** Addresses of the HTTPS listeners. The array grows when a missing address appears. */
   readonly addresses: readonly ListenAddress[]
   readonly certificates: Certificates
   /** Opens a listener of the edge, with these changes to its limits. */
@@ -35,6 +37,7 @@ export interface FrontOptions {
 type Context = Pick<EdgeContext, 'log' | 'stack'>
 
 const loopback = { address: '127.0.0.1', port: 0 }
+const newAddressMs = 5000
 /** The pause doubles while the front keeps failing. */
 const restartMs = { first: 1000, most: 300_000 }
 /** The shell ends the front when descriptor 3 closes, so that it does not outlive an edge that was killed. */
@@ -51,8 +54,11 @@ export async function openHttp3Front(context: Context, options: FrontOptions): P
   stack.defer(() => keys.close(0))
   const folder = await mkdtemp(join(tmpdir(), 'inxt-http3-'))
   stack.defer(() => rm(folder, { recursive: true, force: true }))
-  const config = caddyConfig(options.addresses, upstream.port, `http://127.0.0.1:${keys.port}/${secret}`)
-  stack.use(new Front(context, options, { config: JSON.stringify(config), folder, secret }))
+  const config: Launch['config'] = addresses =>
+    JSON.stringify(caddyConfig(addresses, upstream.port, `http://127.0.0.1:${keys.port}/${secret}`))
+  const front = stack.use(new Front(context, options, { config, folder, secret }))
+  const onError = (err: unknown): void => log.error({ err }, 'checking the addresses for HTTP/3 failed')
+  stack.defer(startInterval(newAddressMs, () => front.restartForNewAddress(), onError))
 }
 
 /** Only the front knows `secret`. The format is that of Caddy's module `tls.get_certificate.http`. */
@@ -99,7 +105,7 @@ function caddyConfig(
 }
 
 interface Launch {
-  readonly config: string
+  readonly config: (addresses: readonly ListenAddress[]) => string
   readonly folder: string
   readonly secret: string
 }
@@ -113,6 +119,7 @@ class Front implements AsyncDisposable {
   #pauseMs = restartMs.first
   #cancel = (): void => {}
   #isStopping = false
+  #bound: readonly ListenAddress[] = []
 
   constructor(context: Context, options: FrontOptions, launch: Launch) {
     this.#context = context
@@ -128,6 +135,17 @@ class Front implements AsyncDisposable {
     await this.#ended
   }
 
+  async restartForNewAddress(): Promise<void> {
+    if ((await this.#presentAddresses()).every(at => this.#bound.includes(at))) return
+    if (this.#child?.kill('SIGKILL')) this.#context.log.info('restarting the HTTP/3 front for a new address')
+  }
+
+  async #presentAddresses(): Promise<ListenAddress[]> {
+    const present = []
+    for (const at of this.#options.addresses) if (!(await isMissingIpv6(at.address))) present.push(at)
+    return present
+  }
+
   #start(): void {
     const { log } = this.#context
     const { program, onChange } = this.#options
@@ -140,7 +158,11 @@ class Front implements AsyncDisposable {
     const startedAt = realClock.now()
     let lastLine = ''
     this.#child = child
-    child.stdin!.on('error', () => {}).end(config)
+    child.stdin!.on('error', () => {})
+    void this.#presentAddresses().then(addresses => {
+      this.#bound = addresses
+      child.stdin!.end(config(addresses))
+    })
     createInterface(child.stderr!).on('line', line => {
       lastLine = line.replaceAll(secret, '').slice(0, 500)
       if (!line.includes('"serving initial configuration"')) return

@@ -14,6 +14,8 @@ export interface Withdrawal {
   readonly hasOldRights?: boolean | undefined
   /** With a full disk, the edge serves readers and is given nothing to store. */
   readonly hasFullDisk: boolean
+  /** Whether the machine has lost its registered IPv6 address. */
+  readonly lacksIpv6?: boolean | undefined
   /** The labels of sites that its operator denies. */
   readonly deniedSites: readonly string[]
   /** The labels of sites that it cannot serve completely. It is named for them only if no other edge is left. */
@@ -26,7 +28,14 @@ export interface Withdrawal {
   readonly hasHttp3?: boolean | undefined
 }
 
-const flags = ['hasWrongClock', 'hasOldChain', 'hasOldRights', 'hasFullDisk', 'hasHttp3'] as const
+const flags = [
+  'hasWrongClock',
+  'hasOldChain',
+  'hasOldRights',
+  'hasFullDisk',
+  'hasHttp3',
+  'lacksIpv6',
+] as const
 const lists = ['deniedSites', 'incompleteSites', 'deniedRoots'] as const
 type List = (typeof lists)[number]
 type Edge = { readonly peer: PeerId }

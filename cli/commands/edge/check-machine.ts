@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { isMissingIpv6 } from '../../../base/io/missing-address.ts'
 import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
@@ -21,6 +22,7 @@ import { contentSettings } from '../../../config/content-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
+import { lostIpv6Hint } from '../../../daemon/health/problems.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
@@ -96,7 +98,7 @@ export class MachineCheck {
     const local = ownAddresses()
     const isMember = peerKey !== undefined && isEdgeUrls(settings['chain.rpc'])
     const missing = listenAddresses(settings).find(
-      one => one !== '0.0.0.0' && one !== '::' && !local.includes(one),
+      one => one !== '0.0.0.0' && !one.includes(':') && !local.includes(one),
     )
     if (missing !== undefined && !missing.startsWith('127.')) {
       const hint = isMember
@@ -113,6 +115,9 @@ export class MachineCheck {
       const what = `other edges see this machine at ${printableText(seen)}, and not at ${address}`
       return warning(name, what, isMember ? movedHint : 'If its address has changed, correct edge.address.')
     }
+    for (const one of listenAddresses(settings))
+      if (await isMissingIpv6(one))
+        return warning(name, `this machine does not have the address ${one}`, lostIpv6Hint(isMember))
     if (!isLocalAddress(address)) return ok(name, address)
     return warning(
       name,

@@ -3,6 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import { bindFault, listenTcp } from '../../../base/io/listen.ts'
+import { isMissingIpv6 } from '../../../base/io/missing-address.ts'
 
 /** QR and REFUSED: an answer to any DNS query. */
 function refuse(query: Buffer): Buffer {
@@ -20,6 +21,7 @@ export async function openTrialListeners(
 ): Promise<AsyncDisposable> {
   await using stack = new AsyncDisposableStack()
   for (const address of addresses) {
+    if (await isMissingIpv6(address)) continue
     for (const port of [...tcpPorts, dnsPort]) {
       const sockets = new Set<Socket>()
       const server = createServer(socket => {

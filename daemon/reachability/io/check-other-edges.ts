@@ -25,7 +25,7 @@ import type { PeerId } from '../../../overlay/peer-id.ts'
 import { bitsOf, type CheckedPort } from '../../../overlay/reputation/port-observers.ts'
 import type { ContentPart } from '../../content/content.ts'
 import type { EdgeContext } from '../../edge-context.ts'
-import type { Problems } from '../../health/problems.ts'
+import { lostIpv6Hint, type Problems } from '../../health/problems.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { Reputation } from '../../reputation/reputation.ts'
@@ -98,7 +98,13 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     const withoutIpv6 = new Set(ipv6Reports.verdicts().keys())
     reputation.setVerdicts(verdicts, withoutIpv6)
     const cause = `other edges get errors or no answers at ${settings['edge.ipv6']}`
-    parts.problems.set('ipv6', withoutIpv6.has(self) ? cause : undefined)
+    if (network.withdrawals.of(self)?.lacksIpv6)
+      parts.problems.set(
+        'ipv6',
+        `this machine does not have ${settings['edge.ipv6']}`,
+        lostIpv6Hint(isPrivate),
+      )
+    else parts.problems.set('ipv6', withoutIpv6.has(self) ? cause : undefined)
     const faults = verdicts.get(self) ?? noFaults
     if (!isDeepStrictEqual(faults.closed, own.closed)) logClosedPorts(context, faults.closed)
     own = faults

@@ -9,6 +9,7 @@ import { keepAliveClock, realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { takeSockets } from '../../../base/io/inherited-sockets.ts'
 import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
+import { addressCheckMs, isMissingIpv6 } from '../../../base/io/missing-address.ts'
 import { SharedCounts, shareCounts } from '../../../base/io/threads/joint-counts.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
@@ -170,7 +171,13 @@ export class HttpWorkers implements AsyncDisposable {
       void worker.terminate()
     }
     watchThread(thread.link, realClock, () => replace(new Error('the thread has not answered for a minute')))
-    for (const request of this.#servers.values()) listenIn(thread, request).catch(replace)
+    const reopen = async (request: ListenRequest): Promise<void> => {
+      const isMissing = await isMissingIpv6(request.address)
+      if (thread.link.isClosed || !this.#servers.has(request.server)) return
+      if (isMissing) realClock.after(addressCheckMs, () => void reopen(request).catch(replace))
+      else await listenIn(thread, request)
+    }
+    for (const request of this.#servers.values()) reopen(request).catch(replace)
   }
 }
 

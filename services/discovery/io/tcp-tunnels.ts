@@ -1,9 +1,10 @@
 // The ports at which this edge accepts the clients of TCP services behind routers.
 
-import { createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
+import { listenOnAll } from '../../../base/io/wildcard-listeners.ts'
 import type { BaseHost } from '../../host.ts'
 import { isAllowed } from '../access-lists.ts'
 import type { Instance } from '../instance.ts'
@@ -23,7 +24,7 @@ const startByte = Uint8Array.of(0)
 export class TcpTunnels {
   readonly #edge: BaseHost
   readonly #options: TcpTunnelOptions
-  readonly #ports = new Map<string, Promise<Server[]>>()
+  readonly #ports = new Map<string, Promise<AsyncDisposable>>()
   readonly #sockets = new Set<Socket>()
 
   constructor(edge: BaseHost, options: TcpTunnelOptions) {
@@ -56,7 +57,7 @@ export class TcpTunnels {
   async close(host: string): Promise<void> {
     const opening = this.#ports.get(host)
     this.#ports.delete(host)
-    for (const server of (await opening?.catch(() => [])) ?? []) server.close()
+    await (await opening?.catch(() => undefined))?.[Symbol.asyncDispose]()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -64,26 +65,20 @@ export class TcpTunnels {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  async #listen(host: string, port: number): Promise<Server[]> {
-    const servers: Server[] = []
+  #listen(host: string, port: number): Promise<AsyncDisposable> {
     const options = {
       noDelay: true,
       allowHalfOpen: true,
       keepAlive: true,
       keepAliveInitialDelay: keepAliveMs,
     }
-    try {
-      for (const address of this.#edge.addresses.listening) {
-        const server = createServer(options, client => void this.#serve(host, client))
-        server.maxConnections = connectionsMax
-        await listenTcp(server, 'a TCP service', { address, port })
-        servers.push(server)
-      }
-      return servers
-    } catch (error) {
-      for (const server of servers) server.close()
-      throw error
+    const open = async (address: string): Promise<AsyncDisposable> => {
+      const server = createServer(options, client => void this.#serve(host, client))
+      server.maxConnections = connectionsMax
+      await listenTcp(server, 'a TCP service', { address, port })
+      return { [Symbol.asyncDispose]: async () => void server.close() }
     }
+    return listenOnAll(this.#edge.addresses.listening, open, this.#edge.log, { bindsWildcards: true })
   }
 
   async #serve(host: string, client: Socket): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { isFault } from '../../../base/fault.ts'
+import { listenOnAll } from '../../../base/io/wildcard-listeners.ts'
 import { decodePassword } from '../../../registry-contract/signed/redis-password.ts'
 import type { Host } from '../../host.ts'
 import { type ConnectionOptions, RedisConnection } from './redis-connection.ts'
@@ -27,15 +28,17 @@ export async function openRedis(host: Host, attach: ConnectionOptions['attach'])
     authenticate: (site, password) => authenticate(host, site, password),
     onBug: error => log.error({ err: error }, 'a command of a Redis client failed because of a bug'),
   }
-  for (const address of port === 0 ? [] : host.addresses.listening) {
+  const open = async (address: string): Promise<AsyncDisposable | undefined> => {
     try {
       const server = await serveRedis({ address, port }, options)
-      stack.defer(() => server.close())
+      return { [Symbol.asyncDispose]: () => server.close() }
     } catch (error) {
       if (!isFault(error, 'net/port-taken')) throw error
       log.warn({ what: error.message, setting: 'redis.port' }, 'this edge serves no Redis clients')
+      return undefined
     }
   }
+  if (port !== 0) stack.use(await listenOnAll(host.addresses.listening, open, log, { bindsWildcards: true }))
   return (socket, site) => {
     const client = new RedisConnection(socket, options, site)
     const timer = setInterval(() => client.checkPassword(), passwordCheckMs).unref()

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { test } from 'node:test'
-import { Fault, isFault } from '../../base/fault.ts'
-import { silentLog } from '../../base/io/log.ts'
+import { Fault, isFault } from '../fault.ts'
+import { silentLog } from './log.ts'
 import { expandWildcards, listenOnAll } from './wildcard-listeners.ts'
 
 test('wildcards stand for the addresses of the machine', () => {
