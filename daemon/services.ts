@@ -1,5 +1,6 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
+import { openOnce } from '../base/concurrency/open-once.ts'
 import { join } from 'node:path'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
@@ -47,11 +48,13 @@ export async function openServices(
 
 /** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
 function ensResolver(host: Host): ResolveEns {
-  let opening: Promise<Ens> | undefined
+  const open = openOnce(async (): Promise<Ens> => {
+const { openEns } = await import('./ens/open-ens.ts')
+return openEns({ ...host, folder: join(host.folder, 'following') })
+}, host.clock.now)
   return async name => {
-    const { contentOf, openEns } = await import('./ens/open-ens.ts')
-    opening ??= openEns({ ...host, folder: join(host.folder, 'following') })
-    const record = await (await opening).lookUp(name).catch(cause => {
+    const { contentOf } = await import('./ens/open-ens.ts')
+    const record = await (await open()).lookUp(name).catch(cause => {
       // Publishers read this message, and cannot know which endpoints are meant.
       if (!isFault(cause, 'chain/unreachable')) throw cause
       throw new Fault(cause.code, `The edge cannot read ENS through its ens.rpc. ${cause.message}`, { cause })

@@ -8,6 +8,7 @@
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
 // own (docs/operating/certificates.md).
 
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
@@ -96,8 +97,7 @@ export async function openCertificates(
 
 /** The local authority is created for the first handshake, because its library takes memory. */
 function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => boolean): CertificatePart {
-  let opening: Promise<Certificates> | undefined
-  const open = async (): Promise<Certificates> => {
+  const open = openOnce(async (): Promise<Certificates> => {
     const { openLocalAuthority } = await import('../../edge/io/tls/local-authority.ts')
     return openLocalAuthority({
       folder: settings['certificates.localFolder'] || join(folder, 'authority'),
@@ -106,11 +106,11 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
       clock: realClock,
       serves,
     })
-  }
+  }, realClock.now)
   return {
     find: async name => {
       if (name !== undefined && !serves(name)) return undefined
-      return (await (opening ??= open())).find(name)
+      return (await open()).find(name)
     },
     challengeText: async () => undefined,
     async sealedFor(host) {

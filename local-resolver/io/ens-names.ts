@@ -2,6 +2,7 @@
 //
 // The gateway is loaded when the first such name is asked for.
 
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { utf8 } from '../../base/bytes.ts'
@@ -36,7 +37,6 @@ export class EnsNames {
   readonly #context: Context
   readonly #address: string
   readonly #recursor: Pick<Recursor, 'resolve'>
-  #gateway: Promise<Gateway> | undefined
 
   /** The gateway listens at `address`. */
   constructor(context: Context, address: string, recursor: Pick<Recursor, 'resolve'>) {
@@ -57,17 +57,15 @@ export class EnsNames {
   }
 
   /** Faults: config/invalid, config/unreadable. */
-  open(): Promise<Gateway> {
+readonly open = openOnce(async (): Promise<Gateway> => {
     const sources = {
       domain: undefined,
       denyList: () => noRules,
       lookUpTxt: (name: string) => this.#textsOf(name),
     }
-    this.#gateway ??= import('../../daemon/gateway/gateway.ts').then(({ Gateway }) =>
-      Gateway.open(this.#context, sources),
-    )
-    return this.#gateway
-  }
+const { Gateway } = await import('../../daemon/gateway/gateway.ts')
+return Gateway.open(this.#context, sources)
+}, realClock.now)
 
   /** `name` is in lower case. Returns undefined for a name outside .eth. */
   answer(name: Name, type: number): Promise<Resolution> | undefined {

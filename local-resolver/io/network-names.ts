@@ -1,5 +1,6 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { within } from '../../base/concurrency/within.ts'
@@ -179,14 +180,14 @@ export async function openNetworkNames(
   const addressed = (address: string, httpsPort: number) =>
     isIP(address) === 6 ? { ipv6: address, httpsPort } : { ipv4: address, httpsPort }
   // Read when the first name with a zone is asked for.
-  let zones: Promise<PublishedZones> | undefined
   let opened: PublishedZones | undefined
   const content = { folder: join(folder, 'zones'), bytesMax: zonesBytesMax, near, onMismatch, meter }
-  const loadZone = async (label: string): Promise<void> => {
-    zones ??= import('./published-zones.ts').then(({ openPublishedZones }) =>
-      openPublishedZones({ ...content, suffix, names, log }, stack),
-    )
-    opened = await zones
+const openZones = openOnce(async () => {
+const { openPublishedZones } = await import('./published-zones.ts')
+return openPublishedZones({ ...content, suffix, names, log }, stack)
+}, realClock.now)
+const loadZone = async (label: string): Promise<void> => {
+opened = await openZones()
     await opened.load(label)
   }
   const siteEdges = siteEdgesAmong(edges, () => near().map(({ edge }) => edge))

@@ -4,6 +4,8 @@
 // The installed one is read for the first client from the internet, since it takes 8 MB of memory. The countries of
 // requests before it is ready are unknown.
 
+import { realClock } from '../../../base/io/clock.ts'
+import { openOnce } from '../../../base/concurrency/open-once.ts'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import type { Reader, Response } from 'mmdb-lib'
@@ -50,14 +52,18 @@ const isLocal = memoized(
 export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<Countries> {
   const own = file === '' ? undefined : await openFile(file)
   let opening: Promise<OpenDatabase | undefined> | undefined
-  const openInstalled = async (): Promise<OpenDatabase | undefined> => {
-    try {
-      return await openFile(createRequire(import.meta.url).resolve(installed))
+let isLogged = false
+const read = openOnce(async () => openFile(createRequire(import.meta.url).resolve(installed)), realClock.now)
+const openInstalled = async (): Promise<OpenDatabase | undefined> => {
+try {
+return await read()
     } catch {
-      return void log.info('no country database is installed: statistics of sites contain no countries')
+      if (!isLogged) log.info('no country database is installed: statistics of sites contain no countries')
+isLogged = true
+return undefined
     }
   }
-  const open = async () => own ?? (opening ??= openInstalled())
+  const open = async () => own ?? (opening = openInstalled())
   return Object.assign(lookUpIn(own, open), {
     share: (group: ThreadGroup) =>
       group.handle(sharedDatabase, async isNeeded => (await (isNeeded ? open() : (own ?? opening)))?.memory),
@@ -75,21 +81,18 @@ export async function openThreadCountries(link: Link): Promise<CountryOf> {
 
 function lookUpIn(ready: OpenDatabase | undefined, open: () => Promise<OpenDatabase | undefined>): CountryOf {
   let database = ready?.database
-  let opening: Promise<void> | undefined
-  const openInstalled = async (): Promise<void> => {
+  const openInstalled = openOnce(async (): Promise<void> => {
     database = (await open())?.database
-  }
+if (database === undefined) throw new Fault('config/unreadable', 'this edge has no database of countries')
+}, realClock.now)
   const countryOf = (client: string): string | undefined => {
     if (isLocal(client)) return undefined
-    if (database === undefined) opening ??= openInstalled()
+    if (database === undefined) void openInstalled()
     return database && countryIn(database, addressOf(client))
   }
   const awaited: CountryOf['awaited'] = client => {
     if (database !== undefined) return countryOf(client)
-    return (opening ??= openInstalled()).then(() => {
-      if (database !== undefined) return countryOf(client)
-      throw new Fault('config/unreadable', 'this edge has no database of countries')
-    })
+return openInstalled().then(() => countryOf(client))
   }
   return Object.assign(countryOf, { awaited })
 }

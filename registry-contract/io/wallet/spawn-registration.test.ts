@@ -1,3 +1,5 @@
+import { type ChildProcess } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EdgeRegistration, registerInProcess } from './spawn-registration.ts'
@@ -24,4 +26,15 @@ test('a bug in the child process is thrown as an error', async () => {
     registerInProcess({ ...registration, key }, sign),
     /registering the edge ended with code 1/,
   )
+})
+
+test('a killed child process gives a Fault that the edge retries', async () => {
+const kill = (message: unknown): void => {
+const child = (message as { process: ChildProcess }).process
+child.once('spawn', () => child.kill('SIGKILL'))
+}
+subscribe('child_process', kill)
+const registering = registerInProcess(registration, sign)
+unsubscribe('child_process', kill)
+await assert.rejects(registering, { code: 'chain/unreachable', message: /killed by SIG/ })
 })

@@ -3,6 +3,7 @@
 // The process sees its libraries and one folder, from which it loads its values and in which it opens its socket. It
 // has no network, and writes no files afterwards: the log of the store is what lasts.
 
+import { preferForOomKill } from '../../io/process-priority.ts'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { access, constants, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
@@ -99,7 +100,7 @@ export async function startEngine(
   const { size } = await stat(join(data, 'appendonly.aof'))
   // `maxmemory` does not count what scripts allocate. A store above a lowered limit must still load.
   const memoryKb = Math.ceil((4 * Math.max(settings.bytesMax, size) + 3 * bufferBytes) / 1024)
-  const limited = ['-c', `ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
+  const limited = ['-c', `${preferForOomKill}; ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
   const devices = ['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device])
   const sandbox = [...isolation, '--seccomp', '3', ...devices, '--bind', data, '/data', ...words]
   const child = spawn('/bin/sh', [...limited, ...bubblewrap([...sandbox, '-']).flat()], {

@@ -19,6 +19,8 @@ export type EngineHost = QuotaHost & Pick<Host, 'log' | 'memory'>
 /** Smaller stores load into the reserve of memory, so that a site whose functions run also gets its values. */
 const admittedBytesMin = 4 * 1024 * 1024
 
+const retryMs = 10_000
+
 /** The installed engine is first tried when a store needs it. */
 export function openEngines(
   host: EngineHost,
@@ -28,8 +30,7 @@ export function openEngines(
 ): Engines {
   const { settings, memory, clock } = host
   const [takeRedisSlot, takeSqlSlot] = [createEngineSlots(host), createEngineSlots(host)]
-  let found: ReturnType<typeof findWorking> | undefined
-  const installed = () => (found ??= findWorking(host))
+  const installed = installedEngine(host)
   const running = new Map<WatchedEngine, EngineOptions['onEnd']>()
   memory.addIdle(() => {
     const [engine] = [...running.keys()].filter(({ isIdle }) => isIdle).sort((a, b) => a.usedAt - b.usedAt)
@@ -91,8 +92,26 @@ async function startRedis(
   return RedisEngine.open(program, own, options)
 }
 
+/** Repeats a failed trial in the background, so that an engine that hangs delays only the first callers. */
+function installedEngine(host: EngineHost): () => ReturnType<typeof findWorking> {
+let found: ReturnType<typeof findWorking> | undefined
+let retryAt: number | undefined
+const attempt = async (level: 'warn' | 'debug') => {
+retryAt = undefined
+const engine = await findWorking(host, level)
+if (engine === undefined) retryAt = host.clock.now() + retryMs
+else found = Promise.resolve(engine)
+return engine
+}
+return () => {
+if (retryAt !== undefined && host.clock.now() >= retryAt) void attempt('debug')
+return (found ??= attempt('warn'))
+}
+}
+
 async function findWorking(
-  host: EngineHost,
+host: EngineHost,
+level: 'warn' | 'debug',
 ): Promise<{ program: EngineProgram; format: number } | undefined> {
   const { settings, log } = host
   const wanted = settings['redis.engine']
@@ -113,7 +132,7 @@ async function findWorking(
     return { program, format: trial.format }
   } catch (error) {
     const what = (error as Error).message
-    log.warn(
+    log[level](
       { what, setting: 'redis.engine' },
       'without Valkey or Redis, stores have no transactions or scripts',
     )

@@ -14,7 +14,7 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
 import { wholeNumber } from '../../../base/schema.ts'
 import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
-import { setRelativePriority } from '../../io/process-priority.ts'
+import { preferForOomKill, setRelativePriority } from '../../io/process-priority.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 import type { Reply, SqlProcess } from '../sql/databases.ts'
 
@@ -112,7 +112,7 @@ export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions)
       ]).flat()
     : [process.execPath, ...nodeFlags, script, folder, `${fileBytesMax}`]
   const limits = `ulimit -d ${1024 * (memoryMb + reservedMb)} && ulimit -f ${Math.ceil(fileBytesMax / 512)}`
-  const limited = ['/bin/sh', '-c', `${limits} && ulimit -c 0 && exec "$0" "$@"`]
+  const limited = ['/bin/sh', '-c', `${preferForOomKill}; ${limits} && ulimit -c 0 && exec "$0" "$@"`]
   const [program, ...rest] = thisPlatform.hasSandbox ? [...limited, ...command] : command
   const child = spawn(program!, rest, {
     stdio: Array(words ? 5 : 3).fill('pipe'),

@@ -166,7 +166,8 @@ export class Leader implements Leading {
   }
 
   #mayConvert(): boolean {
-    return this.#isConvertible() && this.#sharedFormat !== embeddedFormat
+    // A leader that was elected without an engine would mark its snapshots with the embedded format.
+return this.#isConvertible() && ![this.#sharedFormat, this.#options.ownFormat].includes(embeddedFormat)
   }
 
   #isConvertible(): boolean {

@@ -1,5 +1,6 @@
 // Drives the replica of a store at this edge: it sends its messages, sets its timer, and runs a leader while it is one.
 
+import { embeddedFormat } from './store-log.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { canRead } from './engine.ts'
@@ -97,7 +98,8 @@ export class StoreCopy {
   /** Starts an election if there is no leader. Resolves when this edge serves clients, or after `waitMs`. */
   async want(waitMs: number): Promise<void> {
     const { clock, engines } = this.#context
-    this.#ownFormat ??= await engines.format()
+    // An engine whose trial failed may work by now.
+if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = await engines.format()
     if (this.#isClosed || this.leader !== undefined) return
     void this.prove()
     this.#ready ??= Promise.withResolvers()
