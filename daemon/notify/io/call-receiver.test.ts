@@ -10,7 +10,7 @@ import { callReceiver } from './call-receiver.ts'
 test('tells how a receiver has answered, without its URL', async t => {
   const server = createServer(({ url }, response) => {
     if (url === '/reset') response.destroy()
-    else response.writeHead(Number(url!.slice(1)), { 'retry-after': '7' }).end(url)
+    else response.writeHead(Number(url!.slice(-3)), { 'retry-after': '7' }).end(url)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close())
@@ -25,6 +25,8 @@ test('tells how a receiver has answered, without its URL', async t => {
     isAnswered: true,
     retryAfterMs: 7000,
   })
+assert.equal((await call('/api/webhooks/1/429'))?.retryAfterMs, 7)
+assert.equal((await call('/api/v10/webhooks/1/429'))?.retryAfterMs, 7000)
   assert.equal((await call('/302'))?.why, 'it answered with status 302')
   assert.deepEqual(await call('/reset'), { why: 'the request failed with ECONNRESET', isAnswered: false })
   assert.match((await call('/204', []))!.why, /origin.privateNetworks/)

@@ -9,6 +9,8 @@ import type { WebhookRequest } from '../webhook-request.ts'
 
 const limits = { totalMs: 8000, bytesMax: 65_536 }
 const pauseMsMax = 6 * 3_600_000
+/** Discord hands out URLs without a version. Before v8, its Retry-After counts milliseconds (discord-api-docs#2360). */
+const earlyDiscordPath = /^\/api(\/v[67])?\/webhooks\/\d+\//
 
 /** Without `request`, it sends a GET. Returns undefined if the receiver has taken it. */
 export async function callReceiver(
@@ -21,10 +23,12 @@ export async function callReceiver(
     const options = { ...limits, ...(request && { method: 'POST' as const, body: request.body }), headers }
     const response = await client.request(url, options)
     if (response.status >= 200 && response.status < 300) return undefined
+const scale = earlyDiscordPath.test(new URL(url).pathname) ? 1000 : 1
+const pause = retryAfterMs({ ...response, body: '' }, Date.now(), scale * pauseMsMax)
     return {
       why: `it answered with status ${response.status}`,
       isAnswered: true,
-      retryAfterMs: retryAfterMs({ ...response, body: '' }, Date.now(), pauseMsMax),
+      retryAfterMs: pause && pause / scale,
     }
   } catch (error) {
     if (error instanceof NotPublic)
