@@ -2,15 +2,17 @@
 //
 // By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
 
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { edgeApi } from '../../base/api/edge.ts'
 import { join } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { makeFolder } from '../../base/io/file.ts'
 import { lockFolder } from '../../base/io/folder-lock.ts'
 import { type Algorithm, algorithms } from '../../resolver/dnssec/algorithms.ts'
 import { type KeyFolder, openKeyFolder } from '../../resolver/dnssec/io/key-folder.ts'
 import { fileNameOf } from '../../resolver/dnssec/key-file.ts'
-import { type Keyring, requireUsable } from '../../resolver/dnssec/keyring.ts'
+import { type Keyring, requireZone, clockLeapOf, clockErrorMaxS } from '../../resolver/dnssec/keyring.ts'
 import { firstKey, type Role, type Timing } from '../../resolver/dnssec/rollover.ts'
 import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
 
@@ -42,10 +44,22 @@ export function defaultKeyFolder(apex: Name): string {
   return join(settingsFolder(), 'zones', fileNameOf(apex).replace(/\.$/, '') || 'root')
 }
 
-/** Opens and locks the folder. Faults: state/locked, state/broken, config/invalid, config/unreadable. */
+const witnessesMax = 5
+
+async function confirmsClock(edges: readonly EdgeEndpoint[]): Promise<boolean> {
+const ask = (edge: EdgeEndpoint) => callEdge(edge, edgeApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
+const times = (await Promise.all(edges.slice(0, witnessesMax).map(ask))).flatMap(one => one?.now ?? [])
+return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS).length > times.length
+}
+
+/**
+ * Opens and locks the folder. Keys may rest for years while edges sign, so `edges` can confirm an implausible clock.
+ * Faults: state/locked, state/broken, config/invalid, config/unreadable.
+ */
 export async function openKeys(
   options: { readonly zone: string; readonly keys?: string | undefined; readonly trustClock?: boolean },
   passphrases: KeyPassphrases,
+edges?: readonly EdgeEndpoint[],
 ): Promise<ZoneKeys> {
   const apex = zoneOf(options.zone)
   const folder = options.keys ?? defaultKeyFolder(apex)
@@ -55,7 +69,12 @@ export async function openKeys(
   try {
     const ring = await keys.readRing()
     const nowS = nowInS()
-    if (ring !== undefined && options.trustClock !== true) requireUsable(ring, apex, nowS)
+    if (ring !== undefined) requireZone(ring, apex)
+const leap = ring && clockLeapOf(ring, nowS)
+if (leap !== undefined && !options.trustClock && !(await confirmsClock(edges ?? [])))
+throw new Fault('config/invalid', leap, {
+hint: edges ? 'The edges do not confirm this time. Correct the clock, or check the edges with `inxt doctor`.' : 'Correct the clock. If it is right, add --trust-clock.',
+})
     return { apex, keys, ring, nowS, [Symbol.asyncDispose]: unlock }
   } catch (error) {
     await unlock()

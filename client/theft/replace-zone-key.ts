@@ -42,7 +42,7 @@ export async function replaceZoneKey(
   const published = before.keys.filter(key => usesOf(key, before.keys).isPublished)
   const isServed = `${published.map(({ tag }) => tag).sort()}` === `${served.map(keyTag).sort()}`
   const signed = isServed && nextStepAtS(before) > nowInS() ? undefined : await signAgain(request, log)
-  await using folder = await openKeys({ zone: domain }, passphrasesOf(request))
+  await using folder = await openKeys({ zone: domain }, passphrasesOf(request), request.network.edges)
   const ring = folder.ring!
   const nextAtS = Math.min(nextStepAtS(ring), signed?.inheritedUntilS ?? Number.POSITIVE_INFINITY)
   const outcome = { kind: 'zone', subject: domain } as const
@@ -67,7 +67,7 @@ async function beginRollover(
   served: readonly Uint8Array[],
   removedAt: number,
 ) {
-  await using folder = await openKeys({ zone }, passphrasesOf(request))
+  await using folder = await openKeys({ zone }, passphrasesOf(request), request.network.edges)
   const { ring } = folder
   if (ring === undefined || !hasKeysAtHand(folder, served))
     throw new Fault('dns/bogus', `its key-signing key is not in ${folder.keys.folder}`, {

@@ -18,7 +18,7 @@ import {
   publicFile,
   sealedFile,
 } from './key-file.ts'
-import { type Keyring, keyringText, parseKeyring, requireUsable } from './keyring.ts'
+import { type Keyring, keyringText, parseKeyring, requireZone, clockLeapOf } from './keyring.ts'
 import { defaultTiming, firstKey } from './rollover.ts'
 
 const zone = parseName('example.com')
@@ -119,16 +119,10 @@ describe('key ring', () => {
   })
 
   test('rejects another zone and a clock that jumped', () => {
-    requireUsable(ring, zone, ring.usedAtS + 86_400)
-    requireUsable(ring, zone, ring.usedAtS - 60)
-    const rows: [zone: string, at: number][] = [
-      ['example.org', ring.usedAtS],
-      ['example.com', ring.usedAtS - 3600],
-      ['example.com', ring.usedAtS + 400 * 86_400],
-    ]
-    for (const [name, at] of rows) {
-      assert.throws(() => requireUsable(ring, parseName(name), at), isCode('config/invalid'))
-    }
+requireZone(ring, zone)
+assert.throws(() => requireZone(ring, parseName('example.org')), isCode('config/invalid'))
+const leaps = [86_400, -60, -3600, 400 * 86_400].map(leapS => clockLeapOf(ring, ring.usedAtS + leapS))
+assert.deepEqual(leaps.map(Boolean), [false, false, true, true])
   })
 })
 

@@ -72,21 +72,22 @@ export function algorithmOf(ring: Keyring, state: KeyState): Algorithm {
 }
 
 /** Clock corrections up to this size are accepted. */
-const backMaxS = 300
-/** After a year all signatures have expired, so a wrong clock is the more likely cause. */
+export const clockErrorMaxS = 300
+/** After a year all signatures of a zone file have expired, so a wrong clock is the more likely cause. */
 const aheadMaxS = 366 * 86_400
 
-/** Throws Fault `config/invalid` if the clock is implausible or the ring belongs to another zone. */
-export function requireUsable(ring: Keyring, zone: Name, nowS: number): void {
-  if (ring.zone !== zone) {
-    throw new Fault('config/invalid', `the keys belong to ${nameText(ring.zone)}, not to ${nameText(zone)}`, {
-      hint: 'Use --keys to name the folder with the keys of this zone.',
-    })
-  }
-  const leapS = nowS - ring.usedAtS
-  if (leapS >= -backMaxS && leapS <= aheadMaxS) return
-  const [now, used] = [nowS, ring.usedAtS].map(at => new Date(at * 1000).toISOString())
-  throw new Fault('config/invalid', `the clock shows ${now}, but the keys were last used at ${used}`, {
-    hint: 'Correct the clock. If it is right, add --trust-clock.',
-  })
+/** Throws Fault `config/invalid` if the ring belongs to another zone. */
+export function requireZone(ring: Keyring, zone: Name): void {
+if (ring.zone === zone) return
+throw new Fault('config/invalid', `the keys belong to ${nameText(ring.zone)}, not to ${nameText(zone)}`, {
+hint: 'Use --keys to name the folder with the keys of this zone.',
+})
+}
+
+/** Describes a leap of the clock since the last use. Returns undefined if the time is plausible. */
+export function clockLeapOf(ring: Keyring, nowS: number): string | undefined {
+const leapS = nowS - ring.usedAtS
+if (leapS >= -clockErrorMaxS && leapS <= aheadMaxS) return undefined
+const [now, used] = [nowS, ring.usedAtS].map(at => new Date(at * 1000).toISOString())
+return `the clock shows ${now}, but the keys were last used at ${used}`
 }
