@@ -70,6 +70,7 @@ export const problemKinds = [
   'limit',
   'certificate',
   'signature',
+  'credential',
   'delegation',
   'backup',
   'sandbox',

@@ -3,6 +3,7 @@
 // Two people may publish under one name at once. A publication remembers the content that the name had when it began,
 // and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident.
 
+import { keyExpiry } from '../../registry-contract/names/key-expiry.ts'
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -119,6 +120,9 @@ export async function ownName(
         `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt key deploy new ${name}\`. ` +
         'If the name is not yours, choose another one.',
     })
+const key = roster?.key(wallet.address.toLowerCase())
+const expiry = key && keyExpiry(key, Date.now())
+if (expiry) await steps.note(`${expiry.cause}. ${expiry.hint}`)
   // Also rejects a name in its grace period, before anybody is asked for consent.
   if (isFree && !isPrivate) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }

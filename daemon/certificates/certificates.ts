@@ -8,6 +8,7 @@
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
 // own (docs/operating/certificates.md).
 
+import { localRootEnds } from './local-root-end.ts'
 import { openOnce } from '../../base/concurrency/open-once.ts'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
@@ -96,11 +97,13 @@ export async function openCertificates(
 }
 
 /** The local authority is created for the first handshake, because its library takes memory. */
-function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => boolean): CertificatePart {
-  const open = openOnce(async (): Promise<Certificates> => {
+function openLocal({ settings, folder, log }: EdgeContext, serves: (host: string) => boolean): CertificatePart {
+  const rootFolder = settings['certificates.localFolder'] || join(folder, 'authority')
+const open = openOnce(async (): Promise<Certificates> => {
     const { openLocalAuthority } = await import('../../edge/io/tls/local-authority.ts')
     return openLocalAuthority({
-      folder: settings['certificates.localFolder'] || join(folder, 'authority'),
+      folder: rootFolder,
+log,
       suffixes: [settings['edge.suffix']],
       ownNames: [settings['edge.address']],
       clock: realClock,
@@ -116,7 +119,7 @@ function openLocal({ settings, folder }: EdgeContext, serves: (host: string) => 
     async sealedFor(host) {
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
-    ends: () => [],
+    ends: () => localRootEnds(rootFolder, Date.now()),
     lacking: () => [],
     status: () => ({ held: 0, problems: [], letters: [] }),
   }

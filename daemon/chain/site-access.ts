@@ -4,6 +4,8 @@
 // A rule is read when it is first needed. After that, one request per block shows whether any rule has changed. While
 // the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
+import { type ShownCredential } from '../../services/host.ts'
+import { ExpiringCredentials } from '../health/expiring-credentials.ts'
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
@@ -81,6 +83,7 @@ export class SiteAccess {
   readonly network: string
   /** Without it, only keys can sign for a name. */
   readonly contractOwners?: ContractOwners | undefined
+readonly expiring = new ExpiringCredentials()
   readonly #options: SiteAccessOptions
   readonly #rules = new LRUCache<string, Rule>({
     max: rulesMax,
@@ -128,6 +131,10 @@ export class SiteAccess {
   noteUse(owner: string, key: string): void {
     this.#options.uses?.note(owner, key)
   }
+
+noteExpiry(credential: ShownCredential): void {
+this.expiring.note(credential, this.#options.date())
+}
 
   /** Returns when keys were last used for the account, or for a team in which it is a member or a valid key. */
   usesFor(account: string): { key: string; at: number }[] {

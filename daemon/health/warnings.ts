@@ -1,5 +1,6 @@
 // When a disk, a certificate or a signature is so near its limit that a person should look.
 
+import { expiryText } from '../../registry-contract/names/key-expiry.ts'
 import type { ZoneStatus } from '../../resolver/owner-zones/zone-entry.ts'
 
 /** One site, host, domain or edge has a problem. */
@@ -43,10 +44,9 @@ export function endFinding(
 ): Finding | undefined {
   if (!isNear) return undefined
   const isExpired = endsAt <= date
-  const time = `${new Date(endsAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
   return {
     subject: name,
-    cause: `${noun} of ${name} ${isExpired ? 'expired' : 'expires'} at ${time}`,
+    cause: expiryText(`${noun} of ${name}`, endsAt, date),
     hint,
     // The hosts below an expired wildcard get their own certificates.
     isFailing: isExpired && !name.startsWith('*.'),

@@ -60,7 +60,7 @@ const lastingMs = 2 * minuteMs
 const joiningMs = 30_000
 const quietMs = 2 * minuteMs
 /** An edge that restarts needs look-ups or readers to find these again. */
-const slowKinds = ['certificate', 'signature', 'delegation', 'errors']
+const slowKinds = ['certificate', 'signature', 'credential', 'delegation', 'errors']
 const slowQuietMs = 5 * minuteMs
 const networkKinds = ['changes', 'split', ...slowKinds]
 const betweenMessagesMs = minuteMs

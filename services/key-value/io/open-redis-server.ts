@@ -49,7 +49,7 @@ export async function openRedis(host: Host, attach: ConnectionOptions['attach'])
 /** Returns a function that says whether the password is still valid. Faults: chain/unreachable, net/unreachable. */
 export async function authenticate(
   host: Pick<Host, 'date' | 'networkId'> & {
-    readonly access: Pick<Host['access'], 'accountOfToken' | 'require' | 'watchGeneration'>
+    readonly access: Pick<Host['access'], 'accountOfToken' | 'require' | 'watchGeneration' | 'noteExpiry'>
     readonly peers: Pick<Host['peers'], 'self'>
   },
   site: string,
@@ -63,7 +63,11 @@ export async function authenticate(
     if (found === undefined || found.untilAt <= date()) return undefined
     const hasRight = await access.require(found.signer, 'values', site)
     const isCurrent = await access.watchGeneration(site, found.generation)
-    const isValid = (): boolean => found.untilAt > date() && isCurrent() && hasRight()
+    const isValid = (): boolean => {
+if (found.untilAt <= date() || !isCurrent() || !hasRight()) return false
+access.noteExpiry({ kind: 'redis', site, untilAt: found.untilAt })
+return true
+}
     return isValid() ? isValid : undefined
   } catch (error) {
     if (isFault(error, 'access/denied') || isFault(error, 'name/invalid')) return undefined
