@@ -7,7 +7,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { findProgram } from '../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { trySandbox } from '../../services/functions/io/sandbox.ts'
+import { tryFunction } from '../../services/functions/io/try-function.ts'
 import { tryEngine } from '../../services/key-value/io/try-engine.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Problems } from './problems.ts'
@@ -16,7 +16,7 @@ const repeatMs = 60_000
 
 export async function tryFunctions(settings: Settings): Promise<TrialResult> {
   if (settings['functions.run'] === 'off') return { works: true, what: 'switched off by functions.run' }
-  return trySandbox().then(
+  return tryFunction(settings).then(
     () => ({ works: true, what: 'run in a sandbox' }),
     error => resultOf(error, settings['functions.sandbox'] === 'required' ? 'do not run' : 'have no sandbox'),
   )
@@ -41,17 +41,16 @@ function resultOf(error: Fault, effect: string): TrialResult {
   return { works: false, what: `${effect}: ${error.message}`, hint: error.hint }
 }
 
-/** Stores choose their engine once in a run, so only the trial of functions is repeated while it fails. */
+/** Repeats each trial while it fails. */
 export function watchSandboxes(
   { settings, log, stack }: Pick<EdgeContext, 'settings' | 'log' | 'stack'>,
   problems: Problems,
 ): () => EdgeStatus['sandbox'] {
   let results: EdgeStatus['sandbox']
   const run = async (): Promise<void> => {
-    if (results?.functions.works) return
     const [functions, stores] = await Promise.all([
-      tryFunctions(settings),
-      results?.stores ?? tryStores(settings),
+results?.functions.works ? results.functions : tryFunctions(settings),
+      results?.stores.works ? results.stores : tryStores(settings),
     ])
     results = { functions, stores }
     // An edge installs a missing runtime by itself, when a function is first called.

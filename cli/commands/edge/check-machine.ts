@@ -4,6 +4,7 @@
 // Each check returns what is wrong and what to do about it. While the edge runs, it holds its ports; then its own
 // status and the reports of other edges replace the trial listeners.
 
+import { checkFirewall } from './check-firewall.ts'
 import { mkdir } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
@@ -76,6 +77,7 @@ export class MachineCheck {
       ...(status === undefined
         ? await checkPorts(settings, others)
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
+...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
       ...(await this.#checkChain()),

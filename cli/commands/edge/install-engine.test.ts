@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { loadProfile } from './install-engine.ts'
+import { installPackages, loadProfile } from './install-engine.ts'
 
 test('the profile that the unit names is loaded once, and again if the kernel lacks it', async t => {
   const [folder, path] = [await mkdtemp(join(tmpdir(), 'inxt-profile-')), process.env['PATH']]
@@ -19,4 +19,21 @@ test('the profile that the unit names is loaded once, and again if the kernel la
   assert.equal(await loadProfile(file, loaded), true)
   const unit = await readFile(new URL('../../../deploy/systemd/inxt-edge.service', import.meta.url), 'utf8')
   assert.equal(await readFile(loaded, 'utf8'), `${/^AppArmorProfile=-(.*)$/m.exec(unit)?.[1]} (unconfined)\n`)
+})
+
+test('a held lock of apt is waited for, and other errors are not', async t => {
+const [folder, path] = [await mkdtemp(join(tmpdir(), 'inxt-apt-')), process.env['PATH']]
+t.after(() => rm(folder, { recursive: true }))
+t.after(() => void (process.env['PATH'] = path))
+const script = [
+'#!/bin/sh',
+'echo $1 >>$0.calls',
+'[ -e $0.$1 ] || { : >$0.$1; echo "E: Could not get lock /var/lib/dpkg/lock" >&2; exit 100; }',
+'[ "$4" != unknown ] || { echo "E: Unable to locate package $4" >&2; exit 100; }',
+]
+await writeFile(join(folder, 'apt-get'), script.join('\n'), { mode: 0o755 })
+process.env['PATH'] = folder
+assert.equal(await installPackages(['bubblewrap']), undefined)
+assert.equal(await installPackages(['unknown']), 'E: Unable to locate package unknown')
+assert.equal(await readFile(join(folder, 'apt-get.calls'), 'utf8'), 'update\nupdate\ninstall\ninstall\ninstall\n')
 })

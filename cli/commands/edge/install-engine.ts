@@ -2,6 +2,7 @@
 //
 // The running edge reports whether they work (check-sandbox.ts).
 
+import { retry } from '../../../base/io/poll.ts'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -26,7 +27,7 @@ const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../depl
 const run = (program: string, ...words: string[]) =>
   promisify(execFile)(program, words, {
     timeout: 300_000,
-    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', LC_ALL: 'C' },
   })
 
 const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
@@ -35,12 +36,29 @@ const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
     () => false,
   )
 
+const lockWaitMinutes = 10
+
+/** Waits for the updates of a new server. DPkg::Lock::Timeout would not cover the locks of lists and archives. */
+function apt(...words: string[]): Promise<unknown> {
+let hasWarned = false
+const mayPass = (error: unknown): boolean => {
+const lock = /Could not get lock .*/.exec((error as { stderr?: string }).stderr ?? '')
+// In a script of a package, the holder of the lock waits for this command.
+if (lock === null || process.env['DPKG_MAINTSCRIPT_PACKAGE']) return false
+if (!hasWarned) printWarning(`waiting up to ${lockWaitMinutes} minutes for apt: ${lock[0]}`)
+hasWarned = true
+return true
+}
+const rules = { withinMs: lockWaitMinutes * 60_000, pauseMs: 200, pauseMsMax: 5000 }
+return retry(rules, () => run('apt-get', ...words), mayPass)
+}
+
 let updating: Promise<boolean> | undefined
 
 /** Installs packages of Debian or Ubuntu. Returns the last line of apt's error, or undefined. */
 export async function installPackages(names: readonly string[]): Promise<string | undefined> {
-  await (updating ??= succeeds(run('apt-get', 'update')))
-  return run('apt-get', 'install', '-y', '--no-install-recommends', ...names).then(
+  await (updating ??= succeeds(apt('update')))
+  return apt('install', '-y', '--no-install-recommends', ...names).then(
     () => undefined,
     ({ stderr = '' }: { stderr?: string }) => stderr.trim().split('\n').at(-1) || 'apt-get failed',
   )

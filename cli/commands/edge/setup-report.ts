@@ -36,6 +36,7 @@ interface Outcome extends DerivedSettings {
 
 /** Other edges notice a new one within seconds, and check its ports within a minute. */
 const servingMs = 180_000
+const trialMs = 60_000
 
 /** Resolves when DNS names the edge, and the registry has its present addresses. Fault net/unreachable. */
 export async function awaitServing(settings: Settings, peerKey: string, isService: boolean): Promise<void> {
@@ -50,7 +51,14 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
     status = await callEdge(own, edgeApi.status).catch(withoutFault)
     return status?.serving.includes(settings['edge.address']) && (await isRegistered()) && status
   })
-  if (serving !== undefined) return warnOfSandbox(serving)
+  if (serving !== undefined) {
+const tried = serving.sandbox ? serving : await poll({ withinMs: trialMs, pauseMs: 500 }, async () => {
+const latest = await callEdge(own, edgeApi.status).catch(withoutFault)
+return latest?.sandbox && latest
+})
+if (tried !== undefined) return warnOfSandbox(tried)
+return printWarning('the edge has not run its test function yet. `sudo inxt doctor` shows the result.')
+}
   const problem = status?.problems?.find(isFailing)
   throw new Fault(
     'net/unreachable',

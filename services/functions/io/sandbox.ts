@@ -4,15 +4,10 @@
 // sockets. It has no network, no capabilities, no other processes, no devices but /dev/urandom, and not all system
 // calls. workerd says itself that it is no hardened sandbox, so each owner's code has a process of its own in here.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { tmpdir } from 'node:os'
-import type { Writable } from 'node:stream'
-import { text } from 'node:stream/consumers'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { findProgram, installPackage } from '../../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
-import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
+import { isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 
 export interface Sandbox {
@@ -39,8 +34,7 @@ const allocator = [
   processors,
   processors,
 ]
-const trialMs = 30_000
-const systemsHint = 'See "Supported systems" in docs/installation.md.'
+export const systemsHint = 'See "Supported systems" in docs/installation.md.'
 
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
 export async function openSandbox(): Promise<Sandbox> {
@@ -86,24 +80,6 @@ export async function openSandbox(): Promise<Sandbox> {
 export async function openSandboxIfPossible(): Promise<Sandbox | undefined> {
   requireRuntime()
   return openSandbox().catch(withoutFault)
-}
-
-/** Starts the runtime in the sandbox, without any code. Fault function/unavailable. */
-export async function trySandbox(): Promise<void> {
-  const sandbox = await openSandbox()
-  const child = spawn(...bubblewrap(sandbox.arguments(tmpdir(), tmpdir(), ['--version'])), {
-    stdio: ['ignore', 'ignore', 'pipe', 'ignore', 'ignore', 'pipe', 'pipe'],
-    timeout: trialMs,
-  })
-  const [filter, config] = child.stdio.slice(5) as [Writable, Writable]
-  filter.on('error', () => {}).end(sandbox.systemCalls)
-  config.on('error', () => {}).end()
-  const [output, [code, signal]] = await Promise.all([text(child.stderr!), once(child, 'exit')]).catch(
-    ({ message }: Error) => [message, [1]] as const,
-  )
-  if (code === 0) return
-  const reason = output.trim().split('\n').at(-1) || `it ended with ${signal ?? code}`
-  throw unavailable(`workerd does not run in the sandbox: ${reason}`, systemsHint)
 }
 
 let hasInstallationFailed = false
