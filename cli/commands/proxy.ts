@@ -11,7 +11,7 @@ import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-ori
 import { findEdges } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { readInput } from '../standard-streams.ts'
-import { createTerminal, printJson, printWarning, quiet } from '../terminal.ts'
+import { createTerminal, printJson, quiet } from '../terminal.ts'
 import {
   type PublishingOptions,
   printAddresses,
@@ -36,7 +36,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
-  const request = { ...sessionOptions(options, network, terminal), onWarning: printWarning, site: name }
+  const request = { ...sessionOptions(options, network, terminal), site: name }
   const published = await proxySite({ ...request, settings, replace: options.replace })
   if (options.folder !== undefined) await writeFiles(options.folder, files)
   warnOfExpiry(name, published)
@@ -61,7 +61,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const name = await siteLabel(typed)
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
-  const request = { ...sessionOptions(options, network, terminal), onWarning: printWarning, site: name }
+  const request = { ...sessionOptions(options, network, terminal), site: name }
   if ((options.url ?? options.rules ?? options.errorPage) === undefined) {
     const settings = await readOrigin(request)
     const { origins, rules } = settings

@@ -6,7 +6,7 @@ import { bestUrl, safestUrls } from '../../client/publish/site-urls.ts'
 import { askerFor, confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
-import { noticeTerminal, type Terminal } from '../terminal.ts'
+import { noticeTerminal, printWarning, type Terminal } from '../terminal.ts'
 
 export interface PublishingOptions extends AccountOptions {
   yes: boolean
@@ -32,6 +32,7 @@ export function sessionOptions(
     deadlineMs: options.timeout * 1000,
     copies: options.copies,
     onProgress: terminal.onProgress,
+onWarning: printWarning,
     passphrase: file => (typed ??= promptFor(options)(file)),
     openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
     makePublic: options.makePublic,

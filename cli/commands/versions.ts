@@ -27,7 +27,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { type AccountOptions, findEdges, type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
-import { createTerminal, printJson, printWarning, resultTerminal } from '../terminal.ts'
+import { createTerminal, printJson, resultTerminal } from '../terminal.ts'
 import { printChanges } from './print-file-changes.ts'
 import {
   browserUrl,
@@ -129,7 +129,7 @@ async function switchRequest(site: string, network: Network, options: SwitchOpti
   const terminal = resultTerminal(options)
   terminal.line()
   const files = options.folder !== undefined && (await siteIn(options.folder))
-  return { ...sessionOptions(options, network, terminal), onWarning: printWarning, site, ...files }
+  return { ...sessionOptions(options, network, terminal), site, ...files }
 }
 
 /** `about` says when the version was first published, and from what. */
@@ -183,7 +183,7 @@ export async function history(
       ]),
     )
     if (versions.slice(1).some(({ cid }) => cid))
-      terminal.line(`\n  inxt rollback ${name} goes back one version, or to a number or a CID`)
+      terminal.line(`\n  \`inxt rollback ${name}\` goes back one version, or to a number or a CID`)
   }
   if (previews.length > 0) {
     terminal.line()

@@ -103,7 +103,7 @@ export async function ownName(
   root: CID | string | undefined,
   confirm: ConfirmCost,
   steps: Steps,
-  { clearsFirst = false, action }: { readonly clearsFirst?: boolean; readonly action?: Action } = {},
+  { clearsFirst = false, action, onWarning }: { readonly clearsFirst?: boolean; readonly action?: Action; readonly onWarning?: ((text: string) => void) | undefined } = {},
 ): Promise<OwnedName> {
   const { chain, wallet, registrar } = account
   const rights = await readRights(chain, name)
@@ -122,7 +122,7 @@ export async function ownName(
     })
 const key = roster?.key(wallet.address.toLowerCase())
 const expiry = key && keyExpiry(key, Date.now())
-if (expiry) await steps.note(`${expiry.cause}. ${expiry.hint}`)
+if (expiry) onWarning?.(`${expiry.cause}. ${expiry.hint}`)
   // Also rejects a name in its grace period, before anybody is asked for consent.
   if (isFree && !isPrivate) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }

@@ -37,6 +37,7 @@ export interface SessionOptions extends TrialOptions {
   /** The number of edges that must store a version before the name changes. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
   readonly onProgress?: OnProgress
+  readonly onWarning?: (text: string) => void
   /** Returns the passphrase of the wallet if its file is encrypted. */
   readonly passphrase?: (walletFile: string) => Promise<string>
   /** Replaces the wallet of the network profile: one whose key is elsewhere. */
@@ -138,7 +139,8 @@ export class Session implements Delivery, AsyncDisposable {
     await keepEncrypted(account.chain, edges, { ...next, makePublic, publisher: account.wallet.address })
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
-    const terms = { clearsFirst, action: isLive ? 'publish' : 'publish-previews' } as const
+    const { onWarning } = this.#options
+const terms = { clearsFirst, onWarning, action: isLive ? 'publish' : 'publish-previews' } as const
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
   }
 

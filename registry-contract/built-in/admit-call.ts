@@ -201,5 +201,5 @@ function setZone(request: Request): string {
 function release(request: Request): string {
   const isMeant = ({ domain }: { domain: string }): boolean => domain === wordAt(request.values, 0)
   if (request.admission.team.claims().some(isMeant)) return claimantOf(request, isMeant)
-  throw denied('the team has no claim to this domain', { hint: '`inxt domain list` shows the claims.' })
+  throw denied('the team has no claim to this domain', { hint: '`inxt domain show DOMAIN` shows its claims.' })
 }

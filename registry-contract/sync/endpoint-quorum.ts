@@ -69,7 +69,7 @@ async function latestOf(chain: Chain, now: number, futureMsMax: number): Promise
   const aheadMs = header.minedAt - now
   if (aheadMs <= futureMsMax) return header
   const what = `${chain.host} returns a block ${Math.round(aheadMs / 1000)} s in the future.`
-  const hint = 'Set the clock of this machine, or set another endpoint with --chain.rpc.'
+  const hint = 'Set the clock of this machine, or set another endpoint in chain.rpc.'
   throw new Fault('chain/unreachable', what, { hint })
 }
 

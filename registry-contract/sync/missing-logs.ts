@@ -41,7 +41,7 @@ export class Repair {
       return (this.#tried = 'rebuild')
     }
     const what = `Logs are missing in ${missing} places, also after reading them again.`
-    const hint = 'Set other endpoints with --chain.rpc: the present ones omit logs.'
+    const hint = 'Set other endpoints in chain.rpc: the present ones omit logs.'
     onGap?.(new Fault('bytes/malformed', what, { hint }))
     return 'none'
   }

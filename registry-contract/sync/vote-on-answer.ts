@@ -89,7 +89,7 @@ function disagreement<E, A>(what: string, need: number, votes: readonly Vote<E, 
   const words = new Set(votes.flatMap(vote => ('key' in vote ? [vote.key] : []))).size
   const summary = `${votes.length - faults.length} of ${votes.length} answered, with ${words} different answers`
   return new Fault('chain/unreachable', `${need} endpoints must agree on ${what}: ${summary}.`, {
-    hint: '`inxt status` shows which endpoint lies or does not answer. Set others with --chain.rpc.',
+    hint: '`inxt status` shows which endpoint lies or does not answer. Set others in chain.rpc.',
     cause: faults[0],
   })
 }

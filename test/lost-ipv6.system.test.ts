@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { networkInterfaces } from 'node:os'
+import { isNetworkPrivate } from './private-network.ts'
 import { test } from 'node:test'
-import { eventually } from '../../base/io/eventually.ts'
-import { silentLog } from '../../base/io/log.ts'
-import { isMissingIpv6 } from '../../base/io/missing-address.ts'
-import { listenOnAll } from '../../base/io/wildcard-listeners.ts'
-import { createMeter } from '../../base/meter.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
-import { startTestWorkers } from '../../edge/io/workers/testing-workers.ts'
-import { emptyResponse } from '../../edge/semantics/message.ts'
-import { Ipv6Presence } from './ipv6-presence.ts'
+import { eventually } from '../base/io/eventually.ts'
+import { silentLog } from '../base/io/log.ts'
+import { isMissingIpv6 } from '../base/io/missing-address.ts'
+import { listenOnAll } from '../base/io/wildcard-listeners.ts'
+import { createMeter } from '../base/meter.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
+import { startTestWorkers } from '../edge/io/workers/testing-workers.ts'
+import { emptyResponse } from '../edge/semantics/message.ts'
+import { Ipv6Presence } from '../daemon/health/ipv6-presence.ts'
 
 const ipv6 = '2001:db8:74::1'
-const isIsolated = process.getuid?.() === 0 && Object.keys(networkInterfaces()).join() === 'lo'
+const isIsolated = process.getuid?.() === 0 && isNetworkPrivate()
 const skip = !isIsolated && 'needs root in a network namespace'
 const ip = (action: 'add' | 'del') => execFileSync('ip', ['address', action, `${ipv6}/128`, 'dev', 'lo'])
 
@@ -48,7 +48,7 @@ test('a server and a replaced thread serve IPv4 without IPv6, and IPv6 when it r
   }
   const answers = (host: string) =>
     eventually(`${host} answers`, () =>
-      fetch(`http://${host}:${port}/`, { headers: { connection: 'close' } }).then(
+      fetch(`http://${host}:${port}/`, { headers: { connection: 'close', 'x-main': '1' } }).then(
         ({ status }) => status === 204,
         () => false,
       ),
