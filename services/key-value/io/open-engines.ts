@@ -93,7 +93,7 @@ async function startRedis(
 }
 
 /** Repeats a failed trial in the background, so that an engine that hangs delays only the first callers. */
-function installedEngine(host: EngineHost): () => ReturnType<typeof findWorking> {
+export function installedEngine(host: EngineHost): () => ReturnType<typeof findWorking> {
 let found: ReturnType<typeof findWorking> | undefined
 let retryAt: number | undefined
 const attempt = async (level: 'warn' | 'debug') => {
