@@ -426,7 +426,7 @@ function reportStatus(
     network,
     problems: health.problems,
     certificates: naming.certificates,
-credentials: () => access.expiring.findings(chain.team().people.keys(), Date.now()),
+    credentials: () => access.expiring.findings(chain.team().people.keys(), Date.now()),
     signatures: () => [...zoneEnds(naming.ownerZones.status()), ...naming.domainZones.signatureEnds()],
     domains: naming.domains,
     checkSuffix,

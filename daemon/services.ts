@@ -1,7 +1,7 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
-import { openOnce } from '../base/concurrency/open-once.ts'
 import { join } from 'node:path'
+import { openOnce } from '../base/concurrency/open-once.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Ens } from '../registry-contract/ens/io/ens.ts'
 import { combineServices } from '../services/combine-services.ts'
@@ -49,9 +49,9 @@ export async function openServices(
 /** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
 function ensResolver(host: Host): ResolveEns {
   const open = openOnce(async (): Promise<Ens> => {
-const { openEns } = await import('./ens/open-ens.ts')
-return openEns({ ...host, folder: join(host.folder, 'following') })
-}, host.clock.now)
+    const { openEns } = await import('./ens/open-ens.ts')
+    return openEns({ ...host, folder: join(host.folder, 'following') })
+  }, host.clock.now)
   return async name => {
     const { contentOf } = await import('./ens/open-ens.ts')
     const record = await (await open()).lookUp(name).catch(cause => {

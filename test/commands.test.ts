@@ -59,10 +59,10 @@ function refusal(command: Command, words: readonly string[], isWhole: boolean): 
     const wrong = chosen.map(one => (one ? refusal(one, rest, isWhole) : `not one of ${names.join()}`))
     return wrong.find(Boolean)
   }
-if (names.length > 0 && first === '…') {
-const wrong = command.commands.map(one => refusal(one, rest, false))
-return wrong.every(Boolean) ? wrong[0] : undefined
-}
+  if (names.length > 0 && first === '…') {
+    const wrong = command.commands.map(one => refusal(one, rest, false))
+    return wrong.every(Boolean) ? wrong[0] : undefined
+  }
   const given = { positionals: 0, options: new Set<string>() }
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
@@ -117,7 +117,10 @@ function mentionsIn(path: string): Mention[] {
   ]
 }
 
-const tracked = execFileSync('git', ['ls-files', '*.md', '*.ts', '*.tsx', '*.sol'], { cwd: root, encoding: 'utf8' })
+const tracked = execFileSync('git', ['ls-files', '*.md', '*.ts', '*.tsx', '*.sol'], {
+  cwd: root,
+  encoding: 'utf8',
+})
 const mentions = tracked
   .split('\n')
   .filter(path => path !== '' && !/\.test\.ts$/.test(path))
@@ -155,40 +158,69 @@ test('every npm run command in the documentation exists with its arguments', asy
 
 /** The string literals of a source file, joined where `+` joins them, with `…` for each placeholder. */
 function messagesIn(path: string): string[] {
-const source = read(path)
-if (!/inxt | --[a-z]/.test(source)) return []
-const code = source.replace(/^\s*(\/\/|\/?\*).*/gm, '')
-const placeholder = /\$\{(?:[^{}]|\{[^{}]*\})*\}/g
-// A placeholder may contain messages of its own.
-const parts = [code.replace(placeholder, '…'), ...(code.match(placeholder) ?? []).map(one => one.slice(2).replace(placeholder, '…'))]
-const literal = String.raw`'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|\x60(?:[^\x60\\]|\\.)*\x60`
-const sums = parts.flatMap(part => part.match(RegExp(`(?:${literal})(?:\\s*\\+\\s*(?:${literal}))*`, 'g')) ?? [])
-return sums.map(sum => sum.match(RegExp(literal, 'g'))!.map(one => one.slice(1, -1)).join('').replaceAll('\\n', '\n').replaceAll('\\', ''))
+  const source = read(path)
+  if (!/inxt | --[a-z]/.test(source)) return []
+  const code = source.replace(/^\s*(\/\/|\/?\*).*/gm, '')
+  const placeholder = /\$\{(?:[^{}]|\{[^{}]*\})*\}/g
+  // A placeholder may contain messages of its own.
+  const parts = [
+    code.replace(placeholder, '…'),
+    ...(code.match(placeholder) ?? []).map(one => one.slice(2).replace(placeholder, '…')),
+  ]
+  const literal = String.raw`'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"|\x60(?:[^\x60\\]|\\.)*\x60`
+  const sums = parts.flatMap(
+    part => part.match(RegExp(`(?:${literal})(?:\\s*\\+\\s*(?:${literal}))*`, 'g')) ?? [],
+  )
+  return sums.map(sum =>
+    sum
+      .match(RegExp(literal, 'g'))!
+      .map(one => one.slice(1, -1))
+      .join('')
+      .replaceAll('\\n', '\n')
+      .replaceAll('\\', ''),
+  )
 }
 
 /** Finds commands in backquotes, after a colon or `sudo`, and in lines that are indented or have an option. */
 function commandsIn(message: string): string[][] {
-const found = message.matchAll(/(?:`|: +|sudo |npx |\| |&& |^ +|^(?=.* --))inxt ([a-z].*?)(?=`|[.,;:](?: |$)| [|<#&] | &&| \(|\)| {2}|$)/gm)
-return Array.from(found, ([, line]) => line!.replace(/(?<= [a-z-]+|^[a-z-]+)…/g, ' …').match(/"[^"]*"|'[^']*'|\S+/g)!)
+  const found = message.matchAll(
+    /(?:`|: +|sudo |npx |\| |&& |^ +|^(?=.* --))inxt ([a-z].*?)(?=`|[.,;:](?: |$)| [|<#&] | &&| \(|\)| {2}|$)/gm,
+  )
+  return Array.from(
+    found,
+    ([, line]) => line!.replace(/(?<= [a-z-]+|^[a-z-]+)…/g, ' …').match(/"[^"]*"|'[^']*'|\S+/g)!,
+  )
 }
 
 const sources = tracked.split('\n').filter(path => /^(?!test\/|loadtests\/).*(?<!\.test)\.tsx?$/.test(path))
 
 test('the program accepts every inxt command in its own hints and messages', () => {
-const commands = sources.flatMap(path => messagesIn(path).flatMap(commandsIn).map(words => ({ path, words })))
-assert.ok(commands.length > 500, `${commands.length} commands are named`)
-const wrong = commands.flatMap(({ path, words }) => {
-const why = refusal(program, respelled(words), false)
-return why === undefined ? [] : [`${path}: inxt ${words.join(' ')}: ${why}`]
-})
-assert.deepEqual(wrong, [])
+  const commands = sources.flatMap(path =>
+    messagesIn(path)
+      .flatMap(commandsIn)
+      .map(words => ({ path, words })),
+  )
+  assert.ok(commands.length > 500, `${commands.length} commands are named`)
+  const wrong = commands.flatMap(({ path, words }) => {
+    const why = refusal(program, respelled(words), false)
+    return why === undefined ? [] : [`${path}: inxt ${words.join(' ')}: ${why}`]
+  })
+  assert.deepEqual(wrong, [])
 })
 
 test('every option that a message recommends belongs to a command', () => {
-const optionsOf = (command: Command): unknown[] => [...command.options.map(({ long }) => long), ...command.commands.flatMap(optionsOf)]
-// The last one belongs to `ipfs add`.
-const known = [...optionsOf(program), '--help', '--wrap-with-directory']
-const advice = /\b(?:add|use|with|give|another|leave out) (--[a-z]+(?:[.-]?[a-z0-9])*)/gi
-const wrong = sources.flatMap(path => messagesIn(path).flatMap(message => Array.from(message.matchAll(advice), ([, option]) => option)).filter(option => !known.includes(option)).map(option => `${path}: ${option}`))
-assert.deepEqual(wrong, [])
+  const optionsOf = (command: Command): unknown[] => [
+    ...command.options.map(({ long }) => long),
+    ...command.commands.flatMap(optionsOf),
+  ]
+  // The last one belongs to `ipfs add`.
+  const known = [...optionsOf(program), '--help', '--wrap-with-directory']
+  const advice = /\b(?:add|use|with|give|another|leave out) (--[a-z]+(?:[.-]?[a-z0-9])*)/gi
+  const wrong = sources.flatMap(path =>
+    messagesIn(path)
+      .flatMap(message => Array.from(message.matchAll(advice), ([, option]) => option))
+      .filter(option => !known.includes(option))
+      .map(option => `${path}: ${option}`),
+  )
+  assert.deepEqual(wrong, [])
 })

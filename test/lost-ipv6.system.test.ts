@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { isNetworkPrivate } from './private-network.ts'
 import { test } from 'node:test'
 import { eventually } from '../base/io/eventually.ts'
 import { silentLog } from '../base/io/log.ts'
@@ -8,9 +7,10 @@ import { isMissingIpv6 } from '../base/io/missing-address.ts'
 import { listenOnAll } from '../base/io/wildcard-listeners.ts'
 import { createMeter } from '../base/meter.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
+import { Ipv6Presence } from '../daemon/health/ipv6-presence.ts'
 import { startTestWorkers } from '../edge/io/workers/testing-workers.ts'
 import { emptyResponse } from '../edge/semantics/message.ts'
-import { Ipv6Presence } from '../daemon/health/ipv6-presence.ts'
+import { isNetworkPrivate } from './private-network.ts'
 
 const ipv6 = '2001:db8:74::1'
 const isIsolated = process.getuid?.() === 0 && isNetworkPrivate()

@@ -32,7 +32,7 @@ export function sessionOptions(
     deadlineMs: options.timeout * 1000,
     copies: options.copies,
     onProgress: terminal.onProgress,
-onWarning: printWarning,
+    onWarning: printWarning,
     passphrase: file => (typed ??= promptFor(options)(file)),
     openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
     makePublic: options.makePublic,

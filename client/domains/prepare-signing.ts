@@ -79,7 +79,7 @@ export async function prepareSigning(
   await using folder = await openKeys(
     { zone: domain, keys: options.keys || undefined },
     passphrasesOf(options),
-zone.answering,
+    zone.answering,
   )
   if (!options.newKey) requireKeysAtHand(folder, served)
   const before = await ringOf(folder, options.algorithm, parent)

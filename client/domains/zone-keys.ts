@@ -2,17 +2,17 @@
 //
 // By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
 
-import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { edgeApi } from '../../base/api/edge.ts'
 import { join } from 'node:path'
+import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { makeFolder } from '../../base/io/file.ts'
 import { lockFolder } from '../../base/io/folder-lock.ts'
 import { type Algorithm, algorithms } from '../../resolver/dnssec/algorithms.ts'
 import { type KeyFolder, openKeyFolder } from '../../resolver/dnssec/io/key-folder.ts'
 import { fileNameOf } from '../../resolver/dnssec/key-file.ts'
-import { type Keyring, requireZone, clockLeapOf, clockErrorMaxS } from '../../resolver/dnssec/keyring.ts'
+import { clockErrorMaxS, clockLeapOf, type Keyring, requireZone } from '../../resolver/dnssec/keyring.ts'
 import { firstKey, type Role, type Timing } from '../../resolver/dnssec/rollover.ts'
 import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
 
@@ -47,9 +47,10 @@ export function defaultKeyFolder(apex: Name): string {
 const witnessesMax = 5
 
 async function confirmsClock(edges: readonly EdgeEndpoint[]): Promise<boolean> {
-const ask = (edge: EdgeEndpoint) => callEdge(edge, edgeApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
-const times = (await Promise.all(edges.slice(0, witnessesMax).map(ask))).flatMap(one => one?.now ?? [])
-return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS).length > times.length
+  const ask = (edge: EdgeEndpoint) =>
+    callEdge(edge, edgeApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
+  const times = (await Promise.all(edges.slice(0, witnessesMax).map(ask))).flatMap(one => one?.now ?? [])
+  return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS).length > times.length
 }
 
 /**
@@ -59,7 +60,7 @@ return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS
 export async function openKeys(
   options: { readonly zone: string; readonly keys?: string | undefined; readonly trustClock?: boolean },
   passphrases: KeyPassphrases,
-edges?: readonly EdgeEndpoint[],
+  edges?: readonly EdgeEndpoint[],
 ): Promise<ZoneKeys> {
   const apex = zoneOf(options.zone)
   const folder = options.keys ?? defaultKeyFolder(apex)
@@ -70,11 +71,13 @@ edges?: readonly EdgeEndpoint[],
     const ring = await keys.readRing()
     const nowS = nowInS()
     if (ring !== undefined) requireZone(ring, apex)
-const leap = ring && clockLeapOf(ring, nowS)
-if (leap !== undefined && !options.trustClock && !(await confirmsClock(edges ?? [])))
-throw new Fault('config/invalid', leap, {
-hint: edges ? 'The edges do not confirm this time. Correct the clock, or check the edges with `inxt doctor`.' : 'Correct the clock. If it is right, add --trust-clock.',
-})
+    const leap = ring && clockLeapOf(ring, nowS)
+    if (leap !== undefined && !options.trustClock && !(await confirmsClock(edges ?? [])))
+      throw new Fault('config/invalid', leap, {
+        hint: edges
+          ? 'The edges do not confirm this time. Correct the clock, or check the edges with `inxt doctor`.'
+          : 'Correct the clock. If it is right, add --trust-clock.',
+      })
     return { apex, keys, ring, nowS, [Symbol.asyncDispose]: unlock }
   } catch (error) {
     await unlock()

@@ -3,7 +3,6 @@
 // Two people may publish under one name at once. A publication remembers the content that the name had when it began,
 // and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident.
 
-import { keyExpiry } from '../../registry-contract/names/key-expiry.ts'
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -19,6 +18,7 @@ import {
 } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { keyExpiry } from '../../registry-contract/names/key-expiry.ts'
 import type { Action } from '../../registry-contract/names/rights.ts'
 import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Steps } from '../progress.ts'
@@ -103,7 +103,15 @@ export async function ownName(
   root: CID | string | undefined,
   confirm: ConfirmCost,
   steps: Steps,
-  { clearsFirst = false, action, onWarning }: { readonly clearsFirst?: boolean; readonly action?: Action; readonly onWarning?: ((text: string) => void) | undefined } = {},
+  {
+    clearsFirst = false,
+    action,
+    onWarning,
+  }: {
+    readonly clearsFirst?: boolean
+    readonly action?: Action
+    readonly onWarning?: ((text: string) => void) | undefined
+  } = {},
 ): Promise<OwnedName> {
   const { chain, wallet, registrar } = account
   const rights = await readRights(chain, name)
@@ -120,9 +128,9 @@ export async function ownName(
         `If it was a deploy key, it is revoked or replaced: ask the owner for \`inxt key deploy new ${name}\`. ` +
         'If the name is not yours, choose another one.',
     })
-const key = roster?.key(wallet.address.toLowerCase())
-const expiry = key && keyExpiry(key, Date.now())
-if (expiry) onWarning?.(`${expiry.cause}. ${expiry.hint}`)
+  const key = roster?.key(wallet.address.toLowerCase())
+  const expiry = key && keyExpiry(key, Date.now())
+  if (expiry) onWarning?.(`${expiry.cause}. ${expiry.hint}`)
   // Also rejects a name in its grace period, before anybody is asked for consent.
   if (isFree && !isPrivate) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }

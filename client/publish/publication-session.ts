@@ -140,7 +140,7 @@ export class Session implements Delivery, AsyncDisposable {
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
     const { onWarning } = this.#options
-const terms = { clearsFirst, onWarning, action: isLive ? 'publish' : 'publish-previews' } as const
+    const terms = { clearsFirst, onWarning, action: isLive ? 'publish' : 'publish-previews' } as const
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
   }
 

@@ -8,10 +8,9 @@
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
 // own (docs/operating/certificates.md).
 
-import { localRootEnds } from './local-root-end.ts'
-import { openOnce } from '../../base/concurrency/open-once.ts'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
@@ -32,6 +31,7 @@ import type { ChallengeTable } from './challenge-table.ts'
 import type { SealedCertificate } from './earlier-certificate-route.ts'
 import type { ExposedKeys } from './exposed-keys.ts'
 import { HostRules } from './host-rules.ts'
+import { localRootEnds } from './local-root-end.ts'
 import { openCertificateOffers } from './open-certificate-offers.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
 
@@ -97,13 +97,16 @@ export async function openCertificates(
 }
 
 /** The local authority is created for the first handshake, because its library takes memory. */
-function openLocal({ settings, folder, log }: EdgeContext, serves: (host: string) => boolean): CertificatePart {
+function openLocal(
+  { settings, folder, log }: EdgeContext,
+  serves: (host: string) => boolean,
+): CertificatePart {
   const rootFolder = settings['certificates.localFolder'] || join(folder, 'authority')
-const open = openOnce(async (): Promise<Certificates> => {
+  const open = openOnce(async (): Promise<Certificates> => {
     const { openLocalAuthority } = await import('../../edge/io/tls/local-authority.ts')
     return openLocalAuthority({
       folder: rootFolder,
-log,
+      log,
       suffixes: [settings['edge.suffix']],
       ownNames: [settings['edge.address']],
       clock: realClock,

@@ -8,13 +8,15 @@ import type { End } from '../health/warnings.ts'
 const noticeMs = 180 * 86_400_000
 
 export function localRootEnds(folder: string, date: number): End[] {
-const file = join(folder, 'local-authority.pem')
-try {
-const endsAt = new X509Certificate(readFileSync(file)).validToDate.getTime()
-const hint = `Delete ${file}, restart the edge, open a site over HTTPS, and let browsers trust the new file. ` + 'In its last 90 days, any restart replaces the root.'
-return endsAt - date > noticeMs ? [] : [{ name: 'the local authority', endsAt, isNear: true, hint }]
-} catch {
-// The first handshake creates the file, or reports its damage.
-return []
-}
+  const file = join(folder, 'local-authority.pem')
+  try {
+    const endsAt = new X509Certificate(readFileSync(file)).validToDate.getTime()
+    const hint =
+      `Delete ${file}, restart the edge, open a site over HTTPS, and let browsers trust the new file. ` +
+      'In its last 90 days, any restart replaces the root.'
+    return endsAt - date > noticeMs ? [] : [{ name: 'the local authority', endsAt, isNear: true, hint }]
+  } catch {
+    // The first handshake creates the file, or reports its damage.
+    return []
+  }
 }

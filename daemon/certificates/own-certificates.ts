@@ -72,7 +72,7 @@ async function openLocal(
   const suffixes = own.filter(host => !host.startsWith('*.'))
   const { find } = await openLocalAuthority({
     folder: at,
-log,
+    log,
     suffixes,
     ownNames: [own[0]],
     clock: realClock,

@@ -4,8 +4,6 @@
 // A rule is read when it is first needed. After that, one request per block shows whether any rule has changed. While
 // the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
-import { type ShownCredential } from '../../services/host.ts'
-import { ExpiringCredentials } from '../health/expiring-credentials.ts'
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
@@ -29,7 +27,9 @@ import {
 } from '../../registry-contract/signed/access-rules.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import type { ShownCredential } from '../../services/host.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { ExpiringCredentials } from '../health/expiring-credentials.ts'
 import type { Network } from '../live-network.ts'
 import { agreedViews } from './agreed-calls.ts'
 import type { ChainPart } from './chain.ts'
@@ -83,7 +83,7 @@ export class SiteAccess {
   readonly network: string
   /** Without it, only keys can sign for a name. */
   readonly contractOwners?: ContractOwners | undefined
-readonly expiring = new ExpiringCredentials()
+  readonly expiring = new ExpiringCredentials()
   readonly #options: SiteAccessOptions
   readonly #rules = new LRUCache<string, Rule>({
     max: rulesMax,
@@ -132,9 +132,9 @@ readonly expiring = new ExpiringCredentials()
     this.#options.uses?.note(owner, key)
   }
 
-noteExpiry(credential: ShownCredential): void {
-this.expiring.note(credential, this.#options.date())
-}
+  noteExpiry(credential: ShownCredential): void {
+    this.expiring.note(credential, this.#options.date())
+  }
 
   /** Returns when keys were last used for the account, or for a team in which it is a member or a valid key. */
   usesFor(account: string): { key: string; at: number }[] {

@@ -82,12 +82,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'no DNSSEC signature is near its end',
     isWarning: true,
   },
-credential: {
-effect: 'programs with an expired credential are refused',
-hint: '`inxt key list` shows when keys expire.',
-end: 'no credential in use expires soon',
-isWarning: true,
-},
+  credential: {
+    effect: 'programs with an expired credential are refused',
+    hint: '`inxt key list` shows when keys expire.',
+    end: 'no credential in use expires soon',
+    isWarning: true,
+  },
   delegation: {
     effect: 'resolvers may not reach the edges',
     hint: '`inxt doctor` shows the records that must change.',

@@ -49,7 +49,7 @@ export function watchSandboxes(
   let results: EdgeStatus['sandbox']
   const run = async (): Promise<void> => {
     const [functions, stores] = await Promise.all([
-results?.functions.works ? results.functions : tryFunctions(settings),
+      results?.functions.works ? results.functions : tryFunctions(settings),
       results?.stores.works ? results.stores : tryStores(settings),
     ])
     results = { functions, stores }

@@ -31,7 +31,7 @@ export interface WatchSources {
   readonly problems: Problems
   readonly certificates: Pick<CertificatePart, 'ends' | 'lacking'> | undefined
   readonly signatures: () => readonly End[]
-readonly credentials: () => readonly Finding[]
+  readonly credentials: () => readonly Finding[]
   readonly domains: Pick<Domains, 'wrongDelegations'>
   readonly checkSuffix: CheckSuffix | undefined
 }
@@ -115,7 +115,7 @@ export class Watch {
       ...lacking.map(host => ({ subject: host, cause: `${host} gets no certificate` })),
     ])
     problems.setAll('signature', findings('a DNSSEC signature', signatures))
-problems.setAll('credential', this.#sources.credentials())
+    problems.setAll('credential', this.#sources.credentials())
   }
 
   #checkEdges(): void {

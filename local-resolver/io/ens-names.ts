@@ -2,10 +2,10 @@
 //
 // The gateway is loaded when the first such name is asked for.
 
-import { openOnce } from '../../base/concurrency/open-once.ts'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import { utf8 } from '../../base/bytes.ts'
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -57,15 +57,15 @@ export class EnsNames {
   }
 
   /** Faults: config/invalid, config/unreadable. */
-readonly open = openOnce(async (): Promise<Gateway> => {
+  readonly open = openOnce(async (): Promise<Gateway> => {
     const sources = {
       domain: undefined,
       denyList: () => noRules,
       lookUpTxt: (name: string) => this.#textsOf(name),
     }
-const { Gateway } = await import('../../daemon/gateway/gateway.ts')
-return Gateway.open(this.#context, sources)
-}, realClock.now)
+    const { Gateway } = await import('../../daemon/gateway/gateway.ts')
+    return Gateway.open(this.#context, sources)
+  }, realClock.now)
 
   /** `name` is in lower case. Returns undefined for a name outside .eth. */
   answer(name: Name, type: number): Promise<Resolution> | undefined {

@@ -61,7 +61,14 @@ export async function openLocalGateway(
   if (at.https === undefined) return { http, https: undefined, authorities: [] }
   const opened = await Promise.all(
     all.map(({ suffix, serves, authorityFolder: folder }) =>
-      openLocalAuthority({ folder, suffixes: [suffix], ownNames: ['localhost'], clock: realClock, serves, log }),
+      openLocalAuthority({
+        folder,
+        suffixes: [suffix],
+        ownNames: ['localhost'],
+        clock: realClock,
+        serves,
+        log,
+      }),
     ),
   )
   return {

@@ -1,8 +1,8 @@
 // The names of one network at the local resolver, with real endpoints and edges.
 
-import { openOnce } from '../../base/concurrency/open-once.ts'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
+import { openOnce } from '../../base/concurrency/open-once.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
@@ -182,12 +182,12 @@ export async function openNetworkNames(
   // Read when the first name with a zone is asked for.
   let opened: PublishedZones | undefined
   const content = { folder: join(folder, 'zones'), bytesMax: zonesBytesMax, near, onMismatch, meter }
-const openZones = openOnce(async () => {
-const { openPublishedZones } = await import('./published-zones.ts')
-return openPublishedZones({ ...content, suffix, names, log }, stack)
-}, realClock.now)
-const loadZone = async (label: string): Promise<void> => {
-opened = await openZones()
+  const openZones = openOnce(async () => {
+    const { openPublishedZones } = await import('./published-zones.ts')
+    return openPublishedZones({ ...content, suffix, names, log }, stack)
+  }, realClock.now)
+  const loadZone = async (label: string): Promise<void> => {
+    opened = await openZones()
     await opened.load(label)
   }
   const siteEdges = siteEdgesAmong(edges, () => near().map(({ edge }) => edge))

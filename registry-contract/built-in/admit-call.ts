@@ -201,5 +201,7 @@ function setZone(request: Request): string {
 function release(request: Request): string {
   const isMeant = ({ domain }: { domain: string }): boolean => domain === wordAt(request.values, 0)
   if (request.admission.team.claims().some(isMeant)) return claimantOf(request, isMeant)
-  throw denied('the team has no claim to this domain', { hint: '`inxt domain show DOMAIN` shows its claims.' })
+  throw denied('the team has no claim to this domain', {
+    hint: '`inxt domain show DOMAIN` shows its claims.',
+  })
 }

@@ -18,7 +18,7 @@ import {
   publicFile,
   sealedFile,
 } from './key-file.ts'
-import { type Keyring, keyringText, parseKeyring, requireZone, clockLeapOf } from './keyring.ts'
+import { clockLeapOf, type Keyring, keyringText, parseKeyring, requireZone } from './keyring.ts'
 import { defaultTiming, firstKey } from './rollover.ts'
 
 const zone = parseName('example.com')
@@ -119,10 +119,10 @@ describe('key ring', () => {
   })
 
   test('rejects another zone and a clock that jumped', () => {
-requireZone(ring, zone)
-assert.throws(() => requireZone(ring, parseName('example.org')), isCode('config/invalid'))
-const leaps = [86_400, -60, -3600, 400 * 86_400].map(leapS => clockLeapOf(ring, ring.usedAtS + leapS))
-assert.deepEqual(leaps.map(Boolean), [false, false, true, true])
+    requireZone(ring, zone)
+    assert.throws(() => requireZone(ring, parseName('example.org')), isCode('config/invalid'))
+    const leaps = [86_400, -60, -3600, 400 * 86_400].map(leapS => clockLeapOf(ring, ring.usedAtS + leapS))
+    assert.deepEqual(leaps.map(Boolean), [false, false, true, true])
   })
 })
 

@@ -78,16 +78,16 @@ const aheadMaxS = 366 * 86_400
 
 /** Throws Fault `config/invalid` if the ring belongs to another zone. */
 export function requireZone(ring: Keyring, zone: Name): void {
-if (ring.zone === zone) return
-throw new Fault('config/invalid', `the keys belong to ${nameText(ring.zone)}, not to ${nameText(zone)}`, {
-hint: 'Use --keys to name the folder with the keys of this zone.',
-})
+  if (ring.zone === zone) return
+  throw new Fault('config/invalid', `the keys belong to ${nameText(ring.zone)}, not to ${nameText(zone)}`, {
+    hint: 'Use --keys to name the folder with the keys of this zone.',
+  })
 }
 
 /** Describes a leap of the clock since the last use. Returns undefined if the time is plausible. */
 export function clockLeapOf(ring: Keyring, nowS: number): string | undefined {
-const leapS = nowS - ring.usedAtS
-if (leapS >= -clockErrorMaxS && leapS <= aheadMaxS) return undefined
-const [now, used] = [nowS, ring.usedAtS].map(at => new Date(at * 1000).toISOString())
-return `the clock shows ${now}, but the keys were last used at ${used}`
+  const leapS = nowS - ring.usedAtS
+  if (leapS >= -clockErrorMaxS && leapS <= aheadMaxS) return undefined
+  const [now, used] = [nowS, ring.usedAtS].map(at => new Date(at * 1000).toISOString())
+  return `the clock shows ${now}, but the keys were last used at ${used}`
 }

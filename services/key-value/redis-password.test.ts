@@ -55,7 +55,7 @@ test('a connection ends with the date, the scope of the signer, or a revocation'
     networkId: here.network,
     access: {
       accountOfToken: () => undefined,
-noteExpiry: (shown: { untilAt: number }) => assert.deepEqual([shown.untilAt, state], [untilAt, valid]),
+      noteExpiry: (shown: { untilAt: number }) => assert.deepEqual([shown.untilAt, state], [untilAt, valid]),
       require: async (account: string | undefined) => () => account === signer && state.hasScope,
       watchGeneration: async (_: string, generation: number) => () => generation >= state.generation,
     },

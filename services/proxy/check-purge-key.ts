@@ -32,8 +32,8 @@ export function checkPurgeKey(
       if (1000 * key.untilS <= date()) throw new Fault('access/denied', 'the purge key has expired', { hint })
       if (!(await access.watchGeneration(name, key.generation, purgeGenerationKey))())
         throw new Fault('access/denied', 'the owner has revoked the purge key', { hint })
-access.noteExpiry({ kind: 'purge', site: name, untilAt: 1000 * key.untilS })
-return { isValid }
+      access.noteExpiry({ kind: 'purge', site: name, untilAt: 1000 * key.untilS })
+      return { isValid }
     },
   }
 }

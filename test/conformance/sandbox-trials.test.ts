@@ -1,14 +1,14 @@
-import { eventually } from '../../base/io/eventually.ts'
-import { type EngineHost, installedEngine } from '../../services/key-value/io/open-engines.ts'
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { pino } from 'pino'
+import { eventually } from '../../base/io/eventually.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { Problems } from '../../daemon/health/problems.ts'
 import { watchSandboxes } from '../../daemon/health/try-sandboxes.ts'
+import { type EngineHost, installedEngine } from '../../services/key-value/io/open-engines.ts'
 import { toolsMissing } from '../tools.ts'
 
 async function trial(values: object = {}) {
@@ -37,18 +37,18 @@ describe('the trials of an edge', { skip: toolsMissing('bwrap', 'redis-check-rdb
     assert.deepEqual([stores.works, problems], [false, []])
   })
 
-test('stores get the engine after its first trial failed', async t => {
-const path = process.env['PATH']
-t.after(() => void (process.env['PATH'] = path))
-let now = 0
-const host = { settings: settingsFrom([]), log: pino({ level: 'silent' }), clock: { now: () => now } }
-const installed = installedEngine(host as unknown as EngineHost)
-process.env['PATH'] = '/nonexistent'
-assert.equal(await installed(), undefined)
-process.env['PATH'] = path
-now += 10_000
-await eventually('the engine is found', installed)
-})
+  test('stores get the engine after its first trial failed', async t => {
+    const path = process.env['PATH']
+    t.after(() => void (process.env['PATH'] = path))
+    let now = 0
+    const host = { settings: settingsFrom([]), log: pino({ level: 'silent' }), clock: { now: () => now } }
+    const installed = installedEngine(host as unknown as EngineHost)
+    process.env['PATH'] = '/nonexistent'
+    assert.equal(await installed(), undefined)
+    process.env['PATH'] = path
+    now += 10_000
+    await eventually('the engine is found', installed)
+  })
 
   test('a bubblewrap that is denied its namespace is named as the cause of both failures', async t => {
     const [folder, path] = [await mkdtemp(join(tmpdir(), 'inxt-denied-')), process.env['PATH']]

@@ -126,12 +126,15 @@ describe('edges with IPv6', { skip }, () => {
     }
   })
 
-test('an address that its machine loses leaves DNS until it returns', async () => {
-for (const [action, wanted] of [['del', /^fd00::1$/], ['add', both]] as const) {
-const { code, stderr } = await namespace.run('ip', ['address', action, `${two}/128`, 'dev', 'lo'])
-assert.equal(code, 0, stderr)
-for (const { address } of edges) await answered(address, ['welcome.inxt', 'AAAA'], wanted)
-}
-await answered(two, ['welcome.inxt', 'AAAA'], both)
-})
+  test('an address that its machine loses leaves DNS until it returns', async () => {
+    for (const [action, wanted] of [
+      ['del', /^fd00::1$/],
+      ['add', both],
+    ] as const) {
+      const { code, stderr } = await namespace.run('ip', ['address', action, `${two}/128`, 'dev', 'lo'])
+      assert.equal(code, 0, stderr)
+      for (const { address } of edges) await answered(address, ['welcome.inxt', 'AAAA'], wanted)
+    }
+    await answered(two, ['welcome.inxt', 'AAAA'], both)
+  })
 })

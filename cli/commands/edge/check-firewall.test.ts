@@ -3,35 +3,58 @@ import { test } from 'node:test'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { checkFirewall } from './check-firewall.ts'
 
-const values = { 'edge.address': '203.0.113.1', 'dns.port': 53, 'http.port': 80, 'http.tlsPort': 443, 'overlay.port': 4001 }
+const values = {
+  'edge.address': '203.0.113.1',
+  'dns.port': 53,
+  'http.port': 80,
+  'http.tlsPort': 443,
+  'overlay.port': 4001,
+}
 
 /** `outputs` are keyed by the last argument. */
 async function advice(outputs: Record<string, string>, more = {}): Promise<string> {
-const settings = settingsFrom([{ source: 'test', values: { ...values, ...more } }])
-const results = await checkFirewall(settings, async (...words) => outputs[words.at(-1)!] ?? '')
-return results.map(({ state, hint }) => hint?.split('`')[1] ?? state).join()
+  const settings = settingsFrom([{ source: 'test', values: { ...values, ...more } }])
+  const results = await checkFirewall(settings, async (...words) => outputs[words.at(-1)!] ?? '')
+  return results.map(({ state, hint }) => hint?.split('`')[1] ?? state).join()
 }
 
 test('the command for ufw opens exactly the closed ports', async () => {
-const ufw = (policy: string, ...rules: string[]) => ({ verbose: ['Status: active', `Default: ${policy} (incoming), allow (outgoing)`, ...rules].join('\n') })
-const all = 'sudo ufw allow 53,80,443,4001/tcp && sudo ufw allow 53,4001/udp'
-const open = ['53 (DNS)  ALLOW IN  Anywhere', '80,443/tcp (Nginx Full)  ALLOW IN  Anywhere  # web', '4000:4010  ALLOW IN  203.0.113.0/24']
-assert.equal(await advice({ verbose: 'Status: inactive' }), '')
-assert.equal(await advice(ufw('allow')), 'ok')
-assert.equal(await advice(ufw('deny', '22/tcp  LIMIT IN  Anywhere', '53  ALLOW OUT  Anywhere')), all)
-assert.equal(await advice(ufw('deny', 'Anywhere on vpn9  ALLOW IN  Anywhere', 'Anywhere  ALLOW IN  10.0.0.1')), all)
-assert.equal(await advice(ufw('deny', 'Anywhere  REJECT IN  192.0.2.7', ...open)), 'ok')
-assert.equal(await advice(ufw('deny', '80  DENY IN  Anywhere', ...open)), 'sudo ufw prepend allow 80/tcp')
-assert.equal(await advice(ufw('deny', ...open, '53 (v6)  ALLOW IN  Anywhere (v6)'), { 'edge.ipv6': '2001:db8::1' }), 'sudo ufw allow 80,443/tcp')
+  const ufw = (policy: string, ...rules: string[]) => ({
+    verbose: ['Status: active', `Default: ${policy} (incoming), allow (outgoing)`, ...rules].join('\n'),
+  })
+  const all = 'sudo ufw allow 53,80,443,4001/tcp && sudo ufw allow 53,4001/udp'
+  const open = [
+    '53 (DNS)  ALLOW IN  Anywhere',
+    '80,443/tcp (Nginx Full)  ALLOW IN  Anywhere  # web',
+    '4000:4010  ALLOW IN  203.0.113.0/24',
+  ]
+  assert.equal(await advice({ verbose: 'Status: inactive' }), '')
+  assert.equal(await advice(ufw('allow')), 'ok')
+  assert.equal(await advice(ufw('deny', '22/tcp  LIMIT IN  Anywhere', '53  ALLOW OUT  Anywhere')), all)
+  assert.equal(
+    await advice(ufw('deny', 'Anywhere on vpn9  ALLOW IN  Anywhere', 'Anywhere  ALLOW IN  10.0.0.1')),
+    all,
+  )
+  assert.equal(await advice(ufw('deny', 'Anywhere  REJECT IN  192.0.2.7', ...open)), 'ok')
+  assert.equal(await advice(ufw('deny', '80  DENY IN  Anywhere', ...open)), 'sudo ufw prepend allow 80/tcp')
+  assert.equal(
+    await advice(ufw('deny', ...open, '53 (v6)  ALLOW IN  Anywhere (v6)'), { 'edge.ipv6': '2001:db8::1' }),
+    'sudo ufw allow 80,443/tcp',
+  )
 })
 
 test('services, ports and rich rules of firewalld count', async () => {
-const outputs = {
-'--state': 'running',
-'--get-default-zone': 'public',
-'--info-service=dns': 'dns\n  ports: 53/tcp 53/udp\n  source-ports: 4001/udp',
-'--list-all': 'public\n  target: default\n  services: dns\n  ports: 80-443/tcp\n  rich rules:\n' + '\trule port port="4001" protocol="tcp" accept',
-}
-assert.equal(await advice(outputs), 'sudo firewall-cmd --permanent --zone=public --add-port=4001/udp && sudo firewall-cmd --reload')
-assert.equal(await advice({ ...outputs, '--list-all': 'trusted\n  target: ACCEPT' }), 'ok')
+  const outputs = {
+    '--state': 'running',
+    '--get-default-zone': 'public',
+    '--info-service=dns': 'dns\n  ports: 53/tcp 53/udp\n  source-ports: 4001/udp',
+    '--list-all':
+      'public\n  target: default\n  services: dns\n  ports: 80-443/tcp\n  rich rules:\n' +
+      '\trule port port="4001" protocol="tcp" accept',
+  }
+  assert.equal(
+    await advice(outputs),
+    'sudo firewall-cmd --permanent --zone=public --add-port=4001/udp && sudo firewall-cmd --reload',
+  )
+  assert.equal(await advice({ ...outputs, '--list-all': 'trusted\n  target: ACCEPT' }), 'ok')
 })

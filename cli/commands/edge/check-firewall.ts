@@ -12,96 +12,125 @@ import type { Settings } from '../../../config/all-settings.ts'
 type Read = (program: string, ...words: string[]) => Promise<string>
 
 const readOutput: Read = (program, ...words) =>
-promisify(execFile)(program, words, { timeout: 15_000, env: { ...process.env, LC_ALL: 'C' } }).then(({ stdout }) => stdout.trim(), () => '')
+  promisify(execFile)(program, words, { timeout: 15_000, env: { ...process.env, LC_ALL: 'C' } }).then(
+    ({ stdout }) => stdout.trim(),
+    () => '',
+  )
 
 interface Firewall {
-readonly name: string
-/** `port` has the form `53/udp`. */
-opens(port: string): boolean
-commandFor(ports: readonly string[]): string
+  readonly name: string
+  /** `port` has the form `53/udp`. */
+  opens(port: string): boolean
+  commandFor(ports: readonly string[]): string
 }
 
 /** Returns a result for each active firewall. */
 export async function checkFirewall(settings: Settings, read = readOutput): Promise<CheckResult[]> {
-if (settings['edge.address'].startsWith('127.')) return []
-const device = await deviceTowards(settings['edge.address'])
-const firewalls = await Promise.all([readUfw(read, device, settings['edge.ipv6'] !== ''), readFirewalld(read, device)])
-return firewalls.filter(one => one !== undefined).map(({ name, opens, commandFor }) => {
-const closed = portsOf(settings).filter(port => !opens(port))
-if (closed.length === 0) return ok('firewall', `${name} opens the ports of the edge`)
-return warning('firewall', `${name} does not open ${closed.join(', ')}`, `Run \`${commandFor(closed)}\`.`)
-})
+  if (settings['edge.address'].startsWith('127.')) return []
+  const device = await deviceTowards(settings['edge.address'])
+  const firewalls = await Promise.all([
+    readUfw(read, device, settings['edge.ipv6'] !== ''),
+    readFirewalld(read, device),
+  ])
+  return firewalls
+    .filter(one => one !== undefined)
+    .map(({ name, opens, commandFor }) => {
+      const closed = portsOf(settings).filter(port => !opens(port))
+      if (closed.length === 0) return ok('firewall', `${name} opens the ports of the edge`)
+      return warning(
+        'firewall',
+        `${name} does not open ${closed.join(', ')}`,
+        `Run \`${commandFor(closed)}\`.`,
+      )
+    })
 }
 
 function portsOf(settings: Settings): string[] {
-const [dns, overlay, https] = [settings['dns.port'], settings['overlay.port'], settings['http.tlsPort']]
-const tcp = [dns, settings['http.port'], https, overlay, settings['dns.tlsPort'], settings['dns.httpsPort']]
-const udp = [dns, overlay, settings['http.http3Front'] === '' ? 0 : https]
-return Object.entries({ tcp, udp }).flatMap(([protocol, ports]) => ports.filter(port => port !== 0).map(port => `${port}/${protocol}`))
+  const [dns, overlay, https] = [settings['dns.port'], settings['overlay.port'], settings['http.tlsPort']]
+  const tcp = [dns, settings['http.port'], https, overlay, settings['dns.tlsPort'], settings['dns.httpsPort']]
+  const udp = [dns, overlay, settings['http.http3Front'] === '' ? 0 : https]
+  return Object.entries({ tcp, udp }).flatMap(([protocol, ports]) =>
+    ports.filter(port => port !== 0).map(port => `${port}/${protocol}`),
+  )
 }
 
 /** Returns the interface that has the address, or that leads to the router with it. */
 async function deviceTowards(address: string): Promise<string | undefined> {
-const own = await addressTowards(address)
-return Object.entries(networkInterfaces()).find(([, all]) => all?.some(one => one.address === own))?.[0]
+  const own = await addressTowards(address)
+  return Object.entries(networkInterfaces()).find(([, all]) => all?.some(one => one.address === own))?.[0]
 }
 
 /** `list` has a form such as `53`, `80,443/tcp`, `4000:4010/udp` or `4000-4010/udp`. */
 function covers(list: string, port: string): boolean {
-const [number, protocol] = port.split('/')
-const [ranges = '', only = protocol] = list.split('/')
-return only === protocol && ranges.split(',').some(range => {
-const [first, last = first] = range.split(/[:-]/)
-return Number(first) <= Number(number) && Number(number) <= Number(last)
-})
+  const [number, protocol] = port.split('/')
+  const [ranges = '', only = protocol] = list.split('/')
+  return (
+    only === protocol &&
+    ranges.split(',').some(range => {
+      const [first, last = first] = range.split(/[:-]/)
+      return Number(first) <= Number(number) && Number(number) <= Number(last)
+    })
+  )
 }
 
-async function readUfw(read: Read, device: string | undefined, hasIpv6: boolean): Promise<Firewall | undefined> {
-const status = await read('ufw', 'status', 'verbose')
-if (!/^Status: active$/m.test(status)) return undefined
-const rules = [...status.matchAll(/^(\S.*?) +(ALLOW|LIMIT|DENY|REJECT) IN +(\S+)/gm)]
-.map(([, to = '', action, from = '']) => ({
-lists: to.replace(/\(.*\)/, '').split(' '),
-on: / on (\S+)/.exec(to)?.[1] ?? device,
-allows: action === 'ALLOW' || action === 'LIMIT',
-isForAll: from.startsWith('Anywhere'),
-isIpv6: /\(v6\)|:\w*:/.test(`${to} ${from}`),
-}))
-.filter(({ on }) => on === device)
-// A port that is open to some sources was limited on purpose. Other rules for some sources say nothing of readers.
-const ruleFor = (port: string, family: boolean) =>
-rules.find(({ lists, allows, isForAll, isIpv6 }) => {
-if (!isForAll) return allows && lists.some(list => covers(list, port))
-return isIpv6 === family && lists.some(list => covers(list.replace('Anywhere', '1:65535'), port))
-})
-const families = hasIpv6 ? [false, true] : [false]
-return {
-name: 'ufw',
-opens: port => families.every(family => ruleFor(port, family)?.allows ?? /^Default: allow \(incoming/m.test(status)),
-commandFor(ports) {
-// The first matching rule decides.
-const verb = ports.some(port => ruleFor(port, false)?.allows === false) ? 'prepend allow' : 'allow'
-return Array.from(Map.groupBy(ports, port => port.slice(-3)), ([protocol, some]) => `sudo ufw ${verb} ${some.map(port => Number.parseInt(port, 10))}/${protocol}`).join(' && ')
-},
-}
+async function readUfw(
+  read: Read,
+  device: string | undefined,
+  hasIpv6: boolean,
+): Promise<Firewall | undefined> {
+  const status = await read('ufw', 'status', 'verbose')
+  if (!/^Status: active$/m.test(status)) return undefined
+  const rules = [...status.matchAll(/^(\S.*?) +(ALLOW|LIMIT|DENY|REJECT) IN +(\S+)/gm)]
+    .map(([, to = '', action, from = '']) => ({
+      lists: to.replace(/\(.*\)/, '').split(' '),
+      on: / on (\S+)/.exec(to)?.[1] ?? device,
+      allows: action === 'ALLOW' || action === 'LIMIT',
+      isForAll: from.startsWith('Anywhere'),
+      isIpv6: /\(v6\)|:\w*:/.test(`${to} ${from}`),
+    }))
+    .filter(({ on }) => on === device)
+  // A port that is open to some sources was limited on purpose. Other rules for some sources say nothing of readers.
+  const ruleFor = (port: string, family: boolean) =>
+    rules.find(({ lists, allows, isForAll, isIpv6 }) => {
+      if (!isForAll) return allows && lists.some(list => covers(list, port))
+      return isIpv6 === family && lists.some(list => covers(list.replace('Anywhere', '1:65535'), port))
+    })
+  const families = hasIpv6 ? [false, true] : [false]
+  return {
+    name: 'ufw',
+    opens: port =>
+      families.every(family => ruleFor(port, family)?.allows ?? /^Default: allow \(incoming/m.test(status)),
+    commandFor(ports) {
+      // The first matching rule decides.
+      const verb = ports.some(port => ruleFor(port, false)?.allows === false) ? 'prepend allow' : 'allow'
+      return Array.from(
+        Map.groupBy(ports, port => port.slice(-3)),
+        ([protocol, some]) => `sudo ufw ${verb} ${some.map(port => Number.parseInt(port, 10))}/${protocol}`,
+      ).join(' && ')
+    },
+  }
 }
 
 async function readFirewalld(read: Read, device: string | undefined): Promise<Firewall | undefined> {
-const ask = (...words: string[]) => read('firewall-cmd', ...words)
-if ((await ask('--state')) !== 'running') return undefined
-const zone = (device && (await ask(`--get-zone-of-interface=${device}`))) || (await ask('--get-default-zone'))
-const listing = await ask(`--zone=${zone}`, '--list-all')
-if (listing === '') return undefined
-const field = (text: string, name: string): string[] => RegExp(`^ +${name}:(.*)`, 'm').exec(text)?.[1]!.match(/\S+/g) ?? []
-const lists = field(listing, 'ports')
-for (const service of field(listing, 'services')) lists.push(...field(await ask(`--info-service=${service}`), 'ports'))
-for (const [, range, protocol] of listing.matchAll(/ port port="([\d-]+)" protocol="(\w+)".* accept/g)) lists.push(`${range}/${protocol}`)
-return {
-name: 'firewalld',
-opens: port => field(listing, 'target')[0] === 'ACCEPT' || lists.some(list => covers(list, port)),
-commandFor(ports) {
-const added = ports.map(port => `--add-port=${port}`).join(' ')
-return `sudo firewall-cmd --permanent --zone=${zone} ${added} && sudo firewall-cmd --reload`
-},
-}
+  const ask = (...words: string[]) => read('firewall-cmd', ...words)
+  if ((await ask('--state')) !== 'running') return undefined
+  const zone =
+    (device && (await ask(`--get-zone-of-interface=${device}`))) || (await ask('--get-default-zone'))
+  const listing = await ask(`--zone=${zone}`, '--list-all')
+  if (listing === '') return undefined
+  const field = (text: string, name: string): string[] =>
+    RegExp(`^ +${name}:(.*)`, 'm').exec(text)?.[1]!.match(/\S+/g) ?? []
+  const lists = field(listing, 'ports')
+  for (const service of field(listing, 'services'))
+    lists.push(...field(await ask(`--info-service=${service}`), 'ports'))
+  for (const [, range, protocol] of listing.matchAll(/ port port="([\d-]+)" protocol="(\w+)".* accept/g))
+    lists.push(`${range}/${protocol}`)
+  return {
+    name: 'firewalld',
+    opens: port => field(listing, 'target')[0] === 'ACCEPT' || lists.some(list => covers(list, port)),
+    commandFor(ports) {
+      const added = ports.map(port => `--add-port=${port}`).join(' ')
+      return `sudo firewall-cmd --permanent --zone=${zone} ${added} && sudo firewall-cmd --reload`
+    },
+  }
 }

@@ -4,7 +4,6 @@
 // Each check returns what is wrong and what to do about it. While the edge runs, it holds its ports; then its own
 // status and the reports of other edges replace the trial listeners.
 
-import { checkFirewall } from './check-firewall.ts'
 import { mkdir } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
@@ -37,6 +36,7 @@ import {
 import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import { billGas, claimGas } from '../../../registry-contract/payments/funds.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
+import { checkFirewall } from './check-firewall.ts'
 import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
@@ -77,7 +77,7 @@ export class MachineCheck {
       ...(status === undefined
         ? await checkPorts(settings, others)
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
-...(await checkFirewall(settings)),
+      ...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
       ...(await this.#checkChain()),

@@ -1,7 +1,7 @@
 // Shows whether functions and the engine of stores work, for `inxt doctor` and the setup of a server.
 
-import { findProgram } from '../../../base/io/optional-packages.ts'
 import type { EdgeStatus } from '../../../base/api/edge.ts'
+import { findProgram } from '../../../base/io/optional-packages.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -13,12 +13,15 @@ export async function checkSandbox(
   settings: Settings,
   status: EdgeStatus | undefined,
 ): Promise<CheckResult[]> {
-  const results = status?.sandbox ? { ...status.sandbox } : {
-    functions: await tryFunctions(settings),
-    stores: await tryStores(settings),
-  }
-// The edge's success may be months old. Other users than root may lack the right to a sandbox that the service has.
-if (status?.sandbox?.functions.works && process.getuid?.() === 0 && findProgram('workerd') !== undefined) results.functions = await tryFunctions(settings)
+  const results = status?.sandbox
+    ? { ...status.sandbox }
+    : {
+        functions: await tryFunctions(settings),
+        stores: await tryStores(settings),
+      }
+  // The edge's success may be months old. Other users than root may lack the right to a sandbox that the service has.
+  if (status?.sandbox?.functions.works && process.getuid?.() === 0 && findProgram('workerd') !== undefined)
+    results.functions = await tryFunctions(settings)
   const remark = status?.sandbox ? '' : ' (for this command; the edge has not reported it)'
   return Object.entries(results).map(([name, { works, what, hint = '' }]) =>
     works ? ok(name, printableText(what) + remark) : warning(name, printableText(what), printableText(hint)),

@@ -22,18 +22,21 @@ test('the profile that the unit names is loaded once, and again if the kernel la
 })
 
 test('a held lock of apt is waited for, and other errors are not', async t => {
-const [folder, path] = [await mkdtemp(join(tmpdir(), 'inxt-apt-')), process.env['PATH']]
-t.after(() => rm(folder, { recursive: true }))
-t.after(() => void (process.env['PATH'] = path))
-const script = [
-'#!/bin/sh',
-'echo $1 >>$0.calls',
-'[ -e $0.$1 ] || { : >$0.$1; echo "E: Could not get lock /var/lib/dpkg/lock" >&2; exit 100; }',
-'[ "$4" != unknown ] || { echo "E: Unable to locate package $4" >&2; exit 100; }',
-]
-await writeFile(join(folder, 'apt-get'), script.join('\n'), { mode: 0o755 })
-process.env['PATH'] = folder
-assert.equal(await installPackages(['bubblewrap']), undefined)
-assert.equal(await installPackages(['unknown']), 'E: Unable to locate package unknown')
-assert.equal(await readFile(join(folder, 'apt-get.calls'), 'utf8'), 'update\nupdate\ninstall\ninstall\ninstall\n')
+  const [folder, path] = [await mkdtemp(join(tmpdir(), 'inxt-apt-')), process.env['PATH']]
+  t.after(() => rm(folder, { recursive: true }))
+  t.after(() => void (process.env['PATH'] = path))
+  const script = [
+    '#!/bin/sh',
+    'echo $1 >>$0.calls',
+    '[ -e $0.$1 ] || { : >$0.$1; echo "E: Could not get lock /var/lib/dpkg/lock" >&2; exit 100; }',
+    '[ "$4" != unknown ] || { echo "E: Unable to locate package $4" >&2; exit 100; }',
+  ]
+  await writeFile(join(folder, 'apt-get'), script.join('\n'), { mode: 0o755 })
+  process.env['PATH'] = folder
+  assert.equal(await installPackages(['bubblewrap']), undefined)
+  assert.equal(await installPackages(['unknown']), 'E: Unable to locate package unknown')
+  assert.equal(
+    await readFile(join(folder, 'apt-get.calls'), 'utf8'),
+    'update\nupdate\ninstall\ninstall\ninstall\n',
+  )
 })

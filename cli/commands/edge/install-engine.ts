@@ -2,7 +2,6 @@
 //
 // The running edge reports whether they work (check-sandbox.ts).
 
-import { retry } from '../../../base/io/poll.ts'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -10,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { withoutFault } from '../../../base/fault.ts'
 import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import { retry } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { restrictsNamespaces, tryNamespaces } from '../../../services/io/bubblewrap.ts'
 import { findEngine } from '../../../services/key-value/io/engine-process.ts'
@@ -40,17 +40,17 @@ const lockWaitMinutes = 10
 
 /** Waits for the updates of a new server. DPkg::Lock::Timeout would not cover the locks of lists and archives. */
 function apt(...words: string[]): Promise<unknown> {
-let hasWarned = false
-const mayPass = (error: unknown): boolean => {
-const lock = /Could not get lock .*/.exec((error as { stderr?: string }).stderr ?? '')
-// In a script of a package, the holder of the lock waits for this command.
-if (lock === null || process.env['DPKG_MAINTSCRIPT_PACKAGE']) return false
-if (!hasWarned) printWarning(`waiting up to ${lockWaitMinutes} minutes for apt: ${lock[0]}`)
-hasWarned = true
-return true
-}
-const rules = { withinMs: lockWaitMinutes * 60_000, pauseMs: 200, pauseMsMax: 5000 }
-return retry(rules, () => run('apt-get', ...words), mayPass)
+  let hasWarned = false
+  const mayPass = (error: unknown): boolean => {
+    const lock = /Could not get lock .*/.exec((error as { stderr?: string }).stderr ?? '')
+    // In a script of a package, the holder of the lock waits for this command.
+    if (lock === null || process.env['DPKG_MAINTSCRIPT_PACKAGE']) return false
+    if (!hasWarned) printWarning(`waiting up to ${lockWaitMinutes} minutes for apt: ${lock[0]}`)
+    hasWarned = true
+    return true
+  }
+  const rules = { withinMs: lockWaitMinutes * 60_000, pauseMs: 200, pauseMsMax: 5000 }
+  return retry(rules, () => run('apt-get', ...words), mayPass)
 }
 
 let updating: Promise<boolean> | undefined

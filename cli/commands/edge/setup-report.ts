@@ -52,13 +52,15 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
     return status?.serving.includes(settings['edge.address']) && (await isRegistered()) && status
   })
   if (serving !== undefined) {
-const tried = serving.sandbox ? serving : await poll({ withinMs: trialMs, pauseMs: 500 }, async () => {
-const latest = await callEdge(own, edgeApi.status).catch(withoutFault)
-return latest?.sandbox && latest
-})
-if (tried !== undefined) return warnOfSandbox(tried)
-return printWarning('the edge has not run its test function yet. `sudo inxt doctor` shows the result.')
-}
+    const tried = serving.sandbox
+      ? serving
+      : await poll({ withinMs: trialMs, pauseMs: 500 }, async () => {
+          const latest = await callEdge(own, edgeApi.status).catch(withoutFault)
+          return latest?.sandbox && latest
+        })
+    if (tried !== undefined) return warnOfSandbox(tried)
+    return printWarning('the edge has not run its test function yet. `sudo inxt doctor` shows the result.')
+  }
   const problem = status?.problems?.find(isFailing)
   throw new Fault(
     'net/unreachable',

@@ -25,8 +25,8 @@ test('tells how a receiver has answered, without its URL', async t => {
     isAnswered: true,
     retryAfterMs: 7000,
   })
-assert.equal((await call('/api/webhooks/1/429'))?.retryAfterMs, 7)
-assert.equal((await call('/api/v10/webhooks/1/429'))?.retryAfterMs, 7000)
+  assert.equal((await call('/api/webhooks/1/429'))?.retryAfterMs, 7)
+  assert.equal((await call('/api/v10/webhooks/1/429'))?.retryAfterMs, 7000)
   assert.equal((await call('/302'))?.why, 'it answered with status 302')
   assert.deepEqual(await call('/reset'), { why: 'the request failed with ECONNRESET', isAnswered: false })
   assert.match((await call('/204', []))!.why, /origin.privateNetworks/)

@@ -23,8 +23,8 @@ export async function callReceiver(
     const options = { ...limits, ...(request && { method: 'POST' as const, body: request.body }), headers }
     const response = await client.request(url, options)
     if (response.status >= 200 && response.status < 300) return undefined
-const scale = earlyDiscordPath.test(new URL(url).pathname) ? 1000 : 1
-const pause = retryAfterMs({ ...response, body: '' }, Date.now(), scale * pauseMsMax)
+    const scale = earlyDiscordPath.test(new URL(url).pathname) ? 1000 : 1
+    const pause = retryAfterMs({ ...response, body: '' }, Date.now(), scale * pauseMsMax)
     return {
       why: `it answered with status ${response.status}`,
       isAnswered: true,

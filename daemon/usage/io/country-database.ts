@@ -4,12 +4,12 @@
 // The installed one is read for the first client from the internet, since it takes 8 MB of memory. The countries of
 // requests before it is ready are unknown.
 
-import { realClock } from '../../../base/io/clock.ts'
-import { openOnce } from '../../../base/concurrency/open-once.ts'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import type { Reader, Response } from 'mmdb-lib'
+import { openOnce } from '../../../base/concurrency/open-once.ts'
 import { Fault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { type Link, topic } from '../../../base/io/threads/link.ts'
@@ -52,15 +52,18 @@ const isLocal = memoized(
 export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<Countries> {
   const own = file === '' ? undefined : await openFile(file)
   let opening: Promise<OpenDatabase | undefined> | undefined
-let isLogged = false
-const read = openOnce(async () => openFile(createRequire(import.meta.url).resolve(installed)), realClock.now)
-const openInstalled = async (): Promise<OpenDatabase | undefined> => {
-try {
-return await read()
+  let isLogged = false
+  const read = openOnce(
+    async () => openFile(createRequire(import.meta.url).resolve(installed)),
+    realClock.now,
+  )
+  const openInstalled = async (): Promise<OpenDatabase | undefined> => {
+    try {
+      return await read()
     } catch {
       if (!isLogged) log.info('no country database is installed: statistics of sites contain no countries')
-isLogged = true
-return undefined
+      isLogged = true
+      return undefined
     }
   }
   const open = async () => own ?? (opening = openInstalled())
@@ -83,8 +86,8 @@ function lookUpIn(ready: OpenDatabase | undefined, open: () => Promise<OpenDatab
   let database = ready?.database
   const openInstalled = openOnce(async (): Promise<void> => {
     database = (await open())?.database
-if (database === undefined) throw new Fault('config/unreadable', 'this edge has no database of countries')
-}, realClock.now)
+    if (database === undefined) throw new Fault('config/unreadable', 'this edge has no database of countries')
+  }, realClock.now)
   const countryOf = (client: string): string | undefined => {
     if (isLocal(client)) return undefined
     if (database === undefined) void openInstalled()
@@ -92,7 +95,7 @@ if (database === undefined) throw new Fault('config/unreadable', 'this edge has 
   }
   const awaited: CountryOf['awaited'] = client => {
     if (database !== undefined) return countryOf(client)
-return openInstalled().then(() => countryOf(client))
+    return openInstalled().then(() => countryOf(client))
   }
   return Object.assign(countryOf, { awaited })
 }

@@ -4,7 +4,7 @@
 // suffixes of this network and for loopback addresses (RFC 5280 §4.2.1.10), so a stolen key cannot impersonate other
 // sites. A certificate is created when its name is first requested, cached, and valid for three months.
 
-import { type Log } from '../../../base/io/log.ts'
+import type { Log } from '../../../base/io/log.ts'
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -26,7 +26,7 @@ export interface LocalAuthorityOptions {
   /** Names and loopback addresses of the certificate for clients that connect to an address and so send no name. */
   readonly ownNames: readonly [string, ...string[]]
   readonly clock: Clock
-readonly log?: Pick<Log, 'warn'>
+  readonly log?: Pick<Log, 'warn'>
   /** Whether a name is served. Others are rejected before a key is created. */
   readonly serves: (name: string) => boolean
 }
@@ -88,7 +88,7 @@ async function readRoot({ folder, suffixes, clock, log }: LocalAuthorityOptions)
     ])
     const root = await rootOf(certificate, key)
     if (root.certificate.notAfter.getTime() > clock.now() + leafDays * dayMs) return root
-log?.warn({ file: certificateFile }, 'replacing the expiring local root: browsers must trust the new one')
+    log?.warn({ file: certificateFile }, 'replacing the expiring local root: browsers must trust the new one')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   }

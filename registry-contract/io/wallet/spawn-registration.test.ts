@@ -1,6 +1,6 @@
-import { type ChildProcess } from 'node:child_process'
-import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import assert from 'node:assert/strict'
+import type { ChildProcess } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { test } from 'node:test'
 import { type EdgeRegistration, registerInProcess } from './spawn-registration.ts'
 
@@ -29,12 +29,12 @@ test('a bug in the child process is thrown as an error', async () => {
 })
 
 test('a killed child process gives a Fault that the edge retries', async () => {
-const kill = (message: unknown): void => {
-const child = (message as { process: ChildProcess }).process
-child.once('spawn', () => child.kill('SIGKILL'))
-}
-subscribe('child_process', kill)
-const registering = registerInProcess(registration, sign)
-unsubscribe('child_process', kill)
-await assert.rejects(registering, { code: 'chain/unreachable', message: /killed by SIG/ })
+  const kill = (message: unknown): void => {
+    const child = (message as { process: ChildProcess }).process
+    child.once('spawn', () => child.kill('SIGKILL'))
+  }
+  subscribe('child_process', kill)
+  const registering = registerInProcess(registration, sign)
+  unsubscribe('child_process', kill)
+  await assert.rejects(registering, { code: 'chain/unreachable', message: /killed by SIG/ })
 })

@@ -54,8 +54,11 @@ export async function registerInProcess(registration: EdgeRegistration, sign: Si
   const exited = once(child, 'exit')
   child.send(registration, ignoreClosed)
   const [code, signal] = await exited
-if (outcome === undefined && signal !== null) throw new Fault('chain/unreachable', `the process that registers the edge was killed by ${signal}`, { hint: 'The machine may be short of memory. The edge tries again.' })
-if (outcome === undefined) throw new Error(`registering the edge ended with code ${code}`)
+  if (outcome === undefined && signal !== null)
+    throw new Fault('chain/unreachable', `the process that registers the edge was killed by ${signal}`, {
+      hint: 'The machine may be short of memory. The edge tries again.',
+    })
+  if (outcome === undefined) throw new Error(`registering the edge ended with code ${code}`)
   if ('owner' in outcome) return outcome.owner
   const { fault } = outcome
   throw new Fault(fault.code, fault.what, { hint: fault.hint })

@@ -19,42 +19,52 @@ const trialMs = 30_000
 
 /** Fault function/unavailable. */
 export async function tryFunction(settings: Settings): Promise<void> {
-await callFunction(await openSandbox(), settings).catch(cause => {
-if (!isFault(cause)) throw cause
-throw new Fault('function/unavailable', `a test function failed in the sandbox: ${cause.message}`, { hint: systemsHint, cause })
-})
+  await callFunction(await openSandbox(), settings).catch(cause => {
+    if (!isFault(cause)) throw cause
+    throw new Fault('function/unavailable', `a test function failed in the sandbox: ${cause.message}`, {
+      hint: systemsHint,
+      cause,
+    })
+  })
 }
 
 async function callFunction(sandbox: Sandbox, settings: Settings): Promise<void> {
-const options = parseOptions('{}')
-const routing = { paths: [workerName], rules: undefined, pages: options.pages, answersRest: options.answersRest, isPrivate: false }
-const routes = routesOf(routing)
-const none = async () => textResponse(503)
-const running = await startProcess({
-program: { options, modules: new Map([[workerName, utf8(code)]]), routing, routes },
-sandbox,
-startCpuMs: trialMs,
-heapMb: 64,
-bindings: { kv: none, cache: none, internet: none, assets: async () => textResponse(passed) },
-onLog() {},
-onBug() {},
-})
-const client = openProcessClient(running.origin, settings)
-try {
-const outcome = await client.request({
-method: 'HEAD',
-path: '/',
-fields: [[routeField, JSON.stringify(routes.match([]))]],
-body: undefined,
-upgrade: undefined,
-client: '127.0.0.1',
-signal: new AbortController().signal,
-})
-if ('failure' in outcome) throw new Fault('function/failed', `it did not answer (${outcome.failure})`)
-if (outcome.status !== passed) throw new Fault('function/failed', `it answered with status ${outcome.status}`)
-} finally {
-running.end()
-await running.ended
-await client.close()
-}
+  const options = parseOptions('{}')
+  const routing = {
+    paths: [workerName],
+    rules: undefined,
+    pages: options.pages,
+    answersRest: options.answersRest,
+    isPrivate: false,
+  }
+  const routes = routesOf(routing)
+  const none = async () => textResponse(503)
+  const running = await startProcess({
+    program: { options, modules: new Map([[workerName, utf8(code)]]), routing, routes },
+    sandbox,
+    startCpuMs: trialMs,
+    heapMb: 64,
+    bindings: { kv: none, cache: none, internet: none, assets: async () => textResponse(passed) },
+    onLog() {},
+    onBug() {},
+  })
+  const client = openProcessClient(running.origin, settings)
+  try {
+    const outcome = await client.request({
+      method: 'HEAD',
+      path: '/',
+      fields: [[routeField, JSON.stringify(routes.match([]))]],
+      body: undefined,
+      upgrade: undefined,
+      client: '127.0.0.1',
+      signal: new AbortController().signal,
+    })
+    if ('failure' in outcome) throw new Fault('function/failed', `it did not answer (${outcome.failure})`)
+    if (outcome.status !== passed)
+      throw new Fault('function/failed', `it answered with status ${outcome.status}`)
+  } finally {
+    running.end()
+    await running.ended
+    await client.close()
+  }
 }

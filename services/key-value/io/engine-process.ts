@@ -3,13 +3,13 @@
 // The process sees its libraries and one folder, from which it loads its values and in which it opens its socket. It
 // has no network, and writes no files afterwards: the log of the store is what lasts.
 
-import { preferForOomKill } from '../../io/process-priority.ts'
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { access, constants, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
 import { basename, delimiter, dirname, isAbsolute, join } from 'node:path'
 import type { Writable } from 'node:stream'
 import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
+import { preferForOomKill } from '../../io/process-priority.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 
 export interface EngineProgram {

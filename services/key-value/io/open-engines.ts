@@ -94,24 +94,24 @@ async function startRedis(
 
 /** Repeats a failed trial in the background, so that an engine that hangs delays only the first callers. */
 export function installedEngine(host: EngineHost): () => ReturnType<typeof findWorking> {
-let found: ReturnType<typeof findWorking> | undefined
-let retryAt: number | undefined
-const attempt = async (level: 'warn' | 'debug') => {
-retryAt = undefined
-const engine = await findWorking(host, level)
-if (engine === undefined) retryAt = host.clock.now() + retryMs
-else found = Promise.resolve(engine)
-return engine
-}
-return () => {
-if (retryAt !== undefined && host.clock.now() >= retryAt) void attempt('debug')
-return (found ??= attempt('warn'))
-}
+  let found: ReturnType<typeof findWorking> | undefined
+  let retryAt: number | undefined
+  const attempt = async (level: 'warn' | 'debug') => {
+    retryAt = undefined
+    const engine = await findWorking(host, level)
+    if (engine === undefined) retryAt = host.clock.now() + retryMs
+    else found = Promise.resolve(engine)
+    return engine
+  }
+  return () => {
+    if (retryAt !== undefined && host.clock.now() >= retryAt) void attempt('debug')
+    return (found ??= attempt('warn'))
+  }
 }
 
 async function findWorking(
-host: EngineHost,
-level: 'warn' | 'debug',
+  host: EngineHost,
+  level: 'warn' | 'debug',
 ): Promise<{ program: EngineProgram; format: number } | undefined> {
   const { settings, log } = host
   const wanted = settings['redis.engine']

@@ -64,10 +64,10 @@ export async function authenticate(
     const hasRight = await access.require(found.signer, 'values', site)
     const isCurrent = await access.watchGeneration(site, found.generation)
     const isValid = (): boolean => {
-if (found.untilAt <= date() || !isCurrent() || !hasRight()) return false
-access.noteExpiry({ kind: 'redis', site, untilAt: found.untilAt })
-return true
-}
+      if (found.untilAt <= date() || !isCurrent() || !hasRight()) return false
+      access.noteExpiry({ kind: 'redis', site, untilAt: found.untilAt })
+      return true
+    }
     return isValid() ? isValid : undefined
   } catch (error) {
     if (isFault(error, 'access/denied') || isFault(error, 'name/invalid')) return undefined

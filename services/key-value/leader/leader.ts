@@ -167,7 +167,7 @@ export class Leader implements Leading {
 
   #mayConvert(): boolean {
     // A leader that was elected without an engine would mark its snapshots with the embedded format.
-return this.#isConvertible() && ![this.#sharedFormat, this.#options.ownFormat].includes(embeddedFormat)
+    return this.#isConvertible() && ![this.#sharedFormat, this.#options.ownFormat].includes(embeddedFormat)
   }
 
   #isConvertible(): boolean {

@@ -1,6 +1,5 @@
 // Drives the replica of a store at this edge: it sends its messages, sets its timer, and runs a leader while it is one.
 
-import { embeddedFormat } from './store-log.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { canRead } from './engine.ts'
@@ -9,6 +8,7 @@ import { proveCopy } from './prove-copy.ts'
 import { abstainMs, type Effects, Replica } from './replica.ts'
 import type { StoreContext } from './store-context.ts'
 import type { StoreLog } from './store-log.ts'
+import { embeddedFormat } from './store-log.ts'
 import type { MemberMessage } from './store-messages.ts'
 
 /** A copy keeps this many messages until it has its proof, so that their senders need not repeat them. */
@@ -99,7 +99,7 @@ export class StoreCopy {
   async want(waitMs: number): Promise<void> {
     const { clock, engines } = this.#context
     // An engine whose trial failed may work by now.
-if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = await engines.format()
+    if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = await engines.format()
     if (this.#isClosed || this.leader !== undefined) return
     void this.prove()
     this.#ready ??= Promise.withResolvers()
