@@ -257,6 +257,8 @@ export interface Access {
   confirmRights(): Promise<void>
   /** Notes that a key has acted for a site or a domain of `owner`. */
   noteUse(owner: string, key: string): void
+  /** Notes the use of a valid credential, so that the edge can warn before it expires. */
+  noteExpiry(credential: ShownCredential): void
   /**
    * Awaits `caughtUp`, and returns a function that says whether the key still has the right. Faults: access/denied with
    * the cause, name/invalid.
@@ -266,6 +268,12 @@ export interface Access {
   accountOfToken(text: string): string | undefined
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
   watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>
+}
+
+export interface ShownCredential {
+  readonly kind: 'redis' | 'purge'
+  readonly site: string
+  readonly untilAt: number
 }
 
 /** A peer is a registered edge that is alive. */

@@ -39,7 +39,7 @@ groups:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: "`sudo inxt doctor` on that server names the cause and the solution."
       - alert: NetworkNeedsAttention
-        expr: max by (kind) (inxt_warning{kind=~"edge|certificate|signature|delegation|errors"}) == 1
+        expr: max by (kind) (inxt_warning{kind=~"edge|certificate|signature|credential|delegation|errors"}) == 1
         for: 2m
         labels: { severity: warning }
         annotations:

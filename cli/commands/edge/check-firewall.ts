@@ -119,7 +119,7 @@ async function readFirewalld(read: Read, device: string | undefined): Promise<Fi
   const listing = await ask(`--zone=${zone}`, '--list-all')
   if (listing === '') return undefined
   const field = (text: string, name: string): string[] =>
-    RegExp(`^ +${name}:(.*)`, 'm').exec(text)?.[1]!.match(/\S+/g) ?? []
+    RegExp(`^ +${name}:(.*)`, 'm').exec(text)?.[1]?.match(/\S+/g) ?? []
   const lists = field(listing, 'ports')
   for (const service of field(listing, 'services'))
     lists.push(...field(await ask(`--info-service=${service}`), 'ports'))

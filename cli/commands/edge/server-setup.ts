@@ -21,6 +21,7 @@ import { readAddresses } from '../../../registry-contract/io/deployment/read-con
 import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
 import { reportError } from '../../report-error.ts'
 import { printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
+import { checkFirewall } from './check-firewall.ts'
 import { requireRecentPodman } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import {
@@ -147,6 +148,8 @@ export class ServerSetup {
     const others = edges.filter(
       ({ address, httpPort }) => address !== settings['edge.address'] || httpPort !== settings['http.port'],
     )
+    for (const { state, what, hint } of await checkFirewall(settings))
+      if (state !== 'ok') printWarning(`${what}. ${hint}`)
     if (this.joined === undefined) await this.#checkPorts(settings, others)
     else await this.#checkAddedAddresses(settings)
     this.#hasInstalled = await this.#installForHosting(settings)
