@@ -75,6 +75,7 @@ export const problemKinds = [
   'backup',
   'sandbox',
   'errors',
+  'application',
   'webhook',
   'damage',
   'repaired',

@@ -112,6 +112,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the sites answer without errors again',
     isWarning: true,
   },
+  application: {
+    effect: 'a part of the application, or its newest version, does not run',
+    hint: 'Read the status and the logs of the application.',
+    end: 'all applications run again',
+    isWarning: true,
+  },
   probes: {
     effect: 'DNS names this edge only for sites that have no other',
     hint: 'Check any proxy in front of the edge, the certificates, and the load. The edge returns by itself.',
