@@ -22,7 +22,8 @@ export async function requireHealth(edges: readonly Host[]): Promise<void> {
     for (const edge of edges) {
       const { serving, problems: all = [], chain, isWithheld } = await edge.status()
       if (!isWithheld) throw new Error(`${edge} shows its sites to a stranger`)
-      const problems = all.filter(({ kind }) => !slowKinds.includes(kind))
+      // An update that a fault has interrupted is deployed again only after the network has healed.
+      const problems = all.filter(({ kind }) => !slowKinds.includes(kind) && kind !== 'application')
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
       if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)

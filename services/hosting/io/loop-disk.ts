@@ -68,7 +68,7 @@ export async function growDisk(file: string, sizeBytes: number): Promise<void> {
 }
 
 /**
- * Returns how much a disk whose file is in `folder` may grow until the next measurement. The files are sparse, and their
+ * Returns how much a disk whose file is in `folder` may grow until the next check. The files are sparse, and their
  * sizes may add up to more than the machine has. Several can grow at once, so each gets a part of what is left.
  */
 export async function growthBytesMax(folder: string): Promise<number> {

@@ -11,7 +11,7 @@ import { decodeDestination, destinationBytes, dnsPort, outgoingPort } from '../o
 import type { PodNetwork } from '../privileged/container-operations.ts'
 import { framed, readExactly, readMessage } from './dns-frames.ts'
 import type { Outgoing, WayOut } from './links.ts'
-import { answerServiceName, readLookUp } from './service-names.ts'
+import { answerServiceName, readLookUp } from './pod-dns.ts'
 
 type Report = (text: string) => void
 type Ask = (host: string, port: number, query: Buffer) => Promise<Buffer>
