@@ -11,6 +11,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   stale: 'no edge delivers the present version of a site',
   certificate: 'a certificate is missing, near its end or expired',
   signature: 'a DNSSEC signature is near its end or expired',
+  credential: 'a key or a password expires soon or has expired',
   delegation: 'a delegation differs from the edges',
   pages: 'a site fails or is stale here, unlike at other edges',
   errors: 'a site answers with server errors',
