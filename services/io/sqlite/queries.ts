@@ -3,6 +3,7 @@
 import type { SQLInputValue, StatementSync } from 'node:sqlite'
 import { messageBytesMax, pageBytes, queryBytesMax } from '../../../base/databases/limits.ts'
 import type { Query } from '../../../base/databases/operations.ts'
+import { withoutWriteLimit } from './limited-writes.ts'
 import { SqlError } from './sql-error.ts'
 import { fromFirstStatement, parametersOf } from './sql-text.ts'
 import type { WorkingCopy } from './working-copy.ts'
@@ -98,13 +99,14 @@ export class Queries {
     const known = this.#prepared.get(sql)
     if (known !== undefined) return known
     if (/^(begin|commit|end|rollback|savepoint|release)\b/i.test(sql)) throw new SqlError(noTransactions)
-    const statement = sqlite.prepare(sql)
+    const text = withoutWriteLimit(sqlite, sql)
+    const statement = sqlite.prepare(text)
     statement.setReturnArrays(true)
     statement.setReadBigInts(true)
     statement.setAllowBareNamedParameters(false)
     const { sourceSQL: own } = statement
     const columns = statement.columns().map(({ name }) => name)
-    const rest = fromFirstStatement(sql.slice(own.length))
+    const rest = fromFirstStatement(text.slice(own.length))
     const prepared = { statement, parameters: parametersOf(own), columns, rest }
     this.#prepared.set(sql, prepared)
     return prepared

@@ -4,7 +4,7 @@ const comment = String.raw`--[^\n]*|/\*[^]*?(?:\*/|$)`
 const blank = new RegExp(String.raw`(?:[\s;]+|${comment})`, 'y')
 const letters = String.raw`[\w$\u0080-\uffff]+`
 const token = new RegExp(
-  String.raw`${comment}|'[^']*'|"[^"]*"|\x60[^\x60]*\x60|\[[^\]]*\]|(\?\d*|[:@$]${letters})|${letters}`,
+  String.raw`${comment}|(?:'[^']*')+|(?:"[^"]*")+|(?:\x60[^\x60]*\x60)+|\[[^\]]*\]|(\?\d*|[:@$]${letters})|${letters}|[().;]`,
   'g',
 )
 
@@ -32,6 +32,32 @@ export function parametersOf(sql: string): (string | undefined)[] {
     else if (!names.includes(name)) names.push(name)
   }
   return names
+}
+
+/** Writes each parameter of a statement as `?N`, so that its clauses can be moved. */
+export function withNumberedParameters(sql: string): string {
+  const numbers = new Map<string, number>()
+  let highest = 0
+  return sql.replace(token, (text, name: string | undefined) => {
+    if (name === undefined) return text
+    const number = /^\?\d/.test(name) ? Number(name.slice(1)) : (numbers.get(name) ?? highest + 1)
+    if (name !== '?') numbers.set(name, number)
+    highest = Math.max(highest, number)
+    return `?${number}`
+  })
+}
+
+/** Returns the tokens of the first statement outside of parentheses, in upper case, without comments and operators. */
+export function outerTokens(sql: string): { readonly word: string; readonly at: number }[] {
+  const tokens = []
+  let depth = 0
+  for (const { 0: text, index: at } of sql.matchAll(token)) {
+    if (text === '(') depth++
+    else if (text === ')' && depth > 0) depth--
+    else if (depth === 0 && !/^(--|\/\*)/.test(text)) tokens.push({ word: text.toUpperCase(), at })
+    if (text === ';') break
+  }
+  return tokens
 }
 
 export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`

@@ -6,7 +6,9 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
 import { pageBytes, sqliteLimits } from '../../../base/databases/limits.ts'
 import { authorize, isPlain } from './authorizer.ts'
+import { mayLimitWrites, withoutWriteLimit } from './limited-writes.ts'
 import { SqlError } from './sql-error.ts'
+import { StatementReader } from './statement-reader.ts'
 
 const logHeaderBytes = 32
 const frameHeaderBytes = 24
@@ -78,7 +80,9 @@ export class WorkingCopy {
       for (const sql of typeof script === 'string' ? [script] : script) {
         // SQLite would take it for the end of the text.
         if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
-        this.asSite('script', () => this.sqlite.exec(sql))
+        const reader = new StatementReader()
+        for (const part of mayLimitWrites(sql) ? [...reader.push(sql), reader.rest] : [sql])
+          this.asSite('script', () => this.sqlite.exec(withoutWriteLimit(this.sqlite, part)))
       }
     } finally {
       this.sqlite.exec(defaultSettings)
