@@ -1,4 +1,4 @@
-// Runs a Worker with a D1 database under Cloudflare's own simulator. It is no dependency, so INXT_MINIFLARE names the
+// Runs a Worker with its bindings under Cloudflare's own simulator. It is no dependency, so INXT_MINIFLARE names the
 // folder of the package: npm install --prefix /tmp/oracle miniflare@4
 
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -11,6 +11,7 @@ export async function serveInMiniflare(
   stack: AsyncDisposableStack,
   script: string,
   compatibilityDate: string,
+  kvNamespaces: readonly string[] = [],
 ): Promise<string> {
   const path = process.env['INXT_MINIFLARE']
   if (path === undefined) throw new Error('Set INXT_MINIFLARE to the folder of the package miniflare.')
@@ -23,6 +24,7 @@ export async function serveInMiniflare(
     modules: true,
     script,
     compatibilityDate,
+    kvNamespaces,
     d1Databases: ['DB'],
     d1Persist: folder,
     cf: false,

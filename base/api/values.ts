@@ -7,8 +7,14 @@ import { defineRoutes } from './route.ts'
 export const valueBytesMax = 25 * 1024 * 1024
 const messageBytesMax = 4 * 1024 + 4 * Math.ceil(valueBytesMax / 3)
 export const listedKeysMax = 1000
+export const keyBytesMax = 512
+/** Limit of a key with the prefix of its namespace. */
+export const storedKeyBytesMax = keyBytesMax + 128
 
-const keyText = v.pipe(v.string(), v.maxBytes(512, 'must have at most 512 bytes'))
+const keyText = v.pipe(
+  v.string(),
+  v.maxBytes(storedKeyBytesMax, `must have at most ${storedKeyBytesMax} bytes`),
+)
 const key = v.pipe(keyText, v.minLength(1, 'must not be empty'))
 const value = about(
   v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'must be base64')),

@@ -18,11 +18,12 @@ test('all edges use a response, a large one stays at its edge, and a failing sto
     list: async () => assert.fail('it lists nothing'),
   }
   const edges = ['one', 'other'].map(() => cacheBinding(createResponseCache(1e7), shared, 'site', now))
-  const ask = async (edge: number, method: string, url: string, text = ''): Promise<string> => {
+  const ask = async (edge: number, method: string, url: string, text = '', name = ''): Promise<string> => {
+    const fields = name ? [['CF-Cache-Namespace', name]] : []
     const body = (async function* () {
       yield Buffer.from(text)
     })()
-    const answered = await edges[edge]!({ method, url, fields: [], body } as never)
+    const answered = await edges[edge]!({ method, url, fields, body } as never)
     return `${answered.status} ${Buffer.from((answered.body as Uint8Array | undefined) ?? [])
       .toString()
       .slice(0, 9)}`
@@ -36,6 +37,24 @@ test('all edges use a response, a large one stays at its edge, and a failing sto
   await ask(0, 'PUT', '/large', message('x'.repeat(2e6)))
   assert.equal(await ask(0, 'GET', '/large'), '200 xxxxxxxxx')
   assert.equal(await ask(1, 'GET', '/large'), '504 ')
+  await ask(1, 'PURGE', '/large')
+  assert.equal(await ask(0, 'GET', '/large'), '504 ')
+
+  await ask(0, 'PUT', '/a', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nstreamed', 'named')
+  assert.deepEqual(
+    [await ask(1, 'GET', '/a', '', 'named'), await ask(1, 'GET', '/a')],
+    ['200 streamed', '504 '],
+  )
+  // An entry of release 0.4.0.
+  stored.set('/a', {
+    value: Buffer.from('personal'),
+    metadata: '{"status":200,"fields":[]}',
+    expiresAt: 61_000,
+  })
+  assert.equal(await ask(1, 'GET', '/a'), '504 ')
+  await ask(1, 'PURGE', '/a', '', 'named')
+  assert.equal(stored.size, 0)
+
   isDown = true
   await ask(0, 'PUT', '/b', message('kept'))
   assert.equal(await ask(0, 'GET', '/b'), '200 kept')

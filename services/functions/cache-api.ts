@@ -1,27 +1,26 @@
-// `caches.default`: the responses that functions store (src/workerd/api/cache.c++), among the values of their site, so
-// that all edges use them. Large ones, and those that other edges cannot take, stay in the memory of this edge.
-//
-// A response arrives as the text of an HTTP/1.1 message. Its Cache-Control says how long it may be used.
+// The Cache API: the responses that functions store (src/workerd/api/cache.c++), among the values of their site, so
+// that all edges use them. A large one stays in the memory of this edge, and only its digest is shared, so that any
+// edge can still delete or replace it.
 
+import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { keyBytesMax } from '../../base/api/values.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
-import type { KeyValues } from '../key-value/site-keys.ts'
+import type { KeyValue, KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, textResponse } from './binding-messages.ts'
+import { answerFromCache, type CachedResponse, toCached } from './cache-rules.ts'
 
-interface CachedResponse {
-  readonly status: number
-  readonly fields: readonly Field[]
-  readonly body: Uint8Array
-  readonly expiresAt: number
+interface LocalResponse extends CachedResponse {
+  /** Shared value that keeps the response valid; undefined if the edges could not store it. */
+  readonly digest: Buffer | undefined
 }
 
-export type ResponseCache = LRUCache<string, CachedResponse>
+export type ResponseCache = LRUCache<string, LocalResponse>
 
 const responseBytesMax = 4 * 1024 * 1024
-const sharedKeyBytesMax = 512
 const sharedFieldsBytesMax = 8192
 /** A response and a field take this much memory in addition to their texts. */
 const overheadBytes = 500
@@ -45,94 +44,85 @@ export function cacheBinding(
   site: string,
   now: () => number,
 ): Binding {
-  return async ({ method, url, body }) => {
-    const key = `${site} ${url}`
-    const isShared = Buffer.byteLength(url) <= sharedKeyBytesMax
+  const localKey = (key: string): string => `${site} ${key}`
+  const read = (key: string): Promise<KeyValue | undefined> => shared.get(key).catch(withoutFault)
+
+  async function find(key: string): Promise<CachedResponse | undefined> {
+    const found = await read(key)
+    const own = cache.get(localKey(key))
+    if (own === undefined || own.expiresAt <= now()) return responseIn(found)
+    const isCurrent = own.digest === undefined || (found !== undefined && own.digest.equals(found.value))
+    return isCurrent ? own : responseIn(found)
+  }
+
+  async function store(key: string, response: CachedResponse): Promise<void> {
+    const { body, ...head } = response
+    const metadata = JSON.stringify(head)
+    const isLarge = body.length > smallValueBytesMax || metadata.length > sharedFieldsBytesMax
+    const digest = isLarge
+      ? Buffer.from(await crypto.subtle.digest('SHA-256', body as Uint8Array<ArrayBuffer>))
+      : undefined
+    const options = { metadata: isLarge ? undefined : metadata, expiresAt: head.expiresAt }
+    const isShared = await shared.put(key, digest ?? body, options).then(() => true, withoutFault)
+    if (isShared && !isLarge) cache.delete(localKey(key))
+    else cache.set(localKey(key), { ...response, digest: isShared ? digest : undefined })
+  }
+
+  async function remove(key: string): Promise<boolean> {
+    const isLocal = cache.delete(localKey(key))
+    if ((await read(key)) === undefined) return isLocal
+    await shared.delete(key)
+    return true
+  }
+
+  return async ({ method, url, fields, body }) => {
+    const name = fieldValue(fields, 'cf-cache-namespace')
+    const isShort = Buffer.byteLength(url) <= keyBytesMax
+    const key = name === undefined && isShort ? url : hash('sha256', JSON.stringify([name, url]))
     if (method === 'GET') {
-      const own = cache.get(key)
-      const found =
-        own !== undefined && own.expiresAt > now() ? own : isShared && (await readShared(shared, url))
-      if (!found) return textResponse(504, '', [['CF-Cache-Status', 'MISS']])
-      return { ...found, fields: [...found.fields, ['CF-Cache-Status', 'HIT']] }
+      const found = await find(key)
+      return found
+        ? answerFromCache(fields, found, now())
+        : textResponse(504, '', [['CF-Cache-Status', 'MISS']])
     }
     if (method === 'PURGE') {
-      const isOther = isShared && (await readShared(shared, url)) !== undefined
-      if (isOther) await shared.delete(url)
-      return textResponse(cache.delete(key) || isOther ? 200 : 404)
+      // Edges of release 0.4.0 keep the responses of every cache under their URL.
+      const earlier = name !== undefined && isShort ? await read(url) : undefined
+      if (earlier?.metadata !== undefined && responseIn(earlier) === undefined) await shared.delete(url)
+      return textResponse((await remove(key)) ? 200 : 404)
     }
     if (method !== 'PUT') return textResponse(405)
     try {
-      const response = parseResponse(await collect(body, responseBytesMax), now())
-      if (response === undefined) return { status: 204, fields: [] }
-      if (isShared && (await writeShared(shared, url, response))) cache.delete(key)
-      else cache.set(key, response)
+      const response = parseResponse(await collect(body, responseBytesMax))
+      const cached = response && toCached(fields, response, now())
+      if (cached !== undefined) await (cached.expiresAt > now() ? store(key, cached) : remove(key))
       return { status: 204, fields: [] }
     } catch (error) {
-      if (isFault(error, 'bytes/too-large')) return textResponse(413)
-      throw error
+      if (!isFault(error, 'bytes/too-large')) throw error
+      await remove(key)
+      return textResponse(413)
     }
   }
 }
 
-/** If no edge answers, the result is a miss. */
-async function readShared(
-  shared: KeyValues,
-  url: string,
-): Promise<Omit<CachedResponse, 'expiresAt'> | undefined> {
-  const found = await shared.get(url).catch(withoutFault)
+/** Ignores the entries of release 0.4.0, which lack `createdAt`: they may be personal, or belong to another cache. */
+function responseIn(found: KeyValue | undefined): CachedResponse | undefined {
   if (found?.metadata === undefined) return undefined
-  const { status, fields } = JSON.parse(found.metadata) as Pick<CachedResponse, 'status' | 'fields'>
-  return { status, fields, body: found.value }
+  const head = JSON.parse(found.metadata) as Omit<CachedResponse, 'body'>
+  return head.createdAt === undefined ? undefined : { ...head, body: found.value }
 }
 
-/** Returns whether the edges have stored it. */
-async function writeShared(
-  shared: KeyValues,
-  url: string,
-  { status, fields, body, expiresAt }: CachedResponse,
-): Promise<boolean> {
-  const metadata = JSON.stringify({ status, fields })
-  if (body.length > smallValueBytesMax || metadata.length > sharedFieldsBytesMax) return false
-  try {
-    await shared.put(url, body, { metadata, expiresAt })
-    return true
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
-  }
-}
-
-/** Returns undefined if the response may not be stored. */
-function parseResponse(message: Uint8Array, now: number): CachedResponse | undefined {
+/** Reads an HTTP/1.1 message. The runtime sends its body as it is, even after `Transfer-Encoding: chunked`. */
+function parseResponse(message: Uint8Array): Pick<CachedResponse, 'status' | 'fields' | 'body'> | undefined {
   const bytes = Buffer.from(message.buffer, message.byteOffset, message.length)
   const end = bytes.indexOf('\r\n\r\n')
   const [first = '', ...lines] = bytes.subarray(0, end).toString('latin1').split('\r\n')
   const status = Number(first.split(' ')[1])
+  if (end < 0 || !(status >= 200)) return undefined
   const fields = lines.map((line): Field => {
     const colon = line.indexOf(':')
-    return [line.slice(0, colon), line.slice(colon + 1).trim()]
+    // trim() would also remove the byte 0xa0, in which a character of UTF-8 may end.
+    return [line.slice(0, colon), line.slice(colon + 1).replace(/^ /, '')]
   })
-  const control = fieldValue(fields, 'cache-control') ?? ''
-  const maxAge = /(?:^|[\s,])s-maxage=(\d+)/.exec(control) ?? /(?:^|[\s,])max-age=(\d+)/.exec(control)
-  const isPrivate = /no-store|private|no-cache/.test(control)
-  if (end < 0 || !(status >= 200) || maxAge === null || isPrivate) return undefined
-  const kept = fields.filter(
-    ([name]) => !/^(content-length|transfer-encoding|connection|set-cookie)$/i.test(name),
-  )
-  const isChunked = /chunked/i.test(fieldValue(fields, 'transfer-encoding') ?? '')
-  const body = isChunked ? unchunked(bytes.subarray(end + 4)) : bytes.subarray(end + 4)
-  return { status, fields: kept, body: Uint8Array.from(body), expiresAt: now + 1000 * Number(maxAge[1]) }
-}
-
-/** RFC 9112 §7.1. */
-function unchunked(bytes: Buffer): Uint8Array {
-  const parts: Uint8Array[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const end = bytes.indexOf('\r\n', at)
-    const size = Number.parseInt(bytes.subarray(at, end).toString('latin1'), 16)
-    if (end < 0 || !(size > 0)) break
-    parts.push(bytes.subarray(end + 2, end + 2 + size))
-    at = end + 4 + size
-  }
-  return Buffer.concat(parts)
+  return { status, fields, body: new Uint8Array(bytes.subarray(end + 4)) }
 }

@@ -35,7 +35,7 @@ function failed(error) {
   return new Response(null, { status: 500, headers: { '${errorField}': text } })
 }
 // A class is an entry point of Workers: its objects have the handlers.
-const handlersOf = (main, env, ctx) => main?.prototype?.fetch ? new main(ctx, env) : main
+const handlersOf = (main, env, ctx) => main?.prototype?.fetch || main?.prototype?.scheduled ? new main(ctx, env) : main
 `
 
 function workerEntry(worker: string, { crons }: Program['options']): string {

@@ -39,3 +39,13 @@ test('large writes take turns, and small ones pass them', async t => {
   stored.resolve()
   for (const { status } of await Promise.all(large)) assert.equal(status, 200)
 })
+
+test('lists and bulk reads decode the metadata that a header field has brought', async t => {
+  const entry = { key: 'a', value: utf8('1'), metadata: Buffer.from('"Zoë"').toString('latin1') }
+  const keys = { get: async () => entry, list: async () => ({ keys: [entry] }) } as unknown as KeyValues
+  for (const [method, url] of Object.entries({ GET: '/', POST: '/bulk/get' })) {
+    const body = chunksOf(utf8('{"keys":["a"],"withMetadata":true}'))
+    const answer = await keyValueBinding(keys, Date.now)({ method, url, fields: [], body, signal: t.signal })
+    assert.match(Buffer.from(answer.body as Uint8Array).toString(), /Zoë/)
+  }
+})

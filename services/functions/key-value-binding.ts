@@ -1,6 +1,6 @@
 // `env.KV`: the HTTP protocol by which workerd asks for keys (src/workerd/api/kv.c++ of its source).
 
-import { valueBytesMax } from '../../base/api/values.ts'
+import { keyBytesMax, valueBytesMax } from '../../base/api/values.ts'
 import { fromUtf8, sizeText, utf8 } from '../../base/bytes.ts'
 import { createKeyedSemaphore, type KeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -10,22 +10,6 @@ import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
 
-/** Returns a view of the keys that begin with `start`, without that prefix. */
-export function keysBelow(keys: KeyValues, start: string): KeyValues {
-  return {
-    ...keys,
-    get: (key, mayBeOld) => keys.get(start + key, mayBeOld),
-    put: (key, value, options) => keys.put(start + key, value, options),
-    delete: key => keys.delete(start + key),
-    async list({ prefix, after, countMax }) {
-      const found = await keys.list({ prefix: start + prefix, after: after && start + after, countMax })
-      const own = found.keys.map(one => ({ ...one, key: one.key.slice(start.length) }))
-      return { keys: own, next: found.next?.slice(start.length) }
-    },
-  }
-}
-
-const keyBytesMax = 512
 const metadataBytesMax = 1024
 /** A list returns at most `listMax` keys, and a bulk read takes at most `bulkMax`. */
 const listMax = 1000
@@ -43,7 +27,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
     try {
       if (method === 'GET' && key === '') return await list(keys, url.searchParams)
       if (method === 'POST' && key === 'bulk/get') return await getMany(keys, request)
-      if (utf8(key).length > keyBytesMax) return textResponse(414, `a key has at most ${keyBytesMax} bytes`)
+      if (utf8(key).length > keyBytesMax) return keyTooLong()
       if (method === 'GET') return await get(keys, key, url.searchParams.has('cache_ttl'))
       if (method === 'PUT')
         return await inTurnIfLarge(turns, request, body =>
@@ -53,14 +37,24 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       await keys.delete(key)
       return textResponse(200)
     } catch (error) {
-      // The runtime shows the status line to the function as an exception, and nothing else.
-      if (error instanceof SyntaxError) return textResponse(400, 'a value is no JSON')
+      if (error instanceof SyntaxError) return refusal(400, 'a value is not valid JSON')
       if (!isFault(error)) throw error
       const status = error.code === 'bytes/too-large' ? 413 : error.code === 'store/full' ? 507 : 503
-      return { ...textResponse(status, error.message), reason: error.message }
+      return refusal(status, error.message)
     }
   }
 }
+
+/** The runtime shows the status line to the function as an exception, and nothing else. */
+const refusal = (status: number, reason: string): BindingResponse => ({
+  ...textResponse(status, reason),
+  reason,
+})
+
+const keyTooLong = (): BindingResponse => refusal(414, `a key has at most ${keyBytesMax} bytes`)
+
+/** Metadata is stored as its header field arrives, with one character for each byte of UTF-8. */
+const metadataText = (stored: string): string => Buffer.from(stored, 'latin1').toString()
 
 /** A function that passes `cacheTtl` accepts an old value. */
 async function get(keys: KeyValues, key: string, mayBeOld: boolean): Promise<BindingResponse> {
@@ -100,7 +94,7 @@ async function put(
 ): Promise<BindingResponse> {
   const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
-    return textResponse(413, `the metadata of a key has at most ${metadataBytesMax} bytes`)
+    return refusal(413, `the metadata of a key has at most ${metadataBytesMax} bytes`)
   const [at, inS] = [Number(query.get('expiration') ?? 0), Number(query.get('expiration_ttl') ?? 0)]
   const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
   const bytesMax = keys.valueBytesMax ?? valueBytesMax
@@ -116,11 +110,13 @@ async function put(
 async function list(keys: KeyValues, query: URLSearchParams): Promise<BindingResponse> {
   const countMax = Math.min(listMax, Number(query.get('key_count_limit') ?? listMax) || listMax)
   const cursor = Buffer.from(query.get('cursor') ?? '', 'base64url').toString()
-  const found = await keys.list({ prefix: query.get('prefix') ?? '', after: cursor, countMax })
+  const prefix = query.get('prefix') ?? ''
+  if (utf8(prefix).length > keyBytesMax) return keyTooLong()
+  const found = await keys.list({ prefix, after: cursor, countMax })
   const names = found.keys.map(({ key, metadata, expiresAt }) => ({
     name: key,
     ...(expiresAt !== undefined && { expiration: Math.floor(expiresAt / 1000) }),
-    ...(metadata !== undefined && { metadata }),
+    ...(metadata !== undefined && { metadata: metadataText(metadata) }),
   }))
   const { next } = found
   if (next === undefined) return json({ keys: names, list_complete: true })
@@ -137,7 +133,9 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
     cacheTtl,
   } = question as Record<string, unknown> & { keys?: string[] }
   if (!Array.isArray(names) || names.length > bulkMax)
-    return textResponse(400, `at most ${bulkMax} keys at once`)
+    return refusal(400, `a bulk read takes at most ${bulkMax} keys`)
+  if (names.some(name => utf8(`${name}`).length > keyBytesMax)) return keyTooLong()
+  if (type && type !== 'text' && type !== 'json') return refusal(400, 'a bulk read returns "text" or "json"')
   let bytes = 0
   const found = await Promise.all(
     names.map(async name => {
@@ -148,7 +146,7 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
         throw new Fault('bytes/too-large', `a bulk read returns at most ${sizeText(valueBytesMax)}`)
       const text = Buffer.from(one.value).toString()
       const value = type === 'json' ? JSON.parse(text) : text
-      const metadata = one.metadata === undefined ? null : JSON.parse(one.metadata)
+      const metadata = one.metadata === undefined ? null : JSON.parse(metadataText(one.metadata))
       return [name, withMetadata ? { value, metadata } : value]
     }),
   )

@@ -1,12 +1,9 @@
 // Functions of a folder that one machine serves, without a network: `inxt dev` and `inxt serve files`.
 
-import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { readOptionalText } from '../../../base/io/file.ts'
 import { noLimitReports } from '../../../base/limits/limit-monitor.ts'
-import { parseSecretFile } from '../../../base/text/secret-file.ts'
 import { formatCid } from '../../../content/dag/cid.ts'
 import type { OriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { FunctionService } from '../../host.ts'
@@ -16,12 +13,12 @@ import { openSqliteStore } from '../../key-value/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../key-value/replicated-values.ts'
 import { ProcessMemory } from '../../process-memory.ts'
 import { siteFiles } from '../../site-files.ts'
-import { noSecrets, type SecretValues } from '../options-file.ts'
 import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
 import { cacheSecrets } from '../site-secrets.ts'
 import type { LogLine } from './function-process.ts'
 import { openLocalObjects } from './local-objects.ts'
+import { readLocalSecrets } from './local-secrets.ts'
 import { FunctionRunner, type FunctionSources } from './run-functions.ts'
 import { functionService } from './share-functions.ts'
 
@@ -75,7 +72,7 @@ export async function openLocalFunctions(
     objectsOf: openLocalObjects(context, values),
     refusesCall: () => 'this server has one site only; a devnet can have several',
     keysOf: label => keysOf(values, label),
-    secrets: cacheSecrets(() => readSecrets(context.folder), realClock.now, secretsMs),
+    secrets: cacheSecrets(() => readLocalSecrets([context.folder, '.']), realClock.now, secretsMs),
     async codeKeyOf() {
       throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
     },
@@ -97,18 +94,4 @@ export async function openLocalFunctions(
     },
   })
   return functionService(runner)
-}
-
-/** Reads `.dev.vars`, or else `.env` and `.env.local`, in the folder of the site or else in the current one. */
-async function readSecrets(folder: string): Promise<SecretValues> {
-  for (const one of [folder, '.'])
-    for (const names of [['.dev.vars'], ['.env', '.env.local']]) {
-      const files: Record<string, string>[] = []
-      for (const path of names.map(name => join(one, name))) {
-        const text = await readOptionalText(path)
-        if (text !== undefined) files.push(parseSecretFile(text, path))
-      }
-      if (files.length > 0) return { version: JSON.stringify(files), values: Object.assign({}, ...files) }
-    }
-  return noSecrets
 }

@@ -20,7 +20,8 @@ import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
 import { databaseBindings } from '../d1-binding.ts'
 import type { FunctionSite } from '../function-site.ts'
-import { keysBelow, keyValueBinding } from '../key-value-binding.ts'
+import { openNamespaces } from '../key-namespaces.ts'
+import { keyValueBinding } from '../key-value-binding.ts'
 import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
@@ -328,10 +329,17 @@ export class FunctionRunner {
         countSent(this.sent, label)
         return binding(request)
       }
-    const keys = keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined))
+    const namespaceOf = openNamespaces(
+      keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined)),
+      program.options.kv,
+      name =>
+        onLog(tenure, {
+          level: 'warn',
+          text: `stored keys that begin with ${name}: now belong only to env.${name}`,
+        }),
+    )
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
-    const keysFor = (name?: string): Binding =>
-      counted(keyValueBinding(name === undefined ? keys : keysBelow(keys, `${name}:`), Date.now))
+    const keysFor = (name?: string): Binding => counted(keyValueBinding(namespaceOf(name), Date.now))
     const callTo = this.#calls.bindingsOf({ label, root, isPreview })
     const links = Object.entries(program.options.services ?? {}).map(
       ([name, to]) => [name, callTo(to)] as const,

@@ -1,6 +1,7 @@
 // Runs the requests of functions in a Valkey or Redis. Functions see its strings, and its hashes as JSON.
 
 import { createClient, RESP_TYPES } from '@redis/client'
+import { storedKeyBytesMax } from '../../../base/api/values.ts'
 import { fromUtf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { commandsOf, metadataDatabase, metadataPrefix, type Words } from '../embedded/engine-commands.ts'
@@ -50,8 +51,6 @@ for _, key in ipairs(keys) do
   end
 end
 return page`
-/** Functions cannot read longer keys. */
-const keyBytesMax = 512
 
 /** `where` is a URL, or the path of a socket. Fault net/unreachable. */
 export async function connectEngine(where: string): Promise<EngineClient> {
@@ -135,12 +134,12 @@ export async function runInEngine(
         `${countMax}`,
       ])
       const keys = rows.slice(0, countMax).flatMap(([name, at, metadata]) => {
-        const key = name.length > keyBytesMax ? undefined : fromUtf8(name)
+        const key = name.length > storedKeyBytesMax ? undefined : fromUtf8(name)
         return key === undefined
           ? []
           : { key, metadata: metadata?.toString(), expiresAt: at < 0 ? undefined : at }
       })
-      const next = keys.at(-1)?.key ?? `${rows.at(-1)?.[0]}`.slice(0, keyBytesMax)
+      const next = keys.at(-1)?.key ?? `${rows.at(-1)?.[0]}`.slice(0, storedKeyBytesMax)
       return { keys, next: rows.length > countMax && next !== after ? next : undefined }
     }
   }

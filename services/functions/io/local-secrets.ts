@@ -1,0 +1,20 @@
+// The secrets that functions get on their author's machine.
+
+import { join } from 'node:path'
+import { readOptionalText } from '../../../base/io/file.ts'
+import { parseSecretFile } from '../../../base/text/secret-file.ts'
+import { noSecrets, type SecretValues } from '../options-file.ts'
+
+/** Reads `.dev.vars`, or else `.env` and `.env.local`, in the first folder that has any. */
+export async function readLocalSecrets(folders: readonly string[]): Promise<SecretValues> {
+  for (const one of folders)
+    for (const names of [['.dev.vars'], ['.env', '.env.local']]) {
+      const files: Record<string, string>[] = []
+      for (const path of names.map(name => join(one, name))) {
+        const text = await readOptionalText(path)
+        if (text !== undefined) files.push(parseSecretFile(text, path))
+      }
+      if (files.length > 0) return { version: JSON.stringify(files), values: Object.assign({}, ...files) }
+    }
+  return noSecrets
+}

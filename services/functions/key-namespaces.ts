@@ -1,0 +1,133 @@
+// Divides the one store of a site among its KV namespaces (docs/decisions/0081-namespaces-own-their-prefix.md).
+//
+//   env.SESSIONS, key a          SESSIONS:a
+//   env.KV, key a                a
+//   env.KV, key SESSIONS:a       SESSIONS;:a      ";" follows ":", so the key keeps its place in a list
+
+import { keyBytesMax, listedKeysMax } from '../../base/api/values.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
+import type { KeyValues } from '../key-value/site-keys.ts'
+
+interface Layout {
+  storedKeyOf(key: string): string
+  /** Returns undefined for a key of another namespace. */
+  keyOf(stored: string): string | undefined
+}
+
+/** A namespace that no binding can name. */
+const reserved = 'inxt.kv'
+/** Key of the names that any version has used, one on each line. */
+export const namesKey = `${reserved}:namespaces`
+const namesBytesMax = 64 * 1024
+const prefixed = /^([^:;]+)(;*):/
+/** Reads of the store for one page, which is shorter if they do not fill it. */
+const readsMax = 200
+
+/**
+ * Returns the keys of a name in `declared`, or without a name those of `env.KV`. `onAdopted` is called when a namespace
+ * has keys at its first use.
+ */
+export function openNamespaces(
+  store: KeyValues,
+  declared: readonly string[],
+  onAdopted?: (name: string) => void,
+): (name?: string) => KeyValues {
+  let recording: Promise<void> | undefined
+  let isUsed = false
+  const record = (): Promise<void> =>
+    (recording ??= recordNames(store, declared, onAdopted).catch(error => {
+      recording = undefined
+      if (!isFault(error, 'store/full')) throw error
+    }))
+  return name => {
+    /** Without a key, the layout holds for all keys. */
+    const layoutFor = async (key?: string): Promise<Layout> => {
+      // Reads must work while the store takes no writes. The next write repeats a failed attempt, and reports it.
+      if (!isUsed) record().catch(() => {})
+      isUsed = true
+      if (name !== undefined) return namedLayout(`${name}:`)
+      const recorded = key === undefined || prefixed.test(key) ? await readNames(store, true) : []
+      return defaultLayout([reserved, ...declared, ...recorded])
+    }
+    const locate = async (key: string): Promise<string> => (await layoutFor(key)).storedKeyOf(key)
+    return {
+      ...store,
+      get: async (key, mayBeOld) => store.get(await locate(key), mayBeOld),
+      async put(key, value, options) {
+        await record()
+        await store.put(await locate(key), value, options)
+      },
+      delete: async key => store.delete(await locate(key)),
+      list: async range => listPage(store, await layoutFor(), range),
+    }
+  }
+}
+
+async function readNames(store: KeyValues, mayBeOld: boolean): Promise<string[]> {
+  const found = await store.get(namesKey, mayBeOld)
+  return new TextDecoder().decode(found?.value.subarray(0, namesBytesMax)).match(/\S+/g) ?? []
+}
+
+async function recordNames(
+  store: KeyValues,
+  declared: readonly string[],
+  onAdopted?: (name: string) => void,
+): Promise<void> {
+  if (declared.length === 0) return
+  const recorded = await readNames(store, false)
+  const added = declared.filter(name => !recorded.includes(name))
+  if (added.length === 0) return
+  const text = [...new Set([...declared, ...recorded])].join('\n')
+  await store.put(namesKey, utf8(text), { metadata: undefined, expiresAt: undefined })
+  for (const name of added) {
+    const { keys } = await store.list({ prefix: `${name}:`, after: '', countMax: 1 })
+    if (keys.length > 0) onAdopted?.(name)
+  }
+}
+
+function namedLayout(prefix: string): Layout {
+  return { storedKeyOf: key => prefix + key, keyOf: stored => stored.slice(prefix.length) }
+}
+
+function defaultLayout(names: readonly string[]): Layout {
+  return {
+    storedKeyOf: key => (names.includes(prefixed.exec(key)?.[1] ?? '') ? key.replace(':', ';:') : key),
+    keyOf(stored) {
+      const [, name = '', escapes] = prefixed.exec(stored) ?? []
+      if (!names.includes(name)) return stored
+      return escapes === '' ? undefined : stored.replace(';:', ':')
+    },
+  }
+}
+
+/** Fills the page, because many programs never ask for a second one. */
+async function listPage(
+  store: KeyValues,
+  { storedKeyOf, keyOf }: Layout,
+  { prefix, after: start, countMax }: Parameters<KeyValues['list']>[0],
+): ReturnType<KeyValues['list']> {
+  const keys = []
+  const skipped = new Set<string>()
+  // One more key tells whether the page is the last.
+  const range = { prefix: storedKeyOf(prefix), countMax: Math.min(listedKeysMax, countMax + 1) }
+  let after = start && storedKeyOf(start)
+  for (let reads = 1; ; reads++) {
+    const { keys: found, next } = await store.list({ ...range, after })
+    for (const entry of found) {
+      const key = keyOf(entry.key)
+      if (key?.startsWith(prefix) && key !== '' && Buffer.byteLength(key) <= keyBytesMax)
+        keys.push({ ...entry, key })
+    }
+    if (next === undefined && keys.length <= countMax) return { keys, next }
+    if (next === undefined || keys.length >= range.countMax)
+      return { keys: keys.slice(0, countMax), next: keys[countMax - 1]!.key }
+    after = next
+    const own = keyOf(next)
+    if (own && reads >= readsMax) return { keys, next: own }
+    if (own !== undefined) continue
+    const end = `${next.split(':', 1)[0]}:\u{10ffff}`
+    if (!skipped.has(end)) after = end
+    skipped.add(end)
+  }
+}
