@@ -1,6 +1,6 @@
 // Turns a project for Cloudflare into a site: a Worker with its assets, the output of an adapter, or a Pages project.
 
-import { existsSync, globSync, readFileSync, realpathSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, join, relative, resolve } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import {
@@ -11,6 +11,8 @@ import {
 } from '../../content/io/bundle-functions.ts'
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
+import { exportsDefault, exportsPagesHandler } from '../publish/server-code.ts'
+import { runtimeFlags } from './compatibility-flags.ts'
 import { firstExisting } from './config-files.ts'
 import { openNextBuild } from './detect-framework.ts'
 import { valuesOfGuard } from './guard-secrets.ts'
@@ -30,11 +32,10 @@ import {
 import { databaseOptionsOf } from './wrangler-databases.ts'
 import { modulesOf } from './wrangler-modules.ts'
 
-const exportsHandler =
-  /\bexport\s+(?:async\s+)?(?:const|let|var|function)\s+onRequest|\bexport\s*\{[^}]*\bonRequest/
 const uncalledHandlers = ['email', 'queue', 'tail', 'tailStream', 'trace', 'connect']
 /** Edges load 500 modules, and two are generated. */
 const modulesMax = 498
+const workerFiles = [`${workerName}/index.js`, workerName]
 const everything = { include: ['/*'] }
 
 /** Returns the paths of the modules in `functions/` that export handlers of Cloudflare Pages, within that folder. */
@@ -48,10 +49,16 @@ export function pagesFunctionsOf(root: string): string[] {
   const texts = modules.map(
     path => [path.replaceAll('\\', '/'), readFileSync(join(folder, path), 'utf8')] as const,
   )
-  const handlers = texts.filter(([, text]) => exportsHandler.test(text))
+  const handlers = texts.filter(([, text]) => exportsPagesHandler.test(text))
   // A module may also pass on the handlers of another one.
   const forwarding = texts.filter(([, text]) => handlers.length > 0 && /\bexport\s*\*\s*from/.test(text))
   return [...new Set([...handlers, ...forwarding].map(([path]) => path))]
+}
+
+/** Whether a folder has the Worker of a Pages project. A script for browsers may have the same name. */
+export function hasPagesWorker(folder: string): boolean {
+  const file = join(folder, firstExisting(folder, workerFiles) ?? '')
+  return statSync(file).isFile() && exportsDefault.test(readFileSync(file, 'utf8'))
 }
 
 /** Faults: config/invalid, config/unreadable, tool/missing. */
@@ -65,11 +72,12 @@ export async function addCloudflare(
   await draft.omitByFile('.assetsignore')
   if (config?.main !== undefined) return addWorker(draft, config, runsTools)
   if (config?.assets?.not_found_handling === 'single-page-application') draft.addFallback()
-  const worker = draft.folder && firstExisting(draft.folder, [`${workerName}/index.js`, workerName])
+  const worker = draft.folder && firstExisting(draft.folder, workerFiles)
   if (worker) {
     const main = join(draft.folder!, worker)
     const code = await bundleWorker(draft.root, entryOf(main, config), bundleOptionsOf(config))
     draft.omitted.push(`/${workerName}`, `/${workerName}.map`, '/nitro.json')
+    if (pagesFunctionsOf(draft.root).length > 0) draft.omit('functions')
     // Without _routes.json, which frameworks write, Pages sends every request to the worker.
     const isFirst = !draft.has(routesFile)
     const options = await optionsWithSecrets(draft, config, code, isFirst ? [main] : [])
@@ -84,6 +92,10 @@ export async function addCloudflare(
     draft.omit('functions')
     if (draft.folder !== draft.root)
       draft.notes.push(`the functions come from ${join(draft.root, 'functions')}, outside the site's folder`)
+    if (config === undefined && code.sources.some(namesBindingType))
+      draft.notes.push(
+        "the bindings of Cloudflare's dashboard are unknown here: declare them in wrangler.toml",
+      )
     const guards = entries.map(([, file]) => file).filter(mayGuard)
     draft.setFunctions({ ...(await optionsWithSecrets(draft, config, code, guards)), pages: true }, code)
     if (config?.images !== undefined)
@@ -193,6 +205,11 @@ function bindingsOf(config: Wrangler | undefined): (string | undefined)[] {
     .map(one => one?.binding)
 }
 
+const namesBindingType = (file: string): boolean =>
+  file.endsWith('.ts') &&
+  existsSync(file) &&
+  /\b(KVNamespace|R2Bucket|D1Database)\b/.test(readFileSync(file, 'utf8'))
+
 /** A function for all paths of a folder acts as middleware if it passes requests on. */
 function mayGuard(file: string): boolean {
   const name = basename(file)
@@ -212,7 +229,7 @@ async function optionsWithSecrets(
   const options = {
     ...functionOptionsOf(config),
     ...databaseOptionsOf(draft.root, config),
-    compatibilityFlags: withNodeModules(config?.compatibility_flags, builtIns),
+    compatibilityFlags: withNodeModules(runtimeFlags(config), builtIns),
   }
   if (options.secrets !== undefined) return options
   const read = await Promise.all(guards.map(file => valuesOfGuard(importsOf(realpathSync(file)))))

@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { refusePrivateValues } from '../publish/private-values.ts'
+import { refuseServerCode } from '../publish/server-code.ts'
 import { prepareFolder } from './folder-request.ts'
 import { type BuildTarget, Project } from './project.ts'
 import { parseProject } from './project-file.ts'
@@ -369,4 +370,38 @@ test('a preview is built for production only if its own command says so', async 
   assert.equal(await buildOf({}), 'make live')
   assert.equal(await buildOf({ isPreview: true }), 'make')
   assert.equal(await buildOf({ isPreview: true, env: 'production' }), 'make live')
+})
+
+test('a lone _worker.js runs, and server code that nothing runs is not published unasked', async t => {
+  const code = 'export default { fetch() {} }'
+  for (const path of ['_worker.js', '_worker.js/index.js']) {
+    const { root } = await projectOf(t, { [path]: code })
+    assert.ok((await prepareFolder(await Project.around(root), root, {})).generated?.has('_functions.json'))
+  }
+  for (const path of [
+    '_worker.js',
+    '_worker.ts',
+    'a/_worker.js',
+    'functions/a.js',
+    'netlify/functions/a.mts',
+  ]) {
+    const scan = await scanFolder((await projectOf(t, { [path]: code })).root, {})
+    await assert.rejects(refuseServerCode(scan), { code: 'publish/discloses' })
+    await refuseServerCode(scan, [path])
+  }
+  const { root } = await projectOf(t, {
+    '_worker.js': 'onmessage = () => {}',
+    'functions/add.js': 'export default a => a + 1',
+  })
+  assert.equal(await Project.around(root), undefined)
+  await refuseServerCode(await scanFolder(root, {}))
+})
+
+test('a Worker that has Vite only for its tests needs no build', async t => {
+  const files = {
+    'wrangler.toml': 'main = "index.ts"',
+    'package.json': { devDependencies: { vite: '7.0.0' } },
+  }
+  assert.equal((await projectOf(t, files)).build, undefined)
+  assert.equal((await projectOf(t, { ...files, 'index.html': '' })).build, 'vite build')
 })

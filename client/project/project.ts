@@ -15,7 +15,7 @@ import {
   vercelVariables,
   workerVariables,
 } from './build-variables.ts'
-import { addCloudflare, pagesFunctionsOf } from './cloudflare.ts'
+import { addCloudflare, hasPagesWorker, pagesFunctionsOf } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
 import { addApplicationFallback, addHashedNames, addServer, adviceFor } from './framework-output.ts'
@@ -150,7 +150,9 @@ export class Project {
       if (output !== undefined && pathWithin(path, output) !== undefined) return project
       if (output === undefined && hasFunctionsFor(root, path)) return project
     }
-    return isHosted(path) || pagesFunctionsOf(path).length > 0 ? Project.open(path, target) : undefined
+    return isHosted(path) || hasPagesWorker(path) || pagesFunctionsOf(path).length > 0
+      ? Project.open(path, target)
+      : undefined
   }
 
   /** It names the framework and the host, and is undefined for finished pages. */
@@ -182,12 +184,22 @@ export class Project {
 
   get build(): string | undefined {
     const { wrangler, netlify, vercel, script } = this.#hosts
-    const usual = this.#framework.build
+    const usual = this.#hasViteOnlyForTests ? undefined : this.#framework.build
     const runner = /^(pnpm|yarn|bun) /.exec(usual ?? '')?.[1] ?? 'npm'
     const own = wrangler?.build?.command ?? netlify?.build.command ?? vercel?.buildCommand
     const command = own ?? (script === undefined ? usual : `${runner} run ${script}`)
     const folder = this.#workingFolder
     return (command && folder !== undefined ? `cd "${folder}" && ${command}` : command) || undefined
+  }
+
+  /** Vitest needs Vite, also in a Worker for which Vite has nothing to build. */
+  get #hasViteOnlyForTests(): boolean {
+    const { main, assets } = this.#hosts.wrangler ?? {}
+    const { id, build, packages } = this.#framework
+    if (main === undefined || id !== 'vite' || build !== 'vite build') return false
+    const isOutput = (path = ''): boolean => builtFolders.some(folder => path.split('/').includes(folder))
+    const hasInput = packages.has('@cloudflare/vite-plugin') || existsSync(join(this.root, 'index.html'))
+    return !hasInput && !isOutput(main) && !isOutput(assets?.directory)
   }
 
   /** It is relative to the root, and undefined for the root itself. */
@@ -358,7 +370,8 @@ export class Project {
   #finishedFolder(): string | undefined {
     const hasIndex = (folder: string): boolean => existsSync(join(this.root, folder, 'index.html'))
     const built = this.build === undefined ? [] : builtFolders
-    return [...built, '.'].find(hasIndex) ?? firstExisting(this.root, finishedFolders)
+    const found = [...built, '.'].find(hasIndex) ?? firstExisting(this.root, finishedFolders)
+    return found ?? (hasPagesWorker(this.root) ? '.' : undefined)
   }
 }
 

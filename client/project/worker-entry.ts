@@ -1,6 +1,7 @@
 // The code that runs around a Worker: it adds the bindings that edges lack, and does what Cloudflare does before it.
 
-import type { Wrangler } from './wrangler-config.ts'
+import { navigationPrefersAssets } from './compatibility-flags.ts'
+import { type Wrangler, withSundayAsZero } from './wrangler-config.ts'
 
 export interface EntryOptions {
   /** The Worker calls `addEventListener`, and finds its bindings in global variables. */
@@ -66,10 +67,11 @@ export function entryOf(
 ): { prelude: string; main: string } {
   const { assets, images, version_metadata: metadata, services = [] } = config ?? {}
   const isApplication = assets?.not_found_handling === 'single-page-application'
+  const hasFallback = isApplication || assets?.not_found_handling === '404-page'
   const {
     isListener,
     globals = [],
-    before = isApplication && !assets?.run_worker_first && navigation,
+    before = hasFallback && !assets?.run_worker_first && navigationPrefersAssets(config!) && navigation,
   } = options
   const binding = (name: string | undefined, value: string): string =>
     name === undefined ? '' : `env[${JSON.stringify(name)}] = ${value}\n`
@@ -93,15 +95,20 @@ ${binding(metadata?.binding, "{ id: '', tag: '', timestamp: '' }")}${imported.jo
     : `import worker from ${path}`
   // The runtime does not start if a module exports values that are no handlers.
   const named = services.some(({ entrypoint }) => entrypoint !== undefined) ? `export * from ${path}\n` : ''
-  if (!before) return { prelude, main: `${named}${worker}\nexport default worker` }
+  // Handlers compare `controller.cron` with the text of the configuration.
+  const crons = (config?.triggers?.crons ?? []).map(cron => [withSundayAsZero(cron), cron])
+  if (!before && crons.every(([ours, written]) => ours === written))
+    return { prelude, main: `${named}${worker}\nexport default worker` }
   return {
     prelude,
     main: `${named}${worker}
-${before}
+${before || 'const before = () => {}'}
+const crons = new Map(${JSON.stringify(crons)})
 const handlers = (env, ctx) => (typeof worker === 'function' ? new worker(ctx, env) : worker)
 export default {
   fetch: async (request, env, ctx) => (await before(request, env)) || handlers(env, ctx).fetch(request, env, ctx),
-  scheduled: (controller, env, ctx) => handlers(env, ctx).scheduled(controller, env, ctx),
+  scheduled: (controller, env, ctx) =>
+    handlers(env, ctx).scheduled({ ...controller, cron: crons.get(controller.cron) ?? controller.cron }, env, ctx),
 }`,
   }
 }

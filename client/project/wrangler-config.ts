@@ -5,6 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parse, recordOf } from '../../base/schema.ts'
+import { flagNotes } from './compatibility-flags.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
 import { databaseSchemas } from './wrangler-databases.ts'
@@ -19,7 +20,7 @@ const texts = v.optional(v.array(v.string()))
 const textsByName = v.optional(recordOf(v.string(), v.string()))
 const environment = {
   vars: v.optional(recordOf(v.string(), v.unknown())),
-  kv_namespaces: v.optional(v.array(v.object({ binding: v.string() }))),
+  kv_namespaces: v.optional(v.array(v.object({ binding: v.string(), id: v.optional(v.unknown()) }))),
   compatibility_date: v.optional(v.string('must be a date in quotes')),
   compatibility_flags: texts,
   ...linkSchemas,
@@ -169,6 +170,12 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   const handling = config.assets?.html_handling
   if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
+  draft.notes.push(...flagNotes(config).map(note => `${file}: ${note}`))
+  for (const [id, same] of Map.groupBy(config.kv_namespaces ?? [], ({ id }) => id))
+    if (id && same.length > 1)
+      draft.notes.push(
+        `${file}: ${same.map(({ binding }) => binding).join(', ')} have the same id, but separate keys here`,
+      )
   checkLinks(draft, config)
   const stores = [config.kv_namespaces ?? [], config.d1_databases ?? []].flat().map(({ binding }) => binding)
   if (stores.length > 0)

@@ -27,6 +27,7 @@ import { type EarlierVersion, type FileHash, type HashCache, openHashCache } fro
 import type { Steps } from '../progress.ts'
 import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
 import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
+import { refuseServerCode } from './server-code.ts'
 
 /** The bytes of a block are in a file, or `read` returns them. The blocks of folders are kept in memory. */
 export interface BlockSource {
@@ -90,6 +91,8 @@ export async function importSite(
     hasFunctions && (await isCodePrivate())
       ? await sealPrivateFiles(plain, selection.sender)
       : { scan: plain, sealed: undefined }
+  // Functions stay readable only at the author's request.
+  if (!hasFunctions || sealed !== undefined) await refuseServerCode(scan, selection.include)
   await refusePrivateValues(scan, selection)
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))
   return steps.bar(`hashed ${selection.isTemporary ? 'the files' : folder}`, scan.bytes, async advance => {
