@@ -13,22 +13,41 @@ import { type FolderScan, scanFolder } from '../content/io/scan-folder.ts'
 import { optionsFile } from '../edge/sites/function-routes.ts'
 import { textResponse } from '../services/functions/binding-messages.ts'
 import { type FunctionProcess, startProcess } from '../services/functions/io/function-process.ts'
+import { readLocalSecrets } from '../services/functions/io/local-secrets.ts'
 import { openSandboxIfPossible } from '../services/functions/io/sandbox.ts'
 import { stripTypes } from '../services/functions/io/strip-types.ts'
-import { codeLimits, loadProgram, type Program, startCpuMs } from '../services/functions/load-program.ts'
+import {
+  codeLimits,
+  loadProgram,
+  type Program,
+  startCpuMs,
+  withValues,
+} from '../services/functions/load-program.ts'
 import { blockingFactor } from '../services/functions/pool-limits.ts'
 import type { SiteFiles } from '../services/site-files.ts'
 import { printNote, type Terminal } from './terminal.ts'
 
+interface TriedFolder extends SelectionOptions {
+  readonly folder: string
+  readonly secretFolders?: readonly string[]
+  readonly skipTrial?: boolean | undefined
+}
+
 const mib = 1024 * 1024
+/** The runtime's report of an exception in code that has compiled and has found its imports. */
+const thrownAtStart =
+  /Uncaught (?!SyntaxError(?!.*JSON)|.*(No such module|Module not found|Disallowed operation))/
+/** The ways to `env` outside of a handler. */
+const reachesEnv = /cloudflare:workers|node:process|\bprocess\.env\b/
 
 /**
- * Does nothing for a folder without functions, and only reads the code without their runtime. Faults:
- * config/invalid, bytes/too-large, function/failed.
+ * Does nothing for a folder without functions, and only reads the code without their runtime. `isLive` tells
+ * whether the site has a version, and so may have secrets. Faults: config/invalid, bytes/too-large, function/failed.
  */
 export async function tryFunctions(
-  { folder, ...selection }: SelectionOptions & { readonly folder: string },
+  { folder, secretFolders = [folder, '.'], skipTrial, ...selection }: TriedFolder,
   terminal: Terminal,
+  isLive: () => Promise<boolean>,
 ): Promise<void> {
   if (!selection.generated?.has(optionsFile) && !existsSync(join(folder, optionsFile))) return
   const { signal } = new AbortController()
@@ -38,7 +57,17 @@ export async function tryFunctions(
   if (secrets.length > 0)
     printNote(terminal, `the functions need the secrets ${secrets.join(', ')}: see inxt secret --help\n`)
   const startedAt = performance.now()
-  const running = await start(program)
+  const running = await startWithSecrets(program, secretFolders, terminal)
+  if (isFault(running)) {
+    if (!skipTrial && !(await isLive()))
+      throw new Fault('function/failed', running.message, {
+        hint: 'Correct the error. If the code needs a secret to load, put a value into .dev.vars, or add --skip-trial.',
+      })
+    return printNote(
+      terminal,
+      `the functions do not load here, without the secrets of the site: ${running.message}\n`,
+    )
+  }
   if (running === undefined)
     return terminal.line('  The functions were not tried here. `inxt dev` installs their runtime.\n')
   const startMs = performance.now() - startedAt
@@ -65,6 +94,31 @@ export async function tryFunctions(
     ],
   )
   terminal.line()
+}
+
+/** Returns the fault of a start that a missing secret could explain, and throws any other. */
+async function startWithSecrets(
+  program: Program,
+  folders: readonly string[],
+  terminal: Terminal,
+): Promise<FunctionProcess | Fault | undefined> {
+  const ifSecretMayLack = (error: unknown): Fault => {
+    if (!isFault(error, 'function/failed') || !thrownAtStart.test(error.message)) throw error
+    if (!program.modules.values().some(code => reachesEnv.test(new TextDecoder().decode(code)))) throw error
+    return error
+  }
+  const plain = await start(program).catch(ifSecretMayLack)
+  if (!isFault(plain)) return plain
+  const secrets = await readLocalSecrets(folders)
+  if (Object.keys(secrets.values).length === 0) return plain
+  const optional = { ...program, options: { ...program.options, secrets: [] } }
+  const running = await start(withValues(optional, { label: '', secrets })).catch(ifSecretMayLack)
+  if (!isFault(running))
+    printNote(
+      terminal,
+      'the functions need secrets to load, and local ones are not published: see inxt secret --help\n',
+    )
+  return running
 }
 
 async function start(program: Program): Promise<FunctionProcess | undefined> {

@@ -10,6 +10,7 @@ import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { frontFaultText } from '../../client/checks/front-fault.ts'
 import { durationText } from '../../client/duration-text.ts'
+import { openToRead } from '../../client/open-to-read.ts'
 import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../client/project/project.ts'
@@ -26,6 +27,7 @@ import { findFaultyFronts, type RequestedPages, requestPages } from '../../clien
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { skipText } from '../../content/io/scan-folder.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
 import { markFailed } from '../standard-streams.ts'
@@ -192,8 +194,13 @@ export async function publish(
     skipsMigrations: Boolean(options.print),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  if (!encrypt) await tryFunctions(request, terminal)
+  if (!encrypt) await tryFunctions(request, terminal, () => hasVersion(request))
   await new PublishCommand(request, options, terminal).run(startedAt)
+}
+
+async function hasVersion(site: PreparedSite): Promise<boolean> {
+  await using chain = await openToRead(site.network)
+  return (await readName(chain.reader, chain.addresses, site.name)).contenthash !== '0x'
 }
 
 const changesShown = 20
