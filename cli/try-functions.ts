@@ -104,7 +104,8 @@ async function startWithSecrets(
 ): Promise<FunctionProcess | Fault | undefined> {
   const ifSecretMayLack = (error: unknown): Fault => {
     if (!isFault(error, 'function/failed') || !thrownAtStart.test(error.message)) throw error
-    if (!program.modules.values().some(code => reachesEnv.test(new TextDecoder().decode(code)))) throw error
+    if (![...program.modules.values()].some(code => reachesEnv.test(new TextDecoder().decode(code))))
+      throw error
     return error
   }
   const plain = await start(program).catch(ifSecretMayLack)

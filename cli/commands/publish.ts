@@ -351,7 +351,7 @@ class PublishCommand {
     if (page.status !== null && page.status < 400) line(`  start page  ${text}`)
     else line(`  ${paint('yellow', 'warning')} the start page answers ${text}`)
     if (page.status !== null && page.status >= 500 && !page.isMaintenance)
-      line(`  inxt logs ${name} shows the errors of functions`)
+      line(`  \`inxt logs ${name}\` shows the errors of functions`)
   }
 
   /** Prints all of `urls`, and one of `others` under a title. */

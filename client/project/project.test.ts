@@ -375,7 +375,7 @@ test('a preview is built for production only if its own command says so', async 
 test('a lone _worker.js runs, and server code that nothing runs is not published unasked', async t => {
   const code = 'export default { fetch() {} }'
   for (const path of ['_worker.js', '_worker.js/index.js']) {
-    const { root } = await projectOf(t, { [path]: code })
+    const { root } = await projectOf(t, { [path]: code, 'public/a.txt': '' })
     assert.ok((await prepareFolder(await Project.around(root), root, {})).generated?.has('_functions.json'))
   }
   for (const path of [

@@ -323,7 +323,7 @@ export class Project {
       given &&
       output &&
       pathWithin(given, output) &&
-      (isHosted || given !== this.root || !existsSync(join(given, 'index.html')))
+      (isHosted || given !== this.root || !(existsSync(join(given, 'index.html')) || hasPagesWorker(given)))
     if (given && !containsOutput && !(given === this.root && wrangler?.main)) return requireFolder(given)
     if (output === undefined && wrangler?.main !== undefined) return undefined
     if (output !== undefined && existsSync(output)) return realpathSync(output)
@@ -371,7 +371,7 @@ export class Project {
     const hasIndex = (folder: string): boolean => existsSync(join(this.root, folder, 'index.html'))
     const built = this.build === undefined ? [] : builtFolders
     const found = [...built, '.'].find(hasIndex) ?? firstExisting(this.root, finishedFolders)
-    return found ?? (hasPagesWorker(this.root) ? '.' : undefined)
+    return found ?? (this.build === undefined && hasPagesWorker(this.root) ? '.' : undefined)
   }
 }
 

@@ -28,7 +28,7 @@ test('the date and the flags decide whether a navigation reaches the Worker', as
 })
 
 test('a schedule has the text of the configuration', async () => {
-  const config = { triggers: { crons: ['0 0 * * 2-6', '0 0 * * 1-5', '0 * * * *'] } } as Wrangler
+  const config = { triggers: { crons: ['0 0 * * 2-6', '0 0 * * 1-5', '0 * * * *'] } } as unknown as Wrangler
   const entry = await load(config)
   assert.deepEqual(
     functionOptionsOf(config).crons!.map(cron => entry.scheduled({ cron })),

@@ -11,7 +11,7 @@ const exportsFetch = /\bexport\s+default\s*\{\s*(async\s+)?fetch\b/
 
 /** Scripts for browsers may have such paths too, so the content decides. */
 const kinds: readonly (readonly [path: RegExp, ...contents: RegExp[]])[] = [
-  [/(^|\/)_worker\.(m?[jt]s|js\/index\.js)$/, exportsDefault],
+  [/(^|\/)_worker\.(m?[jt]s|js\/index\.js)$/, exportsDefault, /\baddEventListener\(\s*.fetch\b/],
   [/(^|\/)_worker\.js\.map$/, /export\s+default\b/],
   [/(^|\/)functions\/.*\.m?[jt]sx?$/, exportsPagesHandler, exportsFetch],
   [/(^|\/)netlify\/(edge-)?functions\/.*\.[cm]?[jt]s$/, /\bexports?\b/],
