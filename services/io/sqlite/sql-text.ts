@@ -3,10 +3,8 @@
 const comment = String.raw`--[^\n]*|/\*[^]*?(?:\*/|$)`
 const blank = new RegExp(String.raw`(?:[\s;]+|${comment})`, 'y')
 const letters = String.raw`[\w$\u0080-\uffff]+`
-const token = new RegExp(
-  String.raw`${comment}|(?:'[^']*')+|(?:"[^"]*")+|(?:\x60[^\x60]*\x60)+|\[[^\]]*\]|(\?\d*|[:@$]${letters})|${letters}|[().;]`,
-  'g',
-)
+const quoted = String.raw`(?:'[^']*')+|(?:"[^"]*")+|(?:\x60[^\x60]*\x60)+|\[[^\]]*\]`
+const token = new RegExp(String.raw`${comment}|${quoted}|(\?\d*|[:@$]${letters})|${letters}|[().;]`, 'g')
 
 /** Removes the comments and empty statements before the first statement. */
 export function fromFirstStatement(sql: string): string {
