@@ -38,6 +38,10 @@ export const faultCodes = {
     'The edge sent an error or a response that this version cannot use.',
     'Try again, or use another edge. `inxt status` shows the version of each edge.',
   ],
+  'edge/not-upgraded': [
+    'The new release was not installed.',
+    'Remove the cause, and run the same command again.',
+  ],
   'state/broken': ['A file that an earlier run saved is damaged.', 'Move the file away to start without it.'],
   'state/unwritten': [
     'A file cannot be written. Its previous content is unchanged.',

@@ -1,63 +1,62 @@
-// `npm run bundle` packs a release that needs nothing on the target machine: the program, its libraries and Node.js in
-// one archive, `inxt-VERSION-linux-ARCH.tar.gz`. The Ansible role and the container image install it.
+// Builds the files of a release: the npm package, an archive and a Debian package for each architecture, and
+// SHA256SUMS. `npm run bundle` builds only one archive, which the Ansible role and the container image install.
 //
+//   npm run release -- [--arch x64|arm64] [--out FOLDER]
 //   npm run bundle -- [--arch x64|arm64] [--out FOLDER]
 
-import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { installPinned } from '../base/io/optional-packages.ts'
+import { assembleRelease } from '../cli/commands/upgrade/assemble-release.ts'
 import packageJson from '../package.json' with { type: 'json' }
+import { packDebian } from './debian-package.ts'
 
 const { values } = parseArgs({
-  options: {
-    arch: { type: 'string', default: process.arch },
-    out: { type: 'string', default: '.' },
-  },
+  options: { arch: { type: 'string' }, out: { type: 'string' }, release: { type: 'boolean' } },
 })
-const { arch } = values
-if (arch !== 'x64' && arch !== 'arm64') throw new Error(`--arch ${arch}: use x64 or arm64`)
-
+const { version } = packageJson
 const root = join(import.meta.dirname, '..')
-const out = resolve(values.out)
+const out = resolve(values.out ?? (values.release ? 'release' : '.'))
+const supported = ['x64', 'arm64']
+const architectures = values.release && !values.arch ? supported : [values.arch ?? process.arch]
+
+function fail(message: string): never {
+  console.error(message)
+  process.exit(1)
+}
+
+if (!supported.includes(architectures[0]!)) fail(`--arch ${architectures[0]}: use x64 or arm64`)
+if (values.release && spawnSync('dpkg-deb', ['--version']).error)
+  fail('A release needs dpkg-deb. `npm run bundle` builds the archive without it.')
+const addOns = [join(root, 'native', 'build.mjs'), '--require']
+if (architectures.some(arch => arch !== process.arch)) addOns.push('--all')
+if (spawnSync(process.execPath, addOns, { stdio: 'inherit' }).status !== 0)
+  fail(`Install the compiler. \`npm run release -- --arch ${process.arch}\` needs only g++.`)
+
 const work = mkdtempSync(join(tmpdir(), 'inxt-bundle-'))
 try {
-  const name = `inxt-${packageJson.version}-linux-${arch}`
-  const home = join(work, name)
-  mkdirSync(join(home, 'bin'), { recursive: true })
-  const addOns = arch === process.arch ? ['--require'] : ['--all', '--require']
-  execFileSync(process.execPath, [join(root, 'native', 'build.mjs'), ...addOns], { stdio: 'inherit' })
-  execFileSync('npm', ['pack', '--pack-destination', work], { cwd: root, stdio: 'inherit' })
-  const tarball = readdirSync(work).find(file => file.endsWith('.tgz'))!
-  writeFileSync(join(home, 'package.json'), '{ "private": true }\n')
-  const target = ['--os=linux', `--cpu=${arch}`, '--libc=glibc']
-  const quiet = ['--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts']
-  execFileSync('npm', ['install', ...target, ...quiet, join(work, tarball)], { cwd: home, stdio: 'inherit' })
-  // Only a compiler needs the headers of Node.js.
-  rmSync(join(home, 'node_modules', `node-linux-${arch}`, 'include'), { recursive: true, force: true })
-  // An edge must run functions without npm and its registry.
-  await installPinned([`@cloudflare/workerd-linux-${arch === 'x64' ? '64' : arch}`], join(work, 'runtime'))
-  renameSync(join(work, 'runtime', 'node_modules', '@cloudflare'), join(home, 'node_modules', '@cloudflare'))
-  const start = join(home, 'bin', 'inxt')
-  const loader = arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1'
-  writeFileSync(
-    start,
-    `#!/bin/sh
-if [ ! -e ${loader} ]; then
-  echo 'This archive needs Linux on ${arch} with glibc. Systems with musl, such as Alpine, are not supported.' >&2
-  exit 1
-fi
-home=$(dirname "$(dirname "$(readlink -f "$0")")")
-exec "$home/node_modules/node-linux-${arch}/bin/node" "$home/node_modules/inxt/cli/inxt.mjs" "$@"
-`,
-  )
-  chmodSync(start, 0o755)
+  const files = join(work, 'files')
+  mkdirSync(files)
+  execFileSync('npm', ['pack', '--pack-destination', files], { cwd: root, stdio: 'inherit' })
+  const tarball = join(files, `inxt-${version}.tgz`)
+  for (const arch of architectures) {
+    const name = `inxt-${version}-linux-${arch}`
+    await assembleRelease(tarball, join(work, name), arch)
+    const rights = ['--owner=0', '--group=0', '--mode=u=rwX,go=rX']
+    execFileSync('tar', [...rights, '-czf', join(files, `${name}.tar.gz`), '-C', work, name])
+    if (values.release) packDebian(join(work, name), version, arch, files)
+    rmSync(join(work, name), { recursive: true })
+  }
+  if (values.release)
+    writeFileSync(join(files, 'SHA256SUMS'), execFileSync('sha256sum', readdirSync(files), { cwd: files }))
+  else rmSync(tarball)
   mkdirSync(out, { recursive: true })
-  const archive = join(out, `${name}.tar.gz`)
-  execFileSync('tar', ['--owner=0', '--group=0', '-czf', archive, '-C', work, name])
-  console.log(archive)
+  for (const name of readdirSync(files)) {
+    copyFileSync(join(files, name), join(out, name))
+    console.log(join(out, name))
+  }
 } finally {
   rmSync(work, { recursive: true, force: true })
 }

@@ -25,7 +25,9 @@ export const optionalPackages = {
 
 type OptionalPackage = keyof typeof optionalPackages
 
-const pinned: Readonly<Record<string, { readonly version: string } | undefined>> = pinnedPackages
+export type Pins = Readonly<Record<string, { readonly version: string } | undefined>>
+
+const pinned: Pins = pinnedPackages
 export const runtimeVersion = pinnedPackages['@cloudflare/workerd-linux-64'].version
 
 /** A service cannot read the home folder of root. Unlike the folder of the program, this one outlasts an upgrade. */
@@ -84,8 +86,8 @@ async function install(which: OptionalPackage, folder: string): Promise<string> 
 }
 
 /** Creates `prefix/node_modules`. Fault tool/missing. */
-export async function installPinned(names: readonly string[], prefix: string): Promise<void> {
-  await runNpm(names, prefix).catch(cause => {
+export async function installPinned(names: readonly string[], prefix: string, pins = pinned): Promise<void> {
+  await runNpm(names, prefix, pins).catch(cause => {
     const [reason, hint] = explain(cause, dirname(prefix))
     throw new Fault('tool/missing', `${names[0]} cannot be installed: ${reason}`, {
       meaning: "The package is large, so it is downloaded from npm's registry at its first use.",
@@ -111,14 +113,14 @@ function explain(
 }
 
 /** The folder gets its name when it is complete, so an interrupted installation is never used. */
-async function runNpm(names: readonly string[], prefix: string): Promise<void> {
+async function runNpm(names: readonly string[], prefix: string, pins: Pins): Promise<void> {
   await mkdir(dirname(prefix), { recursive: true })
   const draft = await mkdtemp(`${prefix}-draft-`)
   try {
-    const project = { dependencies: Object.fromEntries(names.map(name => [name, pinned[name]!.version])) }
+    const project = { dependencies: Object.fromEntries(names.map(name => [name, pins[name]!.version])) }
     const packages = Object.fromEntries([
       ['', project],
-      ...names.map(name => [`node_modules/${name}`, pinned[name]]),
+      ...names.map(name => [`node_modules/${name}`, pins[name]]),
     ])
     await writeFile(join(draft, 'package.json'), JSON.stringify(project))
     await writeFile(join(draft, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }))

@@ -233,6 +233,16 @@ export function addEdge(program: Command): void {
     .option('--yes', 'go on without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
+  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.4.1-linux-x64.tar.gz')
+    .description('try a release, make a backup, switch the service to it, and go back if it is not healthy')
+    .argument('<file>', 'release archive, its unpacked folder, or the npm package')
+    .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
+    .option('--skip-backup', 'make no backup', false)
+    .option('--skip-trial', 'do not try the release on a copy of the data first', false)
+    .action(async (file, options) =>
+      (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
+    )
+
   example(edge.command('runtime'), 'sudo inxt edge runtime --end-all')
     .description('manage containers and volumes for the edge, as the service inxt-hosting does')
     .option('--end-all', 'end the containers of a stopped edge, and exit', false)

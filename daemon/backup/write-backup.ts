@@ -248,6 +248,13 @@ async function addFile(add: AddFile, name: string, path: string): Promise<void> 
   await add({ name, size, mode: mode & 0o777, mtime, parts })
 }
 
+/** Copies the data of a running edge into a new folder, without its blocks and volumes. */
+export async function copyState(data: string, target: string): Promise<void> {
+  await copyData(data, target, '', async bytes => {
+    if ((await spareBytes(target)) < bytes) throw unwritten(target, { code: 'ENOSPC' })
+  })
+}
+
 async function copyData(data: string, target: string, folder: string, room: RequireRoom): Promise<void> {
   await fs.mkdir(join(target, folder))
   const names = await fs.readdir(join(data, folder))

@@ -2,17 +2,29 @@
 // and encrypted certificates. docs/compatibility.md lists the formats.
 
 import { join } from 'node:path'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { programVersion } from '../../base/io/version.ts'
+import packageJson from '../../package.json' with { type: 'json' }
 
-/** Folders of commit 97878b6 have no mark, and the same format. */
-export const folderFormat = 1
+/** Raised whenever the previous release must not run on the data. `inxt edge upgrade` reads it from package.json. */
+export const folderFormat = packageJson.dataFormat
+
+/** Returns 1 without a mark, which release 0.1.0 did not write. Fault state/broken. */
+export async function formatOfFolder(folder: string): Promise<number> {
+  const file = join(folder, 'format.json')
+  const mark = await readJson(file).then(json => (json === undefined ? { version: 1 } : json), withoutFault)
+  const { version } = (mark ?? {}) as { version?: unknown }
+  if (typeof version === 'number') return version
+  throw new Fault('state/broken', `${file} names no format`, {
+    hint: 'Restart the edge, which writes it again.',
+  })
+}
 
 /**
- * Writes the mark if it is missing. A folder of a newer version is also used, since a start should never fail
- * for the format of a file: what cannot be read is fetched again.
+ * Writes the mark if it is missing or older. A folder of a newer version is also used, since a start should never
+ * fail for the format of a file: what cannot be read is fetched again.
  */
 export async function markFolder(folder: string, log: Pick<Log, 'warn'>): Promise<void> {
   const file = join(folder, 'format.json')

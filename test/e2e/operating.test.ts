@@ -190,7 +190,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     await rpc.close()
   }
 
-  /** An empty server: a firewall, and the archives of two releases that start the program of this checkout. */
+  /** An empty server: a firewall, and a release archive that starts the program of this checkout. */
   async function prepareHost(host: number): Promise<void> {
     for (const path of ['usr/local/bin', 'etc/systemd/system', 'config', 'mysite'])
       await mkdir(join(home(host), path), { recursive: true })
@@ -206,15 +206,13 @@ describe('from the documentation alone', { skip: missing }, () => {
       `table inet filter {\nchain input {\ntype filter hook input priority 0; policy drop;\n${rules}\n}\n}\n`,
     )
     await run(host, 'nft -f firewall')
-    for (const version of ['0.4.0', '0.4.1']) {
-      const name = `inxt-${version}-linux-x64`
-      const unit = join(home(host), name, 'node_modules/inxt/deploy/systemd')
-      await mkdir(join(home(host), name, 'bin'), { recursive: true })
-      await cp(join(projectRoot, 'deploy/systemd'), unit, { recursive: true })
-      await writeFile(join(home(host), name, 'bin/inxt'), program)
-      await chmod(join(home(host), name, 'bin/inxt'), 0o755)
-      await run(host, `tar -czf ${name}.tar.gz ${name}`)
-    }
+    const name = 'inxt-0.4.0-linux-x64'
+    const unit = join(home(host), name, 'node_modules/inxt/deploy/systemd')
+    await mkdir(join(home(host), name, 'bin'), { recursive: true })
+    await cp(join(projectRoot, 'deploy/systemd'), unit, { recursive: true })
+    await writeFile(join(home(host), name, 'bin/inxt'), program)
+    await chmod(join(home(host), name, 'bin/inxt'), 0o755)
+    await run(host, `tar -czf ${name}.tar.gz ${name}`)
   }
 
   const statusOf = (host: number): Promise<EdgeStatus> =>
@@ -224,6 +222,8 @@ describe('from the documentation alone', { skip: missing }, () => {
     const page = 'open-networks/edges.md'
     const start = async (host: number): Promise<void> => {
       await runAll(host, 'installation.md', 'The release archive')
+      for (const command of await commandsIn('installation.md', 'Firewall'))
+        if (command.startsWith('sudo nft ')) await run(host, command)
       await runAll(host, page, 'Configure')
       for (const command of await commandsIn(page, 'Start'))
         if (!command.includes('inxt doctor')) await run(host, command)
@@ -280,7 +280,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     assert.match(await runAll(publisher, guide, 'Use your own domain'), /ns1\.\w+\.example\.com/)
   })
 
-  test('an edge is restored on an empty disk and upgraded, another one leaves', async () => {
+  test('an edge is restored on an empty disk, another one leaves', async () => {
     await runAll(1, 'open-networks/edges.md', 'Back up')
     const files = (await run(1, "find /var/lib/inxt -type f -printf '%P\\n'")).stdout.trim().split('\n')
     const unlisted = files.filter(path => isBackedUp(path) === undefined)
@@ -289,9 +289,9 @@ describe('from the documentation alone', { skip: missing }, () => {
     await run(1, 'systemctl disable --now inxt-edge')
     await run(1, 'rm -r /etc/inxt /var/lib/inxt')
     await runAll(1, 'open-networks/edges.md', 'Restore')
-    await runAll(1, 'installation.md', 'Upgrade the archive')
+    await run(1, 'systemctl restart inxt-edge')
     await until(
-      'the new release serves',
+      'the restored edge serves',
       60_000,
       async () =>
         (await statusOf(1).catch(() => undefined))?.serving.includes(machines.address(1)) || undefined,

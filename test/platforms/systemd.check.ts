@@ -45,7 +45,7 @@ describe('under systemd', () => {
   async function replaceMachine(): Promise<void> {
     await machine?.[Symbol.asyncDispose]()
     machine = await bootMachine(join(folder, `machine${++machines}`), shared())
-    await follow('installation.md', 'The release archive', '', /\bnft\b/)
+    await follow('installation.md', 'The release archive')
   }
 
   const functionAt = (address: string, host: string): Promise<string> =>

@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, realpathSync } from 'node:fs'
-import { chmod } from 'node:fs/promises'
+import { chmod, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
@@ -14,8 +14,8 @@ import { service } from './settings-file.ts'
 const unit = 'inxt-edge'
 /** The first path is that of a checkout, and the second that of the built program. */
 const shippedFolders = ['../../../deploy/systemd/', '../../../../deploy/systemd/']
-/** An upgrade of the release archive switches this link. */
-const releaseLink = '/opt/inxt/current'
+/** The link that an upgrade switches. */
+export const releaseLink = '/opt/inxt/current'
 /** ProtectHome and PrivateTmp hide these folders from the service. */
 const hiddenPath = /^\/(root|home|tmp|var\/tmp|run\/user)(\/|$)/
 
@@ -79,6 +79,13 @@ export async function prepareService({ data, config }: ServicePaths): Promise<vo
   if (await makeFolder(dirname(config))) await chmod(dirname(config), 0o755)
   await makeFolder(data, 0o700)
   run('chown', `${user}:`, data)
+  const { uid, gid } = await stat(data)
+  const closed = programWords().find(path => spawnSync('test', ['-r', path], { uid, gid }).status === 1)
+  if (closed !== undefined)
+    throw new Fault('config/invalid', `the user ${user} cannot read ${closed}`, {
+      meaning: 'The service would fail at its next start.',
+      hint: 'Make the program and its folders readable for all users, or install it again with `umask 022`.',
+    })
 }
 
 /** Makes the user of the service the owner of its data. It only reads the settings, which commands of root trust. */

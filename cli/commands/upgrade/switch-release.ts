@@ -1,0 +1,46 @@
+// Restarts the edge with a new release, and goes back if that fails and no data would be lost (decision 0079).
+
+import { Fault } from '../../../base/fault.ts'
+import { logHint } from '../edge/systemd-service.ts'
+
+export interface Switch {
+  /** Changes the link and the units, which the next start uses. */
+  select(release: 'new' | 'earlier'): Promise<void>
+  /** Resolves when the edge is healthy. */
+  restart(): Promise<void>
+  stop(): Promise<void>
+  /** Whether the data has a format that the earlier release cannot open. */
+  isConverted(): Promise<boolean>
+  readonly backup: string | undefined
+}
+
+const failureOf = (attempt: Promise<unknown>): Promise<string | undefined> =>
+  attempt.then(
+    () => undefined,
+    (error: Error) => error.message,
+  )
+
+/** Fault edge/not-upgraded says which release is installed in the end. */
+export async function switchRelease({ select, restart, stop, isConverted, backup }: Switch): Promise<void> {
+  const failure = await failureOf(select('new').then(restart))
+  if (failure === undefined) return
+  const fault = (meaning: string, hint: string): Fault =>
+    new Fault('edge/not-upgraded', `the new release has not become healthy: ${failure}`, { meaning, hint })
+  const repair = `Run \`sudo inxt doctor\`. ${logHint}`
+  if (!(await isConverted())) {
+    const stopFailure = await failureOf(stop())
+    if (stopFailure !== undefined) throw fault(`The new release stays, because ${stopFailure}`, repair)
+    // systemd keeps starting a failed edge, which may have converted the data until it was stopped.
+    if (!(await isConverted())) {
+      const second = await failureOf(select('earlier').then(restart))
+      throw second === undefined
+        ? fault('The earlier release runs again, with all data.', logHint)
+        : fault(`Going back to the earlier release has failed too: ${second}`, repair)
+    }
+    if ((await failureOf(restart())) === undefined) return
+  }
+  throw fault(
+    'The new release stays: it has converted the data, which the earlier release cannot open.',
+    `${repair} Restoring ${backup ?? 'a backup'} loses all later changes: see "Go back" in docs/installation.md.`,
+  )
+}

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { Fault } from '../../../base/fault.ts'
+import { shippedUnit, unitText } from '../edge/systemd-service.ts'
+import { awaitHealth, type Health } from './compare-health.ts'
+import { parseService } from './installed-service.ts'
+import { switchRelease } from './switch-release.ts'
+import { trialUnit } from './trial.ts'
+
+describe('the switch to a new release', () => {
+  // Each row has the numbers of the steps that fail, and the number of the step that converts the data.
+  const rows = [
+    ['succeeds', [], 2, 'new restart', /^$/],
+    ['goes back', [2], 9, 'new restart stop earlier restart', /earlier release runs again/],
+    ['goes back if a unit cannot be written', [1], 9, 'new stop earlier restart', /runs again/],
+    ['reports a failed way back', [2, 5], 9, 'new restart stop earlier restart', /failed too/],
+    ['stays with converted data', [2], 2, 'new restart', /stays.*old\.tar\.gz loses all later changes/],
+    ['stays with data that was converted during the stop', [2, 4], 3, 'new restart stop restart', /stays/],
+    ['stays if the edge cannot be stopped', [2, 3], 9, 'new restart stop', /stays/],
+  ] as const
+  for (const [title, failing, converting, expected, message] of rows)
+    test(title, async () => {
+      const steps: string[] = []
+      const take = async (step: string): Promise<void> => {
+        steps.push(step)
+        if (failing.some(number => number === steps.length)) throw new Error('failed')
+      }
+      const told = await switchRelease({
+        select: take,
+        restart: () => take('restart'),
+        stop: () => take('stop'),
+        isConverted: async () => steps.length >= converting,
+        backup: 'old.tar.gz',
+      }).catch(({ meaning, hint }: Fault) => `${meaning} ${hint}`)
+      assert.equal(steps.join(' '), expected)
+      assert.match(told ?? '', message)
+    })
+})
+
+test('an upgraded edge must be steadily as healthy as before', async () => {
+  const runs = { works: true, what: 'run' }
+  const good: Health = {
+    address: 'a',
+    serving: ['a'],
+    startedAt: 1,
+    sandbox: { functions: runs, stores: runs },
+  }
+  const sick = { ...good, serving: [], problems: [{ kind: 'disk', what: 'full', hint: '', isFailing: true }] }
+  const sandbox = { functions: { works: false, what: 'do not run' }, stores: runs }
+  const rows: [Health | undefined, (second: number) => Health | undefined, string | undefined][] = [
+    [good, second => (second < 100 ? undefined : good), undefined],
+    [sick, () => sick, undefined],
+    [good, () => sick, 'full'],
+    [good, second => (second % 10 === 0 ? sick : good), 'full'],
+    [good, () => ({ ...good, serving: ['b'] }), 'DNS does not name this edge'],
+    [good, () => ({ ...good, sandbox }), 'functions do not run'],
+    [good, second => ({ ...good, startedAt: second < 10 ? 2 : 3 }), 'the edge has crashed'],
+    [undefined, () => undefined, 'the edge does not answer'],
+  ]
+  for (const [before, statusAt, expected] of rows) {
+    let now = 0
+    const time = { now: () => now, pause: async (ms: number) => void (now += ms) }
+    assert.equal(await awaitHealth(before, async () => statusAt(now / 1000), time), expected)
+  }
+})
+
+test('the command of a unit is read as the set-up wrote it, and any other is refused', async () => {
+  const shipped = await shippedUnit('inxt-edge')
+  const service = {
+    program: ['/usr/bin/node', '/opt/a b/inxt.mjs'],
+    data: '/srv/5%% "$x"\\',
+    config: '/etc/e',
+  }
+  assert.deepEqual(parseService(unitText(shipped, service.program, service), ''), { ...service, dropIns: '' })
+  const refusal = { code: 'edge/not-upgraded' }
+  for (const unit of ['', shipped.replace(/^ExecStart=.*/m, '$& --set log.level=debug')])
+    assert.throws(() => parseService(unit, ''), refusal)
+  assert.throws(() => parseService(shipped, '[Service]\nExecStart=\n'), refusal)
+})
+
+test('a trial has the restrictions of the service, but not its data, network or hooks', async () => {
+  const shipped = await shippedUnit('inxt-edge')
+  const dropIns = `[Unit]\nOnFailure=hook\n[Service]\nMemoryMax=1G\nPrivateNetwork=no\n ExecStartPost=x \\\n a=hook\n`
+  const text = trialUnit(shipped, '/opt/inxt/new', parseService(shipped, dropIns), 'net:[1]')
+  const last = Object.fromEntries(text.split('\n').map(line => line.split('=')))
+  const keys = ['User', 'ProtectSystem', 'MemoryMax', 'PrivateNetwork', 'ReadOnlyPaths']
+  assert.equal(keys.map(key => last[key]).join(' '), 'inxt strict 1G yes /var/lib/inxt')
+  assert.doesNotMatch(text, /hook|StateDirectory|Restart=|WantedBy|inxt\/current/)
+})

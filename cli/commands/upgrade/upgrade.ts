@@ -1,0 +1,207 @@
+// `inxt edge upgrade`: installs a release beside the present one, tries it, makes a backup, and switches the service to
+// it. The Debian package runs this command too.
+
+import { existsSync } from 'node:fs'
+import { lstat, mkdir, realpath } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { edgeApi } from '../../../base/api/edge.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
+import { lockFolder } from '../../../base/io/folder-lock.ts'
+import { ignoreProxy } from '../../../base/io/https-proxy.ts'
+import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
+import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
+import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
+import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
+import { launcherIn } from './assemble-release.ts'
+import { awaitHealth } from './compare-health.ts'
+import {
+  changedFiles,
+  edgeUnit,
+  findService,
+  type InstalledService,
+  installFiles,
+} from './installed-service.ts'
+import {
+  addRelease,
+  executableOf,
+  type Release,
+  removeUnusedReleases,
+  setLink,
+  targetOf,
+} from './releases.ts'
+import { propertyOf, runProgram, systemctl } from './run-program.ts'
+import { switchRelease } from './switch-release.ts'
+import { tryRelease } from './trial.ts'
+
+interface UpgradeOptions {
+  backupFolder: string
+  skipBackup: boolean
+  skipTrial: boolean
+  json: boolean
+}
+
+const outcomes = {
+  absent: 'No edge is set up as a service on this machine.',
+  stopped: `The edge is stopped. Start it with \`sudo systemctl enable --now ${edgeUnit}\`.`,
+  unchanged: 'The edge runs it already.',
+  restarted: 'The edge runs it.',
+}
+
+interface Upgraded {
+  readonly service: keyof typeof outcomes
+  readonly backup?: string | undefined
+}
+
+const previousLink = join(dirname(releaseLink), 'previous')
+const commandLink = '/usr/local/bin/inxt'
+
+export async function edgeUpgrade(file: string, options: UpgradeOptions): Promise<void> {
+  if (process.platform !== 'linux' || process.getuid?.() !== 0)
+    throw new Fault('config/invalid', 'only root can upgrade a server', {
+      hint: 'Run the command with sudo.',
+    })
+  // The umask of the caller must not lock the service out.
+  process.umask(0o022)
+  const terminal = resultTerminal(options)
+  await using stack = new AsyncDisposableStack()
+  stack.defer(await lockFolder('/run/inxt-upgrade'))
+  try {
+    const service = await findService()
+    await mkdir(dirname(releaseLink), { recursive: true })
+    const home = await realpath(dirname(releaseLink))
+    terminal.line()
+    const release = await terminal.step('the release is unpacked', () => addRelease(file, home))
+    stack.defer(() => tidyUp(home, release).catch(({ message }: Error) => printWarning(message)))
+    let upgraded: Upgraded = { service: 'absent' }
+    if (service === undefined) await linkRelease(release.folder)
+    else upgraded = await upgradeService(release, service, options, terminal)
+    if (options.json) return printJson({ ...release, ...upgraded })
+    terminal.line(`\n  inxt ${release.version} is installed. ${outcomes[upgraded.service]}`)
+    if (upgraded.backup) terminal.line(`  The backup ${upgraded.backup} contains the keys of this edge.`)
+    terminal.line()
+  } catch (error) {
+    throw isSystemError(error) ? unwritten(error.path ?? releaseLink, error) : error
+  }
+}
+
+async function linkRelease(folder: string): Promise<void> {
+  const current = await targetOf(releaseLink)
+  if (current === folder) return
+  await setLink(previousLink, current)
+  await setLink(releaseLink, folder)
+}
+
+/** The command must be that of the service: the set-up of an earlier one would put its own program into the unit. */
+async function tidyUp(home: string, release: Release): Promise<void> {
+  if ((await targetOf(releaseLink)) === release.folder) {
+    await mkdir(dirname(commandLink), { recursive: true })
+    if ((await lstat(commandLink).catch(unlessMissing))?.isSymbolicLink() === false)
+      printWarning(`${commandLink} is not a link, so it stays. Let it run ${launcherIn(releaseLink)}`)
+    else await setLink(commandLink, launcherIn(releaseLink))
+  }
+  await removeUnusedReleases(home)
+}
+
+async function upgradeService(
+  release: Release,
+  service: InstalledService,
+  options: UpgradeOptions,
+  { step }: Terminal,
+): Promise<Upgraded> {
+  ignoreProxy()
+  const format = await formatOfFolder(service.data)
+  if (release.dataFormat < format)
+    throw new Fault(
+      'edge/not-upgraded',
+      `inxt ${release.version} cannot open the newer data in ${service.data}`,
+      {
+        hint: 'That release needs a backup from before the upgrade. See "Go back" in docs/installation.md.',
+      },
+    )
+  const own = ownEndpoint((await readSettingsFile(service.config)).settings)
+  const readStatus = () => callEdge(own, edgeApi.status).catch(withoutFault)
+  const before = await readStatus()
+  const [current, previous] = [await targetOf(releaseLink), await targetOf(previousLink)]
+  const files = await changedFiles(release.folder, service)
+  const isStopped = (await propertyOf(edgeUnit, 'ActiveState')) === 'inactive'
+  const isSelected = current === release.folder && Object.keys(files.after).length === 0
+  if (isSelected && isStopped) return { service: 'stopped' }
+  const running = await executableOf(await propertyOf(edgeUnit, 'MainPID'))
+  if (isSelected && before && running.startsWith(`${release.folder}/`)) return { service: 'unchanged' }
+
+  if (!options.skipTrial)
+    await step('it starts on a copy of the data', () =>
+      tryRelease(release.folder, service, own.httpPort, before),
+    )
+  // The last backup that an earlier release can restore must outlast the next upgrade.
+  const backup = options.skipBackup
+    ? undefined
+    : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
+  if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
+
+  const hostsApplications = (): boolean => succeeds('systemctl', 'is-active', 'inxt-hosting')
+  const hostedBefore = hostsApplications()
+  let hasStarted = false
+  const restart = async (): Promise<void> => {
+    await systemctl('reset-failed', edgeUnit, 'inxt-hosting').catch(withoutFault)
+    await systemctl('restart', edgeUnit)
+    hasStarted = true
+    const failure =
+      (await awaitHealth(before, readStatus)) ??
+      (hostedBefore && !hostsApplications() ? 'the service inxt-hosting does not run' : undefined)
+    if (failure === undefined) return
+    throw new Fault('edge/not-upgraded', failure, { meaning: 'The edge is not healthy.', hint: logHint })
+  }
+  const select = async (which: 'new' | 'earlier'): Promise<void> => {
+    if (which === 'new') return linkRelease(release.folder).then(() => installFiles(files.after))
+    await installFiles(files.before)
+    await setLink(releaseLink, current)
+    await setLink(previousLink, previous)
+  }
+  outliveTerminal()
+  await step(isStopped ? 'the service uses it' : 'the edge restarts and is healthy', () => {
+    if (isStopped) return select('new')
+    // An earlier attempt has switched already, so there is nothing to go back to.
+    if (isSelected) return restart()
+    return switchRelease({
+      select,
+      restart,
+      backup,
+      stop: async () => void (await systemctl('stop', edgeUnit)),
+      // An edge also starts if it cannot write the mark of the format.
+      isConverted: async () =>
+        release.dataFormat > format && (hasStarted || (await formatOfFolder(service.data)) > format),
+    })
+  })
+  return { service: isStopped ? 'stopped' : 'restarted', backup }
+}
+
+/** The installed program writes the backup, because it may be unable to restore that of a later release. */
+async function backUp(
+  file: string,
+  { program, data, config }: InstalledService,
+  release: Release,
+): Promise<void> {
+  await makeFolder(dirname(file), 0o700)
+  const words = program.every(existsSync) ? program : [launcherIn(release.folder)]
+  await runProgram([...words, 'edge', 'backup', file, '--data', data, '--config', config]).catch(
+    ({ message }: Fault) => {
+      throw new Fault('edge/not-upgraded', message, {
+        meaning: 'The edge and its data are unchanged.',
+        hint: 'Name another disk with --backup-folder. If you have a recent backup, add --skip-backup.',
+      })
+    },
+  )
+}
+
+/** A lost SSH connection must not leave a failed release in place. */
+function outliveTerminal(): void {
+  for (const signal of ['SIGHUP', 'SIGINT'])
+    process
+      .removeAllListeners(signal)
+      .on(signal, () => printWarning('the upgrade goes on until it has a result'))
+  for (const stream of [process.stdout, process.stderr])
+    stream.removeAllListeners('error').on('error', () => {})
+}
