@@ -29,6 +29,7 @@ const suites = [
   'test:applications',
   'frameworks',
   'platforms',
+  'test:installation',
   'fuzz',
   'chaos',
   'soak',

@@ -1,0 +1,113 @@
+// A Debian 13 with its own kernel, cgroup v2 and AppArmor, which QEMU emulates. Its only link ends in the network
+// namespace of the test, so apt installs from its cache.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { typedLine } from '../../base/io/shell.ts'
+import { type Ran, ran, until } from '../e2e/devnet.ts'
+import { onHost, runInSystem, shellVariables, timeoutMs } from './empty-system.ts'
+
+export const guestAddress = '198.51.100.2'
+const gateway = '198.51.100.1'
+const installed = 'linux-image-cloud-amd64 systemd-sysv udev dbus apparmor openssh-server iproute2 procps'
+/** Packages that the Debian package, the set-up and the test install later. */
+const cached =
+  'bubblewrap ca-certificates redis-tools podman runc catatonit nftables btrfs-progs e2fsprogs ufw firewalld'
+
+export interface Guest extends AsyncDisposable {
+  /** Runs a shell command as root in /srv. */
+  attempt(command: string): Promise<Ran>
+  /** Returns the output, and fails with the journal if the command does. */
+  run(command: string): Promise<string>
+  reboot(): Promise<void>
+}
+
+/** Makes an empty system bootable, and creates its link. */
+export async function prepareGuest(root: string): Promise<void> {
+  await onHost('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', `${root}.key`])
+  await runInSystem(
+    root,
+    `apt-get install ${installed}
+    for names in ${cached} '${cached}'; do apt-get install --download-only $names; done
+    systemctl enable systemd-networkd
+    systemctl mask apt-daily.timer apt-daily-upgrade.timer
+    rm /usr/sbin/policy-rc.d
+    mkdir -p ~/.ssh`,
+  )
+  const files = {
+    'etc/hostname': 'guest\n',
+    'etc/hosts': '127.0.0.1 localhost guest\n',
+    'etc/resolv.conf': `nameserver ${gateway}\n`,
+    'etc/systemd/network/en.network': `[Match]\nName=en*\n[Network]\nAddress=${guestAddress}/24\nGateway=${gateway}\n`,
+    'root/.ssh/authorized_keys': await readFile(`${root}.key.pub`),
+  }
+  for (const [path, content] of Object.entries(files)) await writeFile(join(root, path), content)
+  for (const line of ['tuntap add tap0 mode tap', `address add ${gateway}/24 dev tap0`, 'link set tap0 up'])
+    await onHost('ip', line.split(' '))
+}
+
+/** Each guest starts with a new disk. One runs at a time. */
+export async function bootGuest(root: string): Promise<Guest> {
+  const [disk, log] = [`${root}.img`, `${root}.log`]
+  await rm(disk, { force: true })
+  await onHost('mke2fs', ['-q', '-t', 'ext4', '-d', root, disk, '40G'])
+  const options = {
+    accel: 'tcg',
+    cpu: 'Nehalem',
+    smp: '2',
+    m: '3072',
+    display: 'none',
+    serial: `file:${log}`,
+    kernel: join(root, 'vmlinuz'),
+    initrd: join(root, 'initrd.img'),
+    append: 'root=/dev/vda rw console=ttyS0',
+    drive: `file=${disk},format=raw,if=virtio`,
+    nic: 'tap,ifname=tap0,script=no,downscript=no,model=virtio-net-pci',
+  }
+  const words = Object.entries(options).flatMap(([name, value]) => [`-${name}`, value])
+  const child = spawn('qemu-system-x86_64', words, { stdio: ['ignore', 'ignore', 'inherit'] })
+  await once(child, 'spawn')
+  const ended = once(child, 'exit')
+  const ssh = [
+    'BatchMode=yes',
+    'IdentityAgent=none',
+    'ConnectTimeout=60',
+    'ServerAliveInterval=30',
+    'LogLevel=ERROR',
+    'StrictHostKeyChecking=accept-new',
+    `UserKnownHostsFile=${root}.hosts`,
+    `IdentityFile=${root}.key`,
+  ].flatMap(option => ['-o', option])
+  const attempt: Guest['attempt'] = command => {
+    const line = typedLine(['env', '-i', ...shellVariables, 'sh', '-ec', `cd /srv; ${command}`])
+    return ran('ssh', ['-n', '-F', 'none', ...ssh, `root@${guestAddress}`, line], { timeoutMs })
+  }
+  let bootId = ''
+  const awaitBoot = async (): Promise<void> => {
+    bootId = await until('the guest has booted', 900_000, async () => {
+      const { code, stdout } = await attempt('cat /proc/sys/kernel/random/boot_id')
+      return code === 0 && stdout !== bootId ? stdout : undefined
+    }).catch(async error => {
+      child.kill('SIGKILL')
+      assert.fail(`${error}\n${(await readFile(log, 'utf8')).slice(-3000)}`)
+    })
+  }
+  await awaitBoot()
+  return {
+    attempt,
+    async run(command) {
+      const { code, stdout, stderr } = await attempt(command)
+      if (code === 0) return stdout.trim()
+      const journal = await attempt('journalctl -n 40 -o cat -u "inxt-*"')
+      assert.fail(`${command}\n${stdout}${stderr}\n${journal.stdout}`)
+    },
+    reboot: () => attempt('systemctl reboot').then(awaitBoot),
+    async [Symbol.asyncDispose]() {
+      child.kill('SIGKILL')
+      await ended
+    },
+  }
+}
