@@ -16,6 +16,7 @@ const suites = [
   'rights',
   'test:sign-in',
   'test:recipes',
+  'test:miniflare',
   'test:mission',
   'test:verdicts',
   'test:small-origin',
