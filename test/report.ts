@@ -27,8 +27,6 @@ interface TimedTest {
 export interface Totals {
   readonly isGood: boolean
   readonly failedFiles: readonly string[]
-  readonly passed: number
-  readonly skipped: number
 }
 
 export interface Report {
@@ -115,7 +113,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
       const { passed, failed, skipped } = counts
       write(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`)
       const isGood = failed === 0 && failures.files.size === 0 && passed > 0 && !(forbidsSkips && skipped > 0)
-      return { isGood, failedFiles: [...failures.files], passed, skipped }
+      return { isGood, failedFiles: [...failures.files] }
     },
   }
 }

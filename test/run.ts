@@ -7,9 +7,6 @@
 //   npm test -- unit | e2e             only those beside the sources, or only those of the running program
 //   npm run test:watch -- overlay      runs a file again when it or one of its imports changes
 //   npm run test:coverage -- overlay   line, branch and function coverage of the TypeScript sources
-//
-// A file that fails beside others is run once more alone: the result tells a fault from a busy machine. A few such
-// files do not fail the run, but are named at its end.
 
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -31,8 +28,6 @@ const testMs = 600_000
 const idleShareMin = 0.15
 const processesPerCoreMax = 3
 const runMs = 45 * 60_000
-/** Up to this many failed files are run a second time. A busy machine does not explain more. */
-const repeatedMax = 3
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -85,27 +80,22 @@ async function runGroups(): Promise<number> {
     useBuild()
   }
   const processes = [...processesOf(files, 'unit'), ...processesOf(files, 'e2e')]
-  const totals = await runProcesses(processes, availableParallelism(), signal)
+  const totals = await runProcesses(processes, signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
-  const isGood = totals.isGood || (processes.length > 1 && (await passesAlone(totals, signal)))
   if (signal.aborted) console.log(`The run was stopped after ${runMs / 60_000} minutes.`)
-  return isGood && !signal.aborted ? 0 : 1
+  return totals.isGood && !signal.aborted ? 0 : 1
 }
 
-/** With no cores to fill, the processes run one after the other. */
-async function runProcesses(
-  processes: readonly (readonly string[])[],
-  cores: number,
-  signal: AbortSignal,
-): Promise<Totals> {
+async function runProcesses(processes: readonly (readonly string[])[], signal: AbortSignal): Promise<Totals> {
   const report = createReport(
     text => process.stdout.write(text),
     file => relative(root, file),
   )
+  const cores = availableParallelism()
   const running = new Set<Promise<unknown>>()
   const hasRoom = async (): Promise<boolean> =>
-    running.size < Math.max(1, cores) ||
+    running.size < cores ||
     (running.size < processesPerCoreMax * cores && (await idleShare()) >= idleShareMin)
   for (const files of processes) {
     while (!(await hasRoom())) if (running.size >= processesPerCoreMax * cores) await Promise.race(running)
@@ -121,22 +111,6 @@ async function idleShare(): Promise<number> {
   const [idleBefore, startedAt] = [idleMs(), performance.now()]
   await delay(3000)
   return (idleMs() - idleBefore) / (performance.now() - startedAt)
-}
-
-/** Runs the few files that failed beside others again, one after the other. */
-async function passesAlone({ failedFiles, passed, skipped }: Totals, signal: AbortSignal): Promise<boolean> {
-  if (failedFiles.length === 0 || failedFiles.length > repeatedMax || signal.aborted) return false
-  console.log(`\nOnce more, without other tests beside them: ${failedFiles.join(', ')}`)
-  const alone = await runProcesses(
-    failedFiles.map(file => [file]),
-    0,
-    signal,
-  )
-  if (!alone.isGood || (process.env['CI'] === 'true' && skipped > 0)) return false
-  console.log(`
-These failed beside other tests and passed alone. Find out what they depend on: ${failedFiles.join(', ')}
-${passed} passed at first, ${alone.passed} when repeated, 0 failed twice`)
-  return true
 }
 
 async function runProcess(files: readonly string[], report: Report, signal: AbortSignal): Promise<void> {
