@@ -233,7 +233,7 @@ export function addEdge(program: Command): void {
     .option('--yes', 'go on without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
-  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.4.1-linux-x64.tar.gz')
+  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.5.1-linux-x64.tar.gz')
     .description('try a release, make a backup, switch the service to it, and go back if it is not healthy')
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
