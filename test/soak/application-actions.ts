@@ -10,7 +10,7 @@ const name = 'notes'
 const versionFact = `the version of ${name}`
 const notesAtOnce = 3
 /** During a fault, the machine of the application may be away, or be taking it over. */
-const machineTrouble = /machine|application|volume|runtime/
+const machineTrouble = ['app/failed', 'publish/timeout', 'net/unreachable'] as const
 
 export const firstApplicationActions = [
   'deploy the application',

@@ -1,8 +1,8 @@
 // Rule 3: every command ends. It succeeds, or names a fault that there was.
 
+import type { FaultCode } from '../../base/fault.ts'
 import type { Ran } from '../e2e/devnet.ts'
 import { type Result, Violation } from './model.ts'
-import type { Trouble } from './troubles.ts'
 
 export interface Outcome<T = unknown> {
   readonly result: Result
@@ -20,11 +20,11 @@ interface Printed {
 const refusals =
   /^(publish\/(too-few-copies|refused)|chain\/(reverted|disputed)|access\/denied|input\/|name\/|store\/full)/
 
-/** `causes` are the faults that may explain a failure. `ran` is undefined if the command's machine lost power. */
+/** `explained` has the codes that recent faults explain. `ran` is undefined if the command's machine lost power. */
 export function judgeCommand<T>(
   line: string,
   ran: Ran | undefined,
-  causes: readonly Pick<Trouble, 'cause'>[],
+  explained: readonly FaultCode[],
   report: (violation: Violation) => void,
 ): Outcome<T> {
   if (ran === undefined) return { result: 'unknown', json: {} as T, error: 'its machine lost power' }
@@ -33,9 +33,8 @@ export function judgeCommand<T>(
   if (ran.code === 0 || 'lost' in json) return { result: 'confirmed', json, error: '' }
   const { code = '', message, meaning, hint } = json.error ?? {}
   const error = json.error ? `${code}: ${message} | ${meaning} | ${hint}` : ran.stdout + ran.stderr
-  const said = json.error ? `${message} ${meaning}` : error
-  if (code === 'bug' || !causes.some(({ cause }) => cause.test(said))) {
-    const why = causes.length === 0 ? 'although nothing is wrong' : 'and names no true cause'
+  if (!explained.some(one => one === code)) {
+    const why = explained.length === 0 ? 'although nothing is wrong' : 'and names no true cause'
     report(new Violation(3, `\`${line}\` failed ${why}: ${error}`))
   }
   return { result: refusals.test(code) ? 'refused' : 'unknown', json, error }

@@ -29,7 +29,7 @@ export const damageFaults: Steps = {
     const server = soak.pick(soak.network.edges)!
     const isOnly = soak.network.edges.length === 1
     for (const change of ['change a secret', 'change a value', 'change a record']) await soak.act(change)
-    const end = soak.troubles.begin({ cause: new RegExp(`damaged|${absence.source}`), hosts: [server] })
+    const end = soak.troubles.begin({ codes: [...absence, 'state/broken'], hosts: [server] })
     await server.stopEdge('SIGTERM')
     if (isOnly) await backUp(soak, server)
     const data = join(server.mountPoint, 'inxt')

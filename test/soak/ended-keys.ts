@@ -4,7 +4,7 @@
 // while it can reach no edge that knows of the end. Changes have no excuse (team-actions.ts).
 
 import { publisherApi } from '../../base/api/publisher.ts'
-import { isFault } from '../../base/fault.ts'
+import { type Fault, isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { signText } from '../../registry-contract/signed/signed-text.ts'
@@ -27,20 +27,20 @@ const reunionMs = 15_000
 const pauseMs = 500
 const watchedMax = 4
 
-/** Returns `accepted`, or why the edge did not answer. */
-export function probe(edge: Host, { privateKey, site }: Credential): Promise<string> {
+/** Returns `accepted`, or the edge's error. */
+export function probe(edge: Host, { privateKey, site }: Credential): Promise<'accepted' | Fault> {
   const terms = { name: site, root: statisticsRoot, untilAt: Date.now() + 600_000 }
   const authorization = encodeGrant({ ...terms, signature: signText(privateKey, grantText(terms)) })
   const call = { params: { name: site }, query: {}, authorization }
   return callEdge({ address: edge.address, httpPort: 80 }, publisherApi.usage, call).then(
-    () => 'accepted',
-    error => (isFault(error) ? error.message : Promise.reject(error)),
+    () => 'accepted' as const,
+    error => (isFault(error) ? error : Promise.reject(error)),
   )
 }
 
 interface Ended extends Credential {
   readonly at: number
-  /** These edges have named the end in a refusal, last at this time. A later rollback may undo that. */
+  /** These edges have denied the key, last at this time. A later rollback may undo that. */
   readonly knownTo: Map<Host, number>
 }
 
@@ -81,7 +81,8 @@ export class EndedKeys {
   async #ask(edge: Host, ended: Ended): Promise<void> {
     const [startedAt, troubles] = [performance.now(), this.#troubles]
     const answer = await probe(edge, ended)
-    if (/revoked|removed/.test(answer) && !/cannot tell/.test(answer)) {
+    // An edge with a wrong clock denies every key.
+    if (isFault(answer, 'access/denied') && troubles.hasSpared(edge, startedAt)) {
       ended.knownTo.set(edge, startedAt)
       this.counts.refused++
     }

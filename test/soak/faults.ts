@@ -2,6 +2,7 @@
 //
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 
+import type { FaultCode } from '../../base/fault.ts'
 import { backUp, setStates } from './actions.ts'
 import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
@@ -11,8 +12,16 @@ import { alone, away, forServer, suffer } from './suffer.ts'
 import { absence } from './troubles.ts'
 
 const dayMs = 86_400_000
-const wrongClock = new RegExp(`clock|${absence.source}`)
-const fullDisk = /disk|space/
+/** Signed requests seem outdated, or an edge withdraws. */
+const wrongClock: readonly FaultCode[] = [
+  ...absence,
+  'access/denied',
+  'input/invalid',
+  'publish/refused',
+  'secret/refused',
+]
+/** An edge that stores nothing also confirms nothing. */
+const fullDisk: readonly FaultCode[] = [...absence, 'store/full', 'state/unwritten']
 
 export const faults: Steps = {
   ...damageFaults,
@@ -48,7 +57,7 @@ export const faults: Steps = {
     suffer(
       soak,
       `the disk of ${server} is full`,
-      { cause: fullDisk, hosts: [server], isServing: true },
+      { codes: fullDisk, hosts: [server], isServing: true },
       async () => {
         const free = await fillDisk(() => server.mountPoint)
         return async () => {
@@ -75,13 +84,13 @@ export const faults: Steps = {
   'wrong clock': forServer(2, (soak, server) => {
     const days = soak.pick([100, -100, 1 / 24])!
     const what = `the clock of ${server} is wrong by ${24 * days} hours`
-    return suffer(soak, what, { cause: wrongClock, hosts: [server] }, () => shiftClocks([server], days))
+    return suffer(soak, what, { codes: wrongClock, hosts: [server] }, () => shiftClocks([server], days))
   }),
   'all clocks wrong': alone(2, async soak => {
     const { edges, laptop } = soak.network
     const site = soak.pick(soak.team.sitesOf('app'))
     if (site === undefined) return impossible
-    await suffer(soak, 'all clocks are 100 days ahead', { cause: wrongClock, hosts: edges }, async () => {
+    await suffer(soak, 'all clocks are 100 days ahead', { codes: wrongClock, hosts: edges }, async () => {
       const end = await shiftClocks([...edges, laptop], 100)
       return async () => {
         await setStates(soak, site)
@@ -101,7 +110,7 @@ export const faults: Steps = {
       return suffer(
         soak,
         'the authority is away',
-        { cause: /authority|certificate/, hosts: [] },
+        { codes: ['certificate/refused'], hosts: [] },
         async () => {
           const resume = soak.network.world.suspendAuthority()
           return async () => resume()

@@ -16,7 +16,7 @@ export const serverEvents: Steps = {
   'take-over': alone(1, async soak => {
     const server = soak.pick(soak.network.edges.filter(edge => edge !== soak.network.sequencer))
     if (server === undefined) return impossible
-    const end = soak.troubles.begin({ cause: absence, hosts: [], isServing: true })
+    const end = soak.troubles.begin({ codes: absence, hosts: [], isServing: true })
     await soak.amid(
       () => soak.act('publish', 'roll back'),
       () => takeOver(soak, server),
@@ -103,7 +103,7 @@ export const serverEvents: Steps = {
     const invitation = await inviteServer(soak, other)
     const end = await loseServer(soak, server, 'is reinstalled')
     await server.install()
-    const { result } = await soak.on(server, createWords(network), /exists already|already/)
+    const { result } = await soak.on(server, createWords(network), ['input/invalid'])
     if (result === 'confirmed') throw new Violation(3, `${server} has founded a rival network`)
     await soak.insist(() => soak.on(server, `edge join ${invitation} --yes ${network.setUpOptions}`))
     soak.backups.clear()

@@ -29,7 +29,7 @@ export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
   const { network } = soak
   const server = network.spares.shift()!
   soak.log(`${server} joins`)
-  const end = soak.troubles.begin({ cause: absence, hosts: [server] })
+  const end = soak.troubles.begin({ codes: absence, hosts: [server] })
   await server.install()
   const invitation = await inviteServer(soak, network.sequencer)
   const join = () => soak.on(server, `edge join ${invitation} ${network.setUpOptions}`)

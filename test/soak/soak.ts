@@ -1,5 +1,6 @@
 // What actions and faults use: the network, the team, the dice, and commands whose results are judged.
 
+import type { FaultCode } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random, sample } from '../../base/random.ts'
 import { until } from '../e2e/devnet.ts'
@@ -109,7 +110,7 @@ export class Soak {
   }
 
   /** Runs a line of the shell that prints JSON. `expected` excuses a failure without a fault. */
-  async shell<T>(host: Host, line: string, expected?: RegExp): Promise<Outcome<T>> {
+  async shell<T>(host: Host, line: string, expected?: readonly FaultCode[]): Promise<Outcome<T>> {
     const [startedAt, { boots }] = [performance.now(), host]
     const shown = line
       .replace(
@@ -121,8 +122,8 @@ export class Soak {
       if (host.isOn && host.boots === boots) throw new Violation(3, `\`${shown}\` did not end: ${message}`)
       return undefined
     })
-    const causes = [...this.troubles.recent, ...(expected ? [{ cause: expected }] : [])]
-    const outcome = judgeCommand<T>(shown, ran, causes, this.#setup.report)
+    const explained = [...this.troubles.recent.flatMap(({ codes }) => codes), ...(expected ?? [])]
+    const outcome = judgeCommand<T>(shown, ran, explained, this.#setup.report)
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1)
     this.log(
       `  ${host}: ${shown} → ${outcome.result} in ${seconds} s ${outcome.error.replaceAll('\n', ' ')}`.trimEnd(),
@@ -143,7 +144,7 @@ export class Soak {
   }
 
   /** Runs a command as root on a server. */
-  on<T>(server: Host, words: string, expected?: RegExp): Promise<Outcome<T>> {
+  on<T>(server: Host, words: string, expected?: readonly FaultCode[]): Promise<Outcome<T>> {
     return this.shell(server, `inxt ${words} --json`, expected)
   }
 
@@ -257,5 +258,5 @@ export class Soak {
 interface CommandOptions {
   /** This word is the standard input. */
   readonly input?: string
-  readonly expected?: RegExp
+  readonly expected?: readonly FaultCode[]
 }

@@ -8,7 +8,7 @@ import { absence, type Trouble } from './troubles.ts'
 /** Somebody runs `doctor` during this share of the faults. */
 const doctorShare = 0.4
 
-export const away = (...hosts: Host[]): Trouble => ({ cause: absence, hosts })
+export const away = (...hosts: Host[]): Trouble => ({ codes: absence, hosts })
 
 export function forServer(
   weight: number,

@@ -96,10 +96,8 @@ export const teamActions: Steps = {
         ...(domain === undefined ? [] : [`dns set ${domain.name} a TXT refused`]),
       ])!
       // The profile of a removed member may name only servers that have left.
-      const gone = actor.state === 'ended' && soak.network.leftCount > 0 ? `|${absence.source}` : ''
-      const expected = new RegExp(
-        `removed|revoked|viewer|no right|not for|not an administrator|for programs${gone}`,
-      )
+      const gone = actor.state === 'ended' && soak.network.leftCount > 0 ? absence : []
+      const expected = ['access/denied', ...gone] as const
       const { result } = await soak.as(actor, words, { input: 'refused', expected })
       if (result === 'confirmed')
         throw new Violation(6, `${actor.name} lacks the right, but could run \`${words}\``)

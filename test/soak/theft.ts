@@ -17,6 +17,7 @@ import { addServer, forget, takeOver, updateDelegations } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away } from './suffer.ts'
 import { hostOf, type Site } from './team.ts'
+import { absence } from './troubles.ts'
 
 export const theftEvents: Steps = {
   'a server is stolen': alone(3, async soak => {
@@ -57,7 +58,11 @@ async function removeOthers(soak: Soak, stolen: Host): Promise<void> {
   const addresses = soak.network.edges.map(({ address }) => address)
   await soak.insist(() => soak.on(stolen, `network take-over --without ${addresses}`))
   for (const address of addresses)
-    await soak.on(stolen, `network remove ${address} --yes --discard-copies`, /./)
+    await soak.on(stolen, `network remove ${address} --yes --discard-copies`, [
+      ...absence,
+      'input/invalid',
+      'chain/reverted',
+    ])
 }
 
 async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise<void> {
@@ -66,7 +71,7 @@ async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise
   const secret = team.state(site, 'secret', 'A')
   const set = async (actor: (typeof actors)[number]) => {
     const input = soak.unique('secret')
-    const options = { input, expected: /disagree/ }
+    const options = { input, expected: ['chain/disputed'] as const }
     const outcome = await secret.change(input, () =>
       soak.as(actor, `secret set A ${site.name} --yes`, options),
     )

@@ -1,11 +1,12 @@
 // The faults that are in force, and those that have ended since the network was last healthy. They are the only
 // excuses for a failed command or reader.
 
+import type { FaultCode } from '../../base/fault.ts'
 import type { Host } from './host.ts'
 
 export interface Trouble {
-  /** A command that fails because of the fault says this. */
-  readonly cause: RegExp
+  /** Error codes that the fault explains. */
+  readonly codes: readonly FaultCode[]
   /** No other fault strikes these servers meanwhile. */
   readonly hosts: readonly Host[]
   /** These servers must still serve readers. */
@@ -14,14 +15,16 @@ export interface Trouble {
   readonly isCutOff?: boolean
 }
 
-/** A command that fails because an edge is away, or has not caught up, says one of these. */
-export const absence = new RegExp(
-  [
-    '(does|do|did) not answer|no answer|(No edge|none of) .*answer|cannot be reached|unreachable|are away',
-    'ECONNREFUSED|the leader of the store has changed|has not fetched the rules',
-    'only \\d+ of \\d+ edges|changes wait|has restarted|reaches no majority|is cut off from|has not caught up',
-  ].join('|'),
-)
+/** Codes of a command that fails because an edge is down, or has not caught up. */
+export const absence: readonly FaultCode[] = [
+  'net/unreachable',
+  'chain/unreachable',
+  'content/missing',
+  'publish/timeout',
+  'publish/too-few-copies',
+  'dns/too-few-copies',
+  'rule/unconfirmed',
+]
 
 export class Troubles {
   readonly #active = new Set<Trouble>()
