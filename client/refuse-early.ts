@@ -11,6 +11,6 @@ export async function refuseEarly(request: SignedRequest, action: Action, label:
     const rights = await readRights(chain, label)
     if (!rights.isFree) return await requireRight(chain, address, action, label)
     const refusal = publishingRefusal(rights, address)
-    if (refusal !== undefined) throw deniedByTeam(refusal)
+    if (refusal !== undefined) throw deniedByTeam(refusal, rights.roster, address)
   })
 }

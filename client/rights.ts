@@ -74,7 +74,7 @@ export async function requireRight(
   const scopes = account.toLowerCase() === delegate ? await scopesOf(chain, label, delegate) : []
   const refusal = rights.refusal(account, action, scopes)
   if (refusal === undefined) return
-  if (rights.roster !== undefined) throw deniedByTeam(refusal)
+  if (rights.roster !== undefined) throw deniedByTeam(refusal, rights.roster, account)
   if (action === 'values' || action === 'purge') {
     const hint = `Use the wallet of the owner, or a deploy key with the scope "${action}".`
     throw new Fault('access/denied', refusal, { meaning: 'Nothing was changed.', hint })
@@ -83,11 +83,11 @@ export async function requireRight(
   throw new Fault('name/taken', refusal, { meaning, hint: 'Use the wallet of the owner.' })
 }
 
-export function deniedByTeam(refusal: string): Fault {
+export function deniedByTeam(refusal: string, roster?: Roster, account = ''): Fault {
   return new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
     hint:
-      hintForEnded(refusal) ??
+      hintForEnded(roster, account.toLowerCase(), Date.now()) ??
       'An administrator gives rights to a site with `inxt network role` (on an open network: `inxt team role`), ' +
         'and `inxt key new` makes keys.',
   })

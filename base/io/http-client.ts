@@ -52,6 +52,9 @@ export interface HttpRequestOptions {
   readonly onChunk?: (chunk: Buffer) => void
 }
 
+/** The request exceeded `totalMs`. */
+export class DeadlineError extends Error {}
+
 export interface HttpResponse {
   readonly status: number
   /** Names are in lower case, and Node.js has joined repeated fields. */
@@ -189,7 +192,9 @@ function responseTo(request: ClientRequest, options: HttpRequestOptions): Promis
     const timers: Partial<Record<'total' | 'next', NodeJS.Timeout>> = {}
     const limit = (timer: 'total' | 'next', ms: number | undefined, missing: string): void => {
       clearTimeout(timers[timer])
-      if (ms !== undefined) timers[timer] = setTimeout(() => fail(new Error(`no ${missing} in ${ms} ms`)), ms)
+      const Timeout = timer === 'total' ? DeadlineError : Error
+      if (ms !== undefined)
+        timers[timer] = setTimeout(() => fail(new Timeout(`no ${missing} in ${ms} ms`)), ms)
     }
     const settle = (action: () => void): void => {
       clearTimeout(timers.total)

@@ -8,6 +8,7 @@
 
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { protocolPhrases } from '../api/protocol-phrases.ts'
 import { createHostResolver } from './host-addresses.ts'
 
 export interface Guard {
@@ -16,11 +17,9 @@ export interface Guard {
   permits(address: string): boolean
 }
 
-export const notPublic = 'it has no public address, or that of an edge'
-
 export class NotPublic extends Error {
   constructor() {
-    super(notPublic)
+    super(protocolPhrases.privateAddress)
   }
 }
 

@@ -61,7 +61,8 @@ export async function findEntranceSites(
         },
       )
     const refusal = root === undefined ? publishingRefusal(rights, account) : undefined
-    if (refusal !== undefined) throw deniedByTeam(`${key} needs the name ${site}: ${refusal}`)
+    if (refusal !== undefined)
+      throw deniedByTeam(`${key} needs the name ${site}: ${refusal}`, rights.roster, account)
     sites.push({ ...entrance, site, files: root === undefined ? siteFilesOf(target) : undefined })
   }
   return sites

@@ -22,6 +22,7 @@ export function checkSignatures(
   ds: readonly Uint8Array[],
   messages: readonly Message[],
   nowS: number,
+  recordsHint = '',
 ): CheckResult {
   const apex = parseName(zone)
   const isOwn = (set: Rrset): boolean => foldCase(set.name) === apex || signerOf(set) === apex
@@ -34,7 +35,11 @@ export function checkSignatures(
       keys.length === 0
         ? 'The zone is not signed. Sign it, or remove the DS record at the registrar.'
         : 'Give the registrar the DS record of the present key.'
-    return readersFail(name, `no key of ${zone} matches the DS record of its parent`, hint)
+    return readersFail(
+      name,
+      `no key of ${zone} matches the DS record of its parent`,
+      `${hint} ${recordsHint}`.trim(),
+    )
   }
   const parsed = (octets: Uint8Array[]) => octets.flatMap(key => readDnskey(apex, key) ?? [])
   // Resolvers treat a zone with an unknown algorithm as unsigned (RFC 4035 §5.2).

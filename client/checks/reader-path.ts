@@ -202,14 +202,10 @@ export class ReaderPath {
     const ds = (parent?.kind === 'delegated' && parent.ds) || []
     const hosts = targets.map(({ host }) => host)
     const [answers, above] = await Promise.all([
-      path.ask(zone, hosts, servers, ds, edges),
+      path.ask(zone, hosts, servers, ds, edges, recordsHint),
       parent && path.caaAbove(zone),
     ])
-    const withRecords = (result: CheckResult): CheckResult =>
-      recordsHint && /parent zone|registrar/.test(result.hint)
-        ? { ...result, hint: `${result.hint} ${recordsHint}` }
-        : result
-    this.#zones.push(...[...answers.servers, ...answers.dnssec].map(withRecords))
+    this.#zones.push(...answers.servers, ...answers.dnssec)
     this.#reachesDns ||= answers.isServed
     const visits = (await Promise.all(targets.map(target => this.#visit(target, answers)))).flat()
     this.#visits.push(...visits)
@@ -227,7 +223,8 @@ export class ReaderPath {
       ({ isChosen, reason, share = 1 }) =>
         isChosen || namedElsewhere.includes(reason) || (share > 0 && share < 1),
     )
-    const isRefused = willing.length === 0 && candidates.some(({ reason }) => reason.startsWith('refused'))
+    const isRefused =
+      willing.length === 0 && candidates.some(({ reason }) => reason === 'refused by its operator')
     if (isRefused && !needsPage) return []
     const answers = zone.hosts.get(host)!
     const named = answers.flatMap(({ addresses }) => addresses)

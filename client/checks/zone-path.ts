@@ -121,6 +121,7 @@ export class ZonePath implements Disposable {
     servers: readonly NameServerAddress[],
     ds: readonly Uint8Array[],
     edges: readonly NetworkEdge[],
+    recordsHint = '',
   ): Promise<ZoneAnswers> {
     const asked = await Promise.all(
       servers.map(server => this.#askServer(zone, hosts, server, ds.length > 0)),
@@ -131,7 +132,7 @@ export class ZonePath implements Disposable {
       const edge = edges.find(({ address }) => address === one.address)
       const hint =
         edge === undefined
-          ? 'If that is the old address of a server, correct the records of the parent zone.'
+          ? `If that is the old address of a server, correct the records of the parent zone. ${recordsHint}`.trim()
           : one.isSilent
             ? startHint(one.address, edge.pid !== 0)
             : doctorHint(one.address)
@@ -140,11 +141,13 @@ export class ZonePath implements Disposable {
     const none = readersFail(
       'name servers',
       `no name server answers for ${zone}`,
-      faults[0]?.hint ?? 'Add the addresses of its name servers to the parent zone.',
+      faults[0]?.hint ?? `Add the addresses of its name servers to the parent zone. ${recordsHint}`.trim(),
     )
     const nowS = Date.now() / 1000
     const signed =
-      ds.length === 0 ? [] : good.map(({ messages }) => checkSignatures(zone, ds, messages, nowS))
+      ds.length === 0
+        ? []
+        : good.map(({ messages }) => checkSignatures(zone, ds, messages, nowS, recordsHint))
     const hasValid = signed.some(({ state }) => state !== 'failed')
     return {
       isServed: good.length > 0,

@@ -122,7 +122,10 @@ export function readExport(
     return { record, comment: commentOf(lines.get(file)?.[line - 1] ?? '') }
   })
   const { warnings } = checkZone({ ...master, isWhole: false }, apex)
-  const notes = [...master.notes, ...warnings.filter(({ message }) => !/repeated|TTLs of/.test(message))]
+  const notes = [
+    ...master.notes,
+    ...warnings.filter(({ code }) => code !== 'duplicate' && code !== 'mixed-ttls'),
+  ]
   const hasNotice = cloudflareNotice.test(decodeZoneText(text))
   const imported = new Import(
     apex,

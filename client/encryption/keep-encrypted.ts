@@ -72,7 +72,8 @@ export async function keepEncrypted(
   // The edges of a team hide protected versions from a removed member or a revoked key.
   const refusal =
     rights.roster && publisher !== undefined ? rights.refusal(publisher, 'publish-previews') : undefined
-  if (wasEncrypted === undefined && refusal !== undefined) throw deniedByTeam(refusal)
+  if (wasEncrypted === undefined && refusal !== undefined)
+    throw deniedByTeam(refusal, rights.roster, publisher)
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
   if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return

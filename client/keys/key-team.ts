@@ -64,7 +64,7 @@ async function findOpenKeyTeam(
     labels: async () => (await namesHeldBy(chain, address)).map(({ label }) => label),
     callFor(change, privateKey) {
       const refusal = changeRefusal(team, address, wallet.address, change, Date.now())
-      if (refusal !== undefined) throw deniedByTeam(refusal)
+      if (refusal !== undefined) throw deniedByTeam(refusal, team.rosterOf(address), wallet.address)
       const consent = privateKey && signText(privateKey, consentText(address))
       return teamChangeCall(chain.addresses, address, { ...change, consent })
     },

@@ -118,7 +118,7 @@ export async function ownName(
   const { isFree, roster } = rights
   const { owner, expiresAt, contenthash } = rights.record
   const refusal = publishingRefusal(rights, wallet.address, action)
-  if (refusal !== undefined && roster !== undefined) throw deniedByTeam(refusal)
+  if (refusal !== undefined && roster !== undefined) throw deniedByTeam(refusal, roster, wallet.address)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const signer = isPrivate ? 'key' : 'wallet'
   if (refusal !== undefined)

@@ -1,9 +1,9 @@
 // Requests a page of a site from one edge, as a visitor would.
 
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import { notPublic } from '../../base/io/public-address.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface StartPage {
@@ -66,11 +66,12 @@ export async function requestStartPage(
 /** Returns the remedy if the page says that the edge has refused the address, port or certificate of an origin. */
 export function originHint({ status, about }: StartPage): string | undefined {
   if (status !== 502) return undefined
-  if (about.includes(notPublic))
+  if (about.includes(protocolPhrases.privateAddress))
     return 'For a private address, the operator adds its network to origin.privateNetworks on each edge.'
-  if (about.includes('its port is not allowed'))
+  if (about.includes(protocolPhrases.forbiddenPort))
     return 'The operator can add the port to origin.ports on each edge.'
-  if (/origin server failed: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
+  // OpenSSL's words.
+  if (/: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
     return (
       'The origin must send its whole chain. For a private authority, set `ca` in _proxy.json, ' +
       'or set the site up anew, without its rules: `inxt proxy NAME ORIGIN --ca FILE --replace`.'

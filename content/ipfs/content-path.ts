@@ -134,3 +134,12 @@ function malformed(what: string): Fault {
     hint: 'Write ipfs://CID, or ipns:// with an IPNS key, an ENS name or a domain that has a DNSLink record.',
   })
 }
+
+export class MissingDnslinkFault extends Fault {
+  readonly domain: string
+
+  constructor(domain: string, options: { readonly hint: string }) {
+    super('content/missing', `_dnslink.${domain} has no DNSLink record`, options)
+    this.domain = domain
+  }
+}

@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { isIP } from 'node:net'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
@@ -41,7 +42,6 @@ export interface PublicDnsOptions {
 type Lookup = Pick<DelegationLookup, 'findRecords' | 'close'>
 type Resolve = (name: string, type: number) => Promise<Resolved | undefined>
 
-const notLeadingHere = 'DNS does not lead to the edges'
 const isOnInternet = allowedServers([])
 
 export class PublicDns {
@@ -93,7 +93,7 @@ export class PublicDns {
     const refusal =
       isElsewhere && !hasAlias ? undefined : await refusalByCaa(host, caaRecords, hasAlias, names)
     // The records and the method change with the name servers, so such a refusal is a wait for DNS too.
-    const waiting = isElsewhere && (!hasAlias || refusal) && `${notLeadingHere} for ${host} yet`
+    const waiting = isElsewhere && (!hasAlias || refusal) && `${protocolPhrases.awaitsDns} for ${host} yet`
     const obstacle = [waiting, refusal].filter(Boolean).join(', and ')
     if (obstacle === '') return undefined
     const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
@@ -136,7 +136,7 @@ async function refusalByCaa(
 }
 
 /** `reason` may come from the edge that orders. */
-export const waitsForDns = (reason: string): boolean => reason.includes(notLeadingHere)
+export const waitsForDns = (reason: string): boolean => reason.includes(protocolPhrases.awaitsDns)
 
 export function hasImproved(before: HostInDns | undefined, now: HostInDns | undefined): boolean {
   if (before === undefined || now === undefined) return false

@@ -9,7 +9,7 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { formatCid } from '../../content/dag/cid.ts'
-import { type ContentPath, parseContentPath } from '../../content/ipfs/content-path.ts'
+import { type ContentPath, MissingDnslinkFault, parseContentPath } from '../../content/ipfs/content-path.ts'
 import type { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
 import type { EnsRecord } from '../../registry-contract/ens/io/ens.ts'
 import { contentOf } from '../ens/open-ens.ts'
@@ -112,7 +112,7 @@ export class GatewayNames {
       const isEmpty = record !== undefined && record.contenthash === undefined
       const isInvalid = fault.code === 'name/invalid' || (start === undefined && !name.endsWith('.eth'))
       // A missing IPNS record is not among these: its sources may only be down.
-      const isAbsent = isEmpty || isInvalid || fault.message.startsWith(`_dnslink.${name} `)
+      const isAbsent = isEmpty || isInvalid || (fault instanceof MissingDnslinkFault && fault.domain === name)
       const isReplaced = record !== undefined && `${record.contenthash}` !== `${stale?.record?.contenthash}`
       if (!isAbsent) onFault(name, fault)
       const site = isAbsent || isReplaced ? undefined : stale

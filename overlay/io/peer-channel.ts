@@ -11,6 +11,7 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { assert, Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
@@ -193,7 +194,8 @@ export class PeerChannel {
     try {
       const [name = '', ...subject] = (fromUtf8(opening.payload) ?? '').split(' ')
       const service = this.#services.get(name)
-      if (service === undefined) throw new Fault('net/unreachable', `this edge has no service "${name}"`)
+      if (service === undefined)
+        throw new Fault('net/unreachable', `${protocolPhrases.unknownService} "${name}"`)
       if (!service.isPublic) await this.verify(from.peer)
       const take = service.accept(from, subject.join(' '))
       writeMessage(stream, 0, new Uint8Array())
@@ -214,10 +216,9 @@ export class PeerChannel {
   }
 }
 
-/** Released edges tell an unknown service only by these words. */
 function refusalIn(reply: ChannelMessage, host: string): Fault {
   const fault = faultIn(reply, host)
-  const isUnknown = fault.message.startsWith(`${host}: this edge has no service "`)
+  const isUnknown = fault.message.startsWith(`${host}: ${protocolPhrases.unknownService} "`)
   return isUnknown ? new UnknownServiceFault(fault.code, fault.message) : fault
 }
 

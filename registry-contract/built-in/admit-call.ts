@@ -39,10 +39,7 @@ const roleHint =
   'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.'
 
 function denied(what: string, { hint = roleHint } = {}): Fault {
-  return new Fault('access/denied', what, {
-    meaning: 'Nothing was changed.',
-    hint: hintForEnded(what) ?? hint,
-  })
+  return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
 }
 
 function admitChange({ team, sequencer, now }: Admission, { from, data }: MessageCall): string {
@@ -57,7 +54,11 @@ function admitChange({ team, sequencer, now }: Admission, { from, data }: Messag
   }
   const refusal = changeRefusal(team, from, from, change, now)
   if (refusal === undefined) return from
-  throw denied(refusal, { hint: '`inxt network members` lists the roles, and `inxt key list` the keys.' })
+  throw denied(refusal, {
+    hint:
+      hintForEnded(team.rosterOf(), from, now) ??
+      '`inxt network members` lists the roles, and `inxt key list` the keys.',
+  })
 }
 
 class Request {
@@ -78,8 +79,10 @@ class Request {
   }
 
   require(action: Action, target: Target): void {
-    const refusal = refusalOf(this.admission.team, this.call.from, action, target, this.admission.now)
-    if (refusal !== undefined) throw denied(refusal)
+    const { team, now } = this.admission
+    const refusal = refusalOf(team, this.call.from, action, target, now)
+    if (refusal !== undefined)
+      throw denied(refusal, { hint: hintForEnded(team.rosterOf(), this.call.from, now) ?? roleHint })
   }
 
   site(node: string): { readonly label: string; readonly owner: string } {

@@ -8,7 +8,7 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { createHttpClient, retryAfterMs } from '../../base/io/http-client.ts'
+import { createHttpClient, DeadlineError, retryAfterMs } from '../../base/io/http-client.ts'
 import { hostWithoutKey, withoutKeys } from '../../base/text/endpoint-url.ts'
 import { isEdgeUrls } from '../built-in/edge-urls.ts'
 import { EdgeRpc } from '../built-in/io/edge-rpc.ts'
@@ -77,7 +77,7 @@ function keyHider(url: string): (text: string) => string {
 /** Whether the endpoint was too slow, and not away. */
 export function isTimeout(error: unknown): boolean {
   if (!isFault(error, 'chain/unreachable')) return false
-  return error.cause instanceof Error && /^no complete response/.test(error.cause.message)
+  return error.cause instanceof DeadlineError
 }
 
 /** The wallet finds out itself whether a transaction arrived. Other namespaces control a development chain. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault, isFault } from '../../base/fault.ts'
+import { DeadlineError } from '../../base/io/http-client.ts'
 import type { RpcAnswer } from './json-rpc.ts'
 import { createLogReader } from './log-reader.ts'
 
@@ -28,7 +29,7 @@ function endpoint(limit: (blocks: number, logs: number) => string | undefined) {
     const message = limit(to - from + 1, blocks.length)
     if (message === undefined) return { result: blocks.map(logAt) }
     if (message === 'timeout') {
-      const cause = new Error('no complete response in 5000 ms')
+      const cause = new DeadlineError('no complete response in 5000 ms')
       throw new Fault('chain/unreachable', 'too slow', { cause })
     }
     return { refusal: { code: -32000, message, data: '0x' } }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hintForEnded, refusalOf } from './rights.ts'
+import { hintForEnded } from './rights.ts'
 import { Roster } from './roster.ts'
 
 test('a removed member needs an invitation, and a key that has ended needs a successor', () => {
@@ -15,8 +15,7 @@ test('a removed member needs an invitation, and a key that has ended needs a suc
   addKey('orphan', 'ben')
   roster.apply({ kind: 'changed', block: 3, by: 'ada', change: { kind: 'revoked', account: 'revoked' } })
   roster.apply({ kind: 'removed', block: 3, account: 'ben' })
-  const team = { isRemoved: () => false, rosterOf: () => roster }
-  const hintOf = (key: string) => hintForEnded(refusalOf(team, key, 'publish', { owner: 'ada' }, 2)!)
+  const hintOf = (key: string) => hintForEnded(roster, key, 2)
   assert.match(hintOf('ben')!, /new invitation/)
   for (const key of ['expired', 'revoked', 'orphan']) assert.match(hintOf(key)!, /inxt key new/)
   assert.deepEqual([hintOf('ada'), hintOf('valid')], [undefined, undefined])

@@ -82,13 +82,15 @@ export function refusalOf(
   return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
 }
 
-/** Returns what to do if a result of `refusalOf` says that the member or the key has ended. No role helps then. */
-export function hintForEnded(refusal: string): string | undefined {
-  if (/^the (deploy )?key .* (was revoked|was removed|expired on [-\d]+)$/.test(refusal))
-    return 'A member makes a new key with `inxt key new`.'
-  return refusal.endsWith(' was removed from the team')
-    ? 'Ask an administrator for a new invitation.'
-    : undefined
+/** Returns what to do if the member was removed or the key is no longer valid. No role helps then. */
+export function hintForEnded(roster: Roster | undefined, account: string, now: number): string | undefined {
+  const [member, key] = [roster?.member(account), roster?.key(account)]
+  if (member !== undefined) return member.isRemoved ? 'Ask an administrator for a new invitation.' : undefined
+  const hasEnded =
+    key === undefined
+      ? roster?.deployKeys().findLast(one => one.account === account)?.isRevoked
+      : stateOf(key, now) !== 'valid'
+  return hasEnded ? 'A member makes a new key with `inxt key new`.' : undefined
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
@@ -36,13 +37,13 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
   return textToSign('INXT secret', { name, secret: key, value: hash, at: new Date(at), network })
 }
 
-/** An edge refuses a secret with this text if it has a later one. Release 0.3.0 uses the same words. */
+/** An edge refuses a secret with this text if it has a later one. */
 export const changedLater = ({ key, at }: SiteSecret): string =>
-  `${key} was changed later, at ${new Date(at).toISOString()}`
+  `${key} ${protocolPhrases.changedLater} ${new Date(at).toISOString()}`
 
 /** Returns the time that such a refusal names. */
 export function laterTimeIn(refusal: string): number | undefined {
-  const at = Date.parse(/ was changed later, at (\S+Z)/.exec(refusal)?.[1] ?? '')
+  const at = Date.parse(new RegExp(` ${protocolPhrases.changedLater} (\\S+Z)`).exec(refusal)?.[1] ?? '')
   return Number.isNaN(at) ? undefined : at
 }
 

@@ -104,8 +104,8 @@ export const portalCheckHosts: readonly string[] = [
   'neverssl.com',
 ]
 
-/** The root, or a domain of the first level: their signatures are renewed in time. */
-const ofHighZone = /^[\w-]*\. the signature/
+/** A reason begins with the owner name. The root and top-level domains renew their signatures in time. */
+const ofHighZone = /^[\w-]*\. /
 
 /** Many zones forget to renew a signature, and none makes it too early. */
 export function clockProblemOf({ reason }: Resolution): string | undefined {

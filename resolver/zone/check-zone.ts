@@ -148,10 +148,14 @@ function checkSet(set: readonly Located[], name: string, { errors, warnings }: Z
   for (const { record, position } of set) {
     // An RRSIG has the TTL of the RRset that it covers.
     if (type !== types.RRSIG && record.ttlS !== ttlS)
-      warnings.push(diagnostic(position, `the TTLs of ${what} differ; the lowest is used`))
+      warnings.push({
+        ...diagnostic(position, `the TTLs of ${what} differ; the lowest is used`),
+        code: 'mixed-ttls',
+      })
     const key = keyOf(record)
     if (!seen.has(key)) bytes += recordHeadBytes + key.length
-    else if (type !== types.RRSIG) warnings.push(diagnostic(position, `a repeated record: ${what}`))
+    else if (type !== types.RRSIG)
+      warnings.push({ ...diagnostic(position, `a repeated record: ${what}`), code: 'duplicate' })
     seen.add(key)
     if (bytes <= zoneLimits.setBytesMax) continue
     const message = `the records of ${what} have more than ${zoneLimits.setBytesMax} octets, which no answer can hold`

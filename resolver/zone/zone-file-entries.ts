@@ -16,6 +16,7 @@ export interface Position {
 export interface Diagnostic extends Position {
   readonly column: number
   readonly message: string
+  readonly code?: 'mixed-ttls' | 'duplicate'
 }
 
 export function diagnostic(position: Position | undefined, message: string): Diagnostic {

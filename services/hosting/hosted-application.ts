@@ -1,14 +1,14 @@
 // What this machine knows about one application, and the state that it tells others.
 
 import type { AppResponse, ServiceOrder } from '../../base/api/hosting.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { Autoscaling } from './autoscaling.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
 import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
-export const tooFew = 'too few of the machines that keep its volumes answer'
-const noCopy = `${tooFew}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
+const noCopy = `${protocolPhrases.noVolumeQuorum}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
 /** This pause follows a failed start. */
 export const retryMs = 30_000
 /** A machine that does not run an application checks this often whether it has to. */
@@ -81,7 +81,8 @@ export class Hosted {
     if (isLeaving) return { state: 'refused', root, why: 'the machine is shutting down' }
     if (replica?.mayRun || replica?.awaitsHolder || now < this.undecidedUntil)
       return { state: 'starting', root, why }
-    if (replica?.lacksMajority) return { state: 'refused', root, why: replica.head ? tooFew : noCopy }
+    if (replica?.lacksMajority)
+      return { state: 'refused', root, why: replica.head ? protocolPhrases.noVolumeQuorum : noCopy }
     // The next machines then do not wait for this one.
     if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
     return { state: 'none', root, why: this.lacksRoom ? noRoom : '' }

@@ -5,6 +5,7 @@
 
 import { resolve } from 'node:path'
 import type { AppResponse } from '../../base/api/hosting.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
@@ -31,7 +32,6 @@ import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
 import { openServiceOrders } from './owner-orders.ts'
-import { runsNone } from './placement.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 
 const engineRetryMs = 60_000
@@ -50,7 +50,7 @@ export async function openHosting(
   const { find, invite } = await openStandbyMachines(host, findPublished)
   const orders = await openServiceOrders(host, find)
   let runner: Runner | undefined
-  let why = runsNone
+  let why: string = protocolPhrases.noHosting
   const terms = grantedTerms(host)
   const answer = (name: string): AppResponse =>
     runner === undefined ? { state: 'refused', root: '', why } : { ...runner.answer(name), terms }
@@ -79,9 +79,9 @@ export async function openHosting(
     } catch (error) {
       if (!isFault(error)) throw error
       const before = why
-      why = `${runsNone}: ${lastWords(error.message)}`
+      why = `${protocolPhrases.noHosting}: ${lastWords(error.message)}`
       if (why === before) return
-      log.warn({ what: error.message, hint: error.hint }, runsNone)
+      log.warn({ what: error.message, hint: error.hint }, protocolPhrases.noHosting)
       withdrawOffer(peers, folder).catch(err =>
         log.warn({ err }, 'the offer of this machine could not be withdrawn'),
       )

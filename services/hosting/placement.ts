@@ -4,20 +4,20 @@
 // application while fewer than `count` of them do. When one vanishes, the next one thus starts by itself.
 
 import type { AppResponse, MachinesResponse } from '../../base/api/hosting.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { Application } from './application.ts'
 
 export type InstanceState = AppResponse['state']
 export type Machine = MachinesResponse['machines'][number]
-
-/** A machine gives this reason for every application, followed by the cause if its engine has failed. */
-export const runsNone = 'this machine runs no applications'
 
 /** Whether a machine has decided not to run the version `root`. */
 export function refuses(
   answer: Pick<AppResponse, 'root' | 'why'> & { state: string },
   root: string,
 ): boolean {
-  return answer.state === 'refused' && (answer.root === root || answer.why.startsWith(runsNone))
+  return (
+    answer.state === 'refused' && (answer.root === root || answer.why.startsWith(protocolPhrases.noHosting))
+  )
 }
 
 export interface Needs {

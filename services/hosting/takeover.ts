@@ -1,8 +1,8 @@
 // Says whether another machine would go on with an application if the one that runs it died now.
 
 import type { ApplicationResponse } from '../../base/api/hosting.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { type Application, volumesOf } from './application.ts'
-import { runsNone } from './placement.ts'
 
 type Machine = Pick<ApplicationResponse['machines'][number], 'peer' | 'state' | 'why' | 'keepers'>
 
@@ -30,7 +30,8 @@ function obstacleOf(
   const { keepers } = machines.find(one => one.keepers !== undefined) ?? {}
   if (keepers === undefined) return 'no machine reports where its volumes are'
   const alive = machines.filter(
-    ({ peer, state, why }) => keepers.includes(peer) && state !== 'silent' && !why.startsWith(runsNone),
+    ({ peer, state, why }) =>
+      keepers.includes(peer) && state !== 'silent' && !why.startsWith(protocolPhrases.noHosting),
   )
   if (alive.length < keepersMin)
     return `a takeover needs ${keepersMin} machines with its volumes, and it has ${alive.length}`

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tooFew } from '../../../services/hosting/hosted-application.ts'
+import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { lostMachinesHint, machineRows } from './status.ts'
 
 const peer = '12D3KooWS5bEcfFVPtGzbXEW9vtVJNDQB98DN8MmyM2awJ3XczDc'
 const silent = { peer, edge: '192.0.2.1', state: 'silent', rttMs: null, root: '', why: '' } as const
-const waiting = { ...silent, edge: '192.0.2.2', state: 'refused', why: tooFew } as const
+const waiting = {
+  ...silent,
+  edge: '192.0.2.2',
+  state: 'refused',
+  why: protocolPhrases.noVolumeQuorum,
+} as const
 
 test('a removed server is told apart from one that does not answer', () => {
   assert.deepEqual(machineRows({ machines: [silent, { ...silent, edge: peer }] }), [

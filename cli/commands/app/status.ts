@@ -1,12 +1,12 @@
 // `inxt app status`: the machines of an application, its services, and their last exits.
 
 import type { ApplicationResponse } from '../../../base/api/hosting.ts'
+import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
 import { durationText } from '../../../client/duration-text.ts'
-import { tooFew } from '../../../services/hosting/hosted-application.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
@@ -60,7 +60,11 @@ export function machineRows({ machines }: Machines): string[][] {
 /** Returns the way out if the application waits for machines that do not answer. */
 export function lostMachinesHint(name: string, { machines }: Machines): string[] | undefined {
   const has = (wanted: string): boolean => machines.some(({ state }) => state === wanted)
-  if (has('running') || !has('silent') || !machines.some(({ why }) => why.startsWith(tooFew)))
+  if (
+    has('running') ||
+    !has('silent') ||
+    !machines.some(({ why }) => why.startsWith(protocolPhrases.noVolumeQuorum))
+  )
     return undefined
   return [
     'It waits for the machines that do not answer. If they are lost for good, deploy its Compose file again:',

@@ -59,8 +59,10 @@ export async function checkPorts(
     if (isFault(error)) return error
     throw error
   })
-  if (isFault(trial, 'net/port-taken'))
-    return [failed('ports', trial.message, takenHint + (trial.message.includes(':53: ') ? resolvedHint : ''))]
+  if (isFault(trial, 'net/port-taken')) {
+    const { port } = trial.cause as { port?: number }
+    return [failed('ports', trial.message, takenHint + (port === 53 ? resolvedHint : ''))]
+  }
   if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
   await using _ = trial
   const all = [dns, ...tcp].join(', ')

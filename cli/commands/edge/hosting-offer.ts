@@ -1,13 +1,13 @@
 // Chooses what a server offers to applications, and asks its edge whether the offer stands.
 
 import { hostingApi, type MachinesResponse } from '../../../base/api/hosting.ts'
+import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Machine } from '../../../base/io/measure-machine.ts'
 import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
-import { runsNone } from '../../../services/hosting/placement.ts'
 import { ownEndpoint } from './settings-file.ts'
 
 export type Offer = MachinesResponse['machines'][number]
@@ -41,7 +41,7 @@ export function usualOffer({
 /** Returns the reason why the running edge refuses all applications, or undefined. Faults of `callEdge`. */
 export async function refusalOf(settings: Settings): Promise<string | undefined> {
   const { why } = await callEdge(ownEndpoint(settings), hostingApi.instance, { params: { name: 'any' } })
-  return why.startsWith(runsNone) ? why : undefined
+  return why.startsWith(protocolPhrases.noHosting) ? why : undefined
 }
 
 /** Returns this machine as publishers find it, or undefined. */

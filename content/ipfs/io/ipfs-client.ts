@@ -12,7 +12,13 @@ import type { Sink } from '../../dag/block.ts'
 import { formatCid, inlineBytes } from '../../dag/cid.ts'
 import { findPathEnd } from '../../dag/resolve-path.ts'
 import { walk } from '../../dag/walk-blocks.ts'
-import { type ContentPath, formatContentPath, ipnsKeyOf, parseContentPath } from '../content-path.ts'
+import {
+  type ContentPath,
+  formatContentPath,
+  ipnsKeyOf,
+  MissingDnslinkFault,
+  parseContentPath,
+} from '../content-path.ts'
 import { BlockSources } from './block-sources.ts'
 import { IpnsRecords } from './ipns-records.ts'
 import { SourceRequests, urlsOf } from './source-requests.ts'
@@ -154,7 +160,7 @@ export class IpfsClient implements Disposable {
     const texts = await (this.options.lookUpTxt?.(name) ?? this.lookUpTxt(name))
     // Of several records, the specification uses the first in alphabetical order.
     const [text] = texts.filter(text => /^dnslink=\/ip[fn]s\//.test(text)).sort()
-    if (text === undefined) throw new Fault('content/missing', `${name} has no DNSLink record`, checkSpelling)
+    if (text === undefined) throw new MissingDnslinkFault(domain, checkSpelling)
     return parseContentPath(text.slice('dnslink='.length).trim())
   }
 

@@ -6,6 +6,7 @@
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import type { Envelope } from '../../../base/api/chain.ts'
+import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -248,7 +249,7 @@ export class Exchange {
     if (awaited[0]!.peerKey === sequencer)
       return { what: `${own} is comparing its chain with the sequencer`, hint: 'Try again in a few seconds.' }
     return {
-      what: `${own} has started again, and confirms no change until it has heard from ${addressList(awaited, ' or ')}`,
+      what: `${own} has started again, and ${protocolPhrases.awaitsWitness} ${addressList(awaited, ' or ')}`,
       hint:
         `Start that edge. If it is gone for good, ` +
         `run \`inxt network remove ${awaited[0]!.address}\` on ${this.#copy.addressOf(sequencer)}.`,
