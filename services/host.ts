@@ -312,7 +312,7 @@ export interface Peers {
   hasSentVerifiedData(peer: PeerId): boolean
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
-  /** Everything that edges send to each other uses this encrypted, authenticated channel. */
+  /** Encrypted, authenticated channel to the services of other edges. */
   readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'>
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
   readonly sign: Sign
