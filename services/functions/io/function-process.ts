@@ -2,13 +2,16 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { mkdir, mkdtemp, open, readdir, rm, writeFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { mkdir, mkdtemp, open, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { isAlive } from '../../../base/io/file.ts'
 import { runtimeVersion } from '../../../base/io/optional-packages.ts'
 import { stackTranslator } from '../../../content/source-lines.ts'
 import { bubblewrap } from '../../io/bubblewrap.ts'
@@ -191,19 +194,25 @@ function unwritten(cause: Error): never {
 }
 
 /** Removes the folders of edges that were killed. */
-export async function removeLeftovers(): Promise<void> {
-  for (const name of await readdir(tmpdir())) {
+export async function removeLeftovers(parent = tmpdir()): Promise<void> {
+  for (const name of await readdir(parent)) {
     const pid = name.startsWith(folderStart) ? Number.parseInt(name.slice(folderStart.length), 10) : 0
-    if (pid > 0 && !isRunning(pid)) await rm(join(tmpdir(), name), { recursive: true, force: true })
+    const folder = join(parent, name)
+    if (pid > 0 && !isAlive(pid) && (await isAbandoned(folder)))
+      await rm(folder, { recursive: true, force: true })
   }
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH'
-  }
+/** An edge in another PID namespace looks dead, but still listens on the socket of the bindings. */
+async function isAbandoned(folder: string): Promise<boolean> {
+  const socket = connect(join(folder, 'run', 'edge'))
+  const code = await once(socket, 'connect').then(
+    () => void socket.destroy(),
+    (error: NodeJS.ErrnoException) => error.code,
+  )
+  if (code !== 'ENOENT') return code === 'ECONNREFUSED'
+  // A process has no socket while it starts, or without a sandbox.
+  return Date.now() - (await stat(folder)).mtimeMs > startMsMax
 }
 
 async function writeCode(folder: string, files: ReadonlyMap<string, Uint8Array>): Promise<void> {
