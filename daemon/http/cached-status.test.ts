@@ -15,12 +15,24 @@ test('a costly status uses at most a twentieth of the time, a cheap one is alway
       return { names: ++reads } as EdgeStatus
     }
     const status = cacheStatus(read, () => now)
+    // Uses up the burst.
+    for (let i = 0; i < 100; i++) status()
+    const [before, endAt] = [reads, now + 1000]
     for (let i = 0; i < 1000; i++) {
       const text = Buffer.from(status()).toString()
       assert.equal(text, `{"names":${reads}}\n`)
-      if (costMs > 0) now++
+      if (costMs > 0 && now < endAt) now++
     }
-    assert.ok(reads <= readsMax, `${reads}`)
-    if (costMs === 0) assert.equal(reads, 1000)
+    assert.ok(reads - before <= readsMax, `${reads - before}`)
+    if (costMs === 0) assert.equal(reads - before, 1000)
   }
+})
+
+test('a few stalls do not make the status stale', () => {
+  let now = 0
+  const status = cacheStatus(
+    () => ({ names: (now += 100) }) as EdgeStatus,
+    () => now,
+  )
+  for (let i = 1; i <= 5; i++) assert.equal(`${Buffer.from(status())}`, `{"names":${100 * i}}\n`)
 })

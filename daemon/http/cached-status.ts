@@ -1,8 +1,7 @@
 // The status as JSON, for requests of anybody.
 //
-// Its cost grows with the network: some ms for thousands of members, on the thread that answers DNS. So it is reused
-// for twenty times as long as it took, and all requests together use at most a twentieth of the thread. In a small
-// network it is always new.
+// Its cost grows with the network: some ms for thousands of members. While requests use more than a twentieth of the
+// thread, it is reused for twenty times as long as it took. Otherwise it is always new.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { encodeJson } from '../../edge/json-response.ts'
@@ -10,6 +9,8 @@ import { encodeJson } from '../../edge/json-response.ts'
 const reuseFactor = 20
 /** A busy machine can make a short measurement long. */
 const reuseMsMax = 1000
+/** Allowance for a few slow measurements, so that a client that has just changed something sees the result. */
+const burstMs = 10 * reuseMsMax
 
 /** `now` is a steady clock in ms. */
 export function cacheStatus(status: () => EdgeStatus, now: () => number): () => Uint8Array {
@@ -17,10 +18,10 @@ export function cacheStatus(status: () => EdgeStatus, now: () => number): () => 
   let untilAt = 0
   return () => {
     const startedAt = now()
-    if (bytes !== undefined && startedAt < untilAt) return bytes
+    if (bytes !== undefined && startedAt < untilAt - burstMs) return bytes
     bytes = encodeJson(status())
     const endedAt = now()
-    untilAt = endedAt + Math.min(reuseMsMax, reuseFactor * (endedAt - startedAt))
+    untilAt = Math.max(untilAt, endedAt) + Math.min(reuseMsMax, reuseFactor * (endedAt - startedAt))
     return bytes
   }
 }
