@@ -34,7 +34,7 @@ test('JSON in pieces is accepted and read exactly as by JSON.parse, also after d
       }
       assert.deepEqual(read(text, pieceLength), expected)
     }),
-    { numRuns: 5000 },
+    { seed: 1, numRuns: 5000 },
   )
 })
 
@@ -45,6 +45,7 @@ test('pieces of JSON give the same value when each is encoded by itself', () => 
       const bytes = Buffer.concat(Array.from(jsonPieces(value, pieceLength), utf8))
       assert.deepEqual(JSON.parse(bytes.toString()), JSON.parse(JSON.stringify(value)))
     }),
+    { seed: 1 },
   )
 })
 

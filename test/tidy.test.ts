@@ -137,6 +137,11 @@ describe('rules of the source', () => {
     expectNone(linesMatching(/\basync\b|\bawait\b|\bPromise</, 'this path is synchronous', files))
   })
 
+  test('property tests have a seed', () => {
+    const unseeded = sources.filter(({ text }) => !/\bseed\b/.test(text))
+    expectNone(linesMatching(/\bfc\.assert\(/, 'pass a seed', unseeded))
+  })
+
   test('tests wait for events, not for the clock', () => {
     const tests = sources.filter(({ isTest, path }) => isTest && path !== 'test/tidy.test.ts')
     expectNone([

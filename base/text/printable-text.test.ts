@@ -34,5 +34,6 @@ test('JSON keeps its value and contains no control character', () => {
       // biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for them
       assert.doesNotMatch(json, /[\0-\x09\x0b-\x1f\x7f-\x9f\u202e]/)
     }),
+    { seed: 1 },
   )
 })

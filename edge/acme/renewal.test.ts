@@ -36,6 +36,7 @@ test('any answer of an authority gives a renewal time within the validity', () =
       const at = renewAt(life, parseWindow(json), chance)
       assert.ok(at >= dayMs && at <= 86 * dayMs, `${at}`)
     }),
+    { seed: 1 },
   )
   const start = '2026-01-02T00:00:00Z'
   assert.equal(parseWindow({ suggestedWindow: { start, end: '2026-01-01T00:00:00Z' } }), undefined)

@@ -113,6 +113,6 @@ test('no client gets a response that the origin does not allow, in either of two
         for (let i = 0; i < 20; i++) await Promise.resolve()
       }
     }),
-    { numRuns: 150 },
+    { seed: 1, numRuns: 150 },
   )
 })

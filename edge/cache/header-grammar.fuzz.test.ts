@@ -15,7 +15,10 @@ const token = fc.stringMatching(/^[a-z][a-z0-9-]{0,10}$/)
 
 test('directives: any text parses, and well-formed text parses as written', () => {
   const words = pieces('max-age', '=', '3600', '"', '\\', ',', ' ', '\t', 'no-store', ';', 'no-cache="')
-  fc.assert(fc.property(words, text => parseDirectives([text]) instanceof Map))
+  fc.assert(
+    fc.property(words, text => parseDirectives([text]) instanceof Map),
+    { seed: 1 },
+  )
   const value = fc.option(fc.string({ unit: 'binary-ascii', maxLength: 8 }), { nil: undefined })
   fc.assert(
     fc.property(fc.dictionary(token, value), wanted => {
@@ -25,6 +28,7 @@ test('directives: any text parses, and well-formed text parses as written', () =
       )
       assert.deepEqual(Object.fromEntries(parseDirectives([text.join(', ')])), { ...wanted })
     }),
+    { seed: 1 },
   )
 })
 
@@ -49,7 +53,10 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
     '%"',
     '*',
   )
-  fc.assert(fc.property(words, text => void parseDictionary(text)))
+  fc.assert(
+    fc.property(words, text => void parseDictionary(text)),
+    { seed: 1 },
+  )
   const bare = fc.oneof(
     fc.integer({ min: -999_999, max: 999_999 }),
     fc.boolean(),
@@ -67,6 +74,7 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
       const read = parseDictionary(text.join(', '))!
       assert.deepEqual(Object.fromEntries([...read].map(([key, { value }]) => [key, value])), { ...wanted })
     }),
+    { seed: 1 },
   )
 })
 
@@ -77,12 +85,14 @@ test('dates: any text parses or is rejected, and a serialised date parses to its
       const instant = parseHttpDate(text, 0)
       assert.ok(instant === undefined || Number.isSafeInteger(instant))
     }),
+    { seed: 1 },
   )
   const date = fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59Z'), noInvalidDate: true })
   fc.assert(
     fc.property(date, instant => {
       assert.equal(parseHttpDate(instant.toUTCString(), 0), Math.floor(instant.getTime() / 1000) * 1000)
     }),
+    { seed: 1 },
   )
 })
 
@@ -95,5 +105,6 @@ test('a request matches itself, whatever its fields and the spacing of its lists
       assert.equal(variantOf([name], [[name, ` ${text}`]]), variant)
       assert.ok(Array.isArray(varyNames([['Vary', text]])) || text.includes('*'))
     }),
+    { seed: 1 },
   )
 })

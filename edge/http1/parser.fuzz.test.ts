@@ -70,7 +70,7 @@ test('fuzz: the events do not depend on how the bytes are split', () => {
         whole.filter(one => !one.startsWith('data')),
       )
     }),
-    { numRuns: 2000 },
+    { seed: 1, numRuns: 2000 },
   )
 })
 
@@ -82,5 +82,6 @@ test('fuzz: the parser keeps a limited number of bytes', () => {
       assert.ok(reader.heldBytes <= bytes.length)
       if (!reader.isWaiting) assert.ok(reader.heldBytes <= options.headBytesMax, `${reader.heldBytes}`)
     }),
+    { seed: 1 },
   )
 })

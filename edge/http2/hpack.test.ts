@@ -78,7 +78,7 @@ describe('invalid HPACK', () => {
           }
         },
       ),
-      { numRuns: 1500 },
+      { seed: 1, numRuns: 1500 },
     )
   })
 })
@@ -110,6 +110,7 @@ test('the decoder reads what the encoder writes, with any table size', () => {
           assert.deepEqual(decoder.decode(encoder.encode({ fields: list })).fields, list)
       }
     }),
+    { seed: 1 },
   )
 })
 
@@ -152,5 +153,6 @@ test('a field object that responses share is sent again after it has left the ta
         assert.deepEqual(decoder.decode(encoder.encode({ fields })).fields, fields)
       }
     }),
+    { seed: 1 },
   )
 })

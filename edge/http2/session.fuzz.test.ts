@@ -52,7 +52,7 @@ test('fuzz: any frames in any chunks, with responses between them, give valid fr
       while (at < out.length) at += headBytes + out.readUIntBE(at, 3)
       assert.equal(at, out.length, 'what goes out is whole frames')
     }),
-    { numRuns: 1500 },
+    { seed: 1, numRuns: 1500 },
   )
 })
 
@@ -63,5 +63,6 @@ test('fuzz: bytes that are no frames give no exception', () => {
       session.receive(Buffer.concat([preface, settingsFrame({}), Buffer.from(bytes)]), 0)
       new Session(options, 0).receive(Buffer.from(bytes), 0)
     }),
+    { seed: 1 },
   )
 })

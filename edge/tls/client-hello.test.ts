@@ -59,7 +59,7 @@ describe('what a client says first', () => {
         const start = records(whole).subarray(0, at % records(whole).length)
         assert.equal(readHello(start), 'more')
       }),
-      { numRuns: 1000 },
+      { seed: 1, numRuns: 1000 },
     )
   })
 })

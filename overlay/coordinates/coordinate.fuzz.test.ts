@@ -42,6 +42,7 @@ test('decoding an encoded coordinate returns it unchanged', () => {
       assert.equal(bytes.length, coordinateBytes)
       assert.deepEqual(decodeCoordinate(bytes), value)
     }),
+    { seed: 1 },
   )
 })
 
@@ -63,6 +64,6 @@ test('accepted bytes are the only encoding of their coordinate, and other bytes 
         assert(isFault(error, 'bytes/malformed'), String(error))
       }
     }),
-    { numRuns: 1000 },
+    { seed: 1, numRuns: 1000 },
   )
 })

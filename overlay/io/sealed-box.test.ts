@@ -46,6 +46,7 @@ describe('a sealed box', () => {
           error => isFault(error),
         )
       }),
+      { seed: 1 },
     )
   })
 

@@ -76,5 +76,5 @@ test('look-ups through hostile servers end and find no token that was not there'
     const isClaimed = finding.hosts.some(({ name }) => labelsOf(name).includes(token))
     assert.ok(!isClaimed || domain.endsWith('shop.test'), domain)
   })
-  fc.assert(property, { numRuns: 500 })
+  fc.assert(property, { seed: 1, numRuns: 500 })
 })

@@ -75,6 +75,7 @@ describe('key file', () => {
           assert(!error.message.includes('AQID'))
         }
       }),
+      { seed: 1 },
     )
   })
 })
@@ -115,6 +116,7 @@ describe('key ring', () => {
           assert(isFault(error), `${error}`)
         }
       }),
+      { seed: 1 },
     )
   })
 

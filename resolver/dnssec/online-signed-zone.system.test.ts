@@ -157,6 +157,7 @@ describe('an online-signed zone', () => {
         const isBetween = compareNames(before, third) < 0 && compareNames(third, name) < 0
         assert(!isBetween || isWithin(third, before))
       }),
+      { seed: 1 },
     )
   })
 

@@ -114,6 +114,7 @@ describe('online signing', () => {
         assert(after.length <= 254)
         assert(compareNames(name, after) < 0 || after.length < name.length, nameText(name))
       }),
+      { seed: 1 },
     )
     const longest = (last: string): Name =>
       parseName(['a'.repeat(63), 'b'.repeat(63), 'c'.repeat(63), last].reverse().join('.'))

@@ -235,7 +235,7 @@ describe('codec of presigned addresses', () => {
           }
         },
       ),
-      { numRuns: 500 },
+      { seed: 1, numRuns: 500 },
     )
   })
 })

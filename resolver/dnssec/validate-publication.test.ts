@@ -124,7 +124,7 @@ describe('validating a publication', () => {
         chosen[at % chosen.length] = octet
         validatePublication({ zone: file, addresses: other }, nowS)
       }),
-      { numRuns: 100 },
+      { seed: 1, numRuns: 100 },
     )
   })
 })

@@ -57,6 +57,6 @@ test('finds one changed octet anywhere', () => {
       const { findings } = validateZone(changed, apex, nowS)
       assert(findings.length > 0, `${recordText(record)} → ${recordText({ ...record, data })}`)
     }),
-    { numRuns: 150 },
+    { seed: 1, numRuns: 150 },
   )
 })

@@ -52,7 +52,7 @@ test('a stored journal provides the changes from every version', () => {
       assert.equal(journal.since(zone, 1)?.length, all.length)
       assert.deepEqual(journal.since(zone, all.length), kept.differences.slice(-1))
     }),
-    { numRuns: 30 },
+    { seed: 1, numRuns: 30 },
   )
 })
 
@@ -86,6 +86,7 @@ test('a journal that was truncated or changed is rejected', () => {
       changed[at]! ^= change
       assert.throws(() => readJournal(changed), isMalformed)
     }),
+    { seed: 1 },
   )
 })
 
@@ -113,5 +114,6 @@ test('random content with a valid checksum only throws Faults', () => {
         assert.ok(isFault(error), String(error))
       }
     }),
+    { seed: 1 },
   )
 })

@@ -71,7 +71,7 @@ test('the changes turn every version into the last one', () => {
         assert.deepEqual(applied(linesOf(zone), [...changesOf(differences)]), linesOf(last))
       }
     }),
-    { numRuns: 75 },
+    { seed: 1, numRuns: 75 },
   )
 })
 

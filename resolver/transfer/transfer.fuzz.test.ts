@@ -60,6 +60,6 @@ test('random packets and modified signed queries get no zone', () => {
       const same = folded(bytes) === folded(packet)
       if (answer !== undefined && !same) assert.equal((answer[6]! << 8) | answer[7]!, 0)
     }),
-    { numRuns: 1000 },
+    { seed: 1, numRuns: 1000 },
   )
 })

@@ -61,7 +61,7 @@ deep.below.here TYPE731 \\# 3 abcdef
           }
         },
       ),
-      { numRuns: 50 },
+      { seed: 1, numRuns: 50 },
     )
   })
   test('accepts data of any number and length', () => {
@@ -79,7 +79,7 @@ deep.below.here TYPE731 \\# 3 abcdef
         const wanted = rrsetsOf(records)[0]
         assert.deepEqual(zone.node(name, apex)?.rrset(type), wanted)
       }),
-      { numRuns: 5 },
+      { seed: 1, numRuns: 5 },
     )
   })
   test('knows delegations and empty non-terminals', () => {

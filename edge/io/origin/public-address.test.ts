@@ -113,6 +113,7 @@ test('no notation of a loopback or private address in a URL is permitted', () =>
       const [a] = literal!.split('.').map(Number)
       if (a === 127 || a === 0 || a! >= 224) assert.ok(!guard.permits(literal!))
     }),
+    { seed: 1 },
   )
 })
 

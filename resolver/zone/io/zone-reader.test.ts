@@ -76,6 +76,6 @@ test('the lifetime covers all signatures', () => {
         assert.deepEqual(freshnessOf(mostUrgent(all, beginS), nowS), freshnessOf(all, nowS))
       }
     }),
-    { numRuns: 30 },
+    { seed: 1, numRuns: 30 },
   )
 })
