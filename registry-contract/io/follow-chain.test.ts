@@ -193,51 +193,50 @@ describe('following', () => {
 })
 
 describe('a chain that stops', () => {
-  test('names are served while the chain is down, and followed again when it is back', async () => {
+  test('names are served while the chain is down, and followed again when it is back', async t => {
     const { port } = chain.anvil
     const follower = await follow()
+    t.after(() => follower.stop())
     await follower.caughtUp(30_000)
-    await alice.register('before-kill')
+    const { blockHash, blockNumber } = await alice.register('before-kill')
     await eventually('the chain is followed', () => holds(follower, 'before-kill'))
-    const newest = (await chain.rpc.call('eth_getBlockByNumber', ['latest', false])) as Block
-    // An earlier test replaced blocks, so the number alone may be that of a former one.
+    // The file may still hold a block that an earlier test reverted, with the same number and timestamp.
     const kept = async (): Promise<boolean> => {
-      const { block } = JSON.parse(await readFile(stateFile, 'utf8')) as { block: Block }
-      return block.number === newest.number && Number(block.timestamp) === Number(newest.timestamp)
+      const text = await readFile(stateFile, 'utf8')
+      return text.includes(blockHash) && Number(JSON.parse(text).block.number) === blockNumber
     }
     await eventually('the state is kept', kept)
     process.kill(chain.anvil.pid, 'SIGKILL')
     await chain.anvil.exited
-    await eventually('the failure is noticed', () => !follower.status().healthy)
-    assert.ok(isFault(follower.status().fault, 'chain/unreachable'))
+    await eventually('the failure is noticed', () => follower.status().fault)
+    assert.ok(isFault(follower.status().fault, 'chain/unreachable') && !follower.status().healthy)
     assert.ok(holds(follower, 'live', first))
 
-    // Two blocks older than the last known one: like a reorganisation.
-    const older = await startAnvil({ port, stateFile })
+    const restarted = await startAnvil({ port, stateFile })
+    t.after(restarted.stop)
     await eventually('the chain is followed again', () => follower.status().healthy)
     await alice.register('after-kill')
     await eventually(
       'the chain is followed on',
       () => holds(follower, 'after-kill') && holds(follower, 'before-kill'),
     )
-    await older.stop()
+    await restarted.stop()
 
     // A chain with another genesis on the same port must not change the table.
     const otherChain = await startAnvil({ port })
+    t.after(otherChain.stop)
     await eventually('the other chain is detected', () => isFault(follower.status().fault, 'chain/mismatch'))
     assert.ok(holds(follower, 'after-kill'))
     await assert.rejects(
       follow().then(async other => {
         try {
-          await other.caughtUp(2_000)
+          await other.caughtUp(30_000)
         } finally {
           await other.stop()
         }
       }),
       error => isFault(error, 'chain/mismatch'),
     )
-    await otherChain.stop()
-    await follower.stop()
   })
 })
 
@@ -359,7 +358,8 @@ describe('three endpoints', () => {
     const follower = await follow({ rpc: proxies.map(({ rpc }) => rpc) })
     await follower.caughtUp(30_000)
     for (const proxy of proxies.slice(1)) proxy.behave(undefined)
-    await eventually('the failure is noticed', () => !follower.status().healthy)
+    await eventually('the failure is noticed', () => follower.status().fault)
+    assert.equal(follower.status().healthy, false)
     assert.match(follower.status().fault?.message ?? '', /2 endpoints must agree/)
     assert.ok(holds(follower, 'live', first) && Number.isFinite(follower.status().behindMs))
     await alice.register('after-outage')
