@@ -3,13 +3,14 @@
 //
 // Pebble takes its own address from the Host header, so its URLs lead through the proxy. Started as a program (folder,
 // own port, pebble's port), the proxy suggests an immediate renewal of the first certificate that it is asked about,
-// knows no other, and prints a line for each order. Tests in a network namespace use it that way.
+// once the folder has a file `renew`. It knows no other certificate, and prints a line for each order.
 
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import type { IncomingHttpHeaders } from 'node:http'
 import { request as ask, createServer } from 'node:https'
 import { join } from 'node:path'
+import { poll } from '../../base/io/poll.ts'
 
 export interface ProxyOptions {
   readonly port: number
@@ -17,7 +18,7 @@ export interface ProxyOptions {
   readonly certificateFile: string
   readonly keyFile: string
   /** Returns the renewalInfo response for a certificate (RFC 9773 §4.1). */
-  readonly renewalInfo: (certId: string) => Info
+  readonly renewalInfo: (certId: string) => Info | Promise<Info>
   /** It is called before a request is forwarded, with its path and the payload of a POST. */
   readonly onRequest: (path: string, payload: Readonly<Record<string, unknown>>) => void
 }
@@ -40,7 +41,7 @@ export async function startProxy(options: ProxyOptions, stack: AsyncDisposableSt
     const body = await whole(request)
     onRequest(path, payloadOf(body))
     if (path.startsWith(`${infoPath}/`)) {
-      const { status, headers, body } = renewalInfo(path.slice(infoPath.length + 1))
+      const { status, headers, body } = await renewalInfo(path.slice(infoPath.length + 1))
       response.writeHead(status, headers).end(body)
       return
     }
@@ -84,14 +85,14 @@ function payloadOf(body: Buffer): Record<string, unknown> {
 if (import.meta.main) {
   const [folder, port, pebblePort] = process.argv.slice(2) as [string, string, string]
   let first: string | undefined
-  const start = new Date().toISOString()
-  const renewalInfo = (certId: string): Info => {
+  const renewalInfo = async (certId: string): Promise<Info> => {
     first ??= certId
-    const isFirst = certId === first
-    return {
-      status: isFirst ? 200 : 404,
-      body: isFirst ? JSON.stringify({ suggestedWindow: { start, end: start } }) : '',
-    }
+    if (certId !== first) return { status: 404, body: '' }
+    // An edge waits 30 s for the response, and a whole minute before it asks again.
+    const isDue = await poll({ withinMs: 20_000, pauseMs: 100 }, () => existsSync(join(folder, 'renew')))
+    const start = `${isDue ? 2000 : 9999}-01-01T00:00:00Z`
+    const body = JSON.stringify({ suggestedWindow: { start, end: start } })
+    return { status: 200, headers: { 'retry-after': '60' }, body }
   }
   const onRequest: ProxyOptions['onRequest'] = (path, payload) => {
     if (path === orderPath) console.log(`order ${JSON.stringify(payload)}`)

@@ -1,5 +1,5 @@
-// Renewal and interrupted orders with a real ACME server (pebble, which validates every order anew) behind a proxy that
-// supports renewalInfo and can end the client between two requests.
+// Renewal and interrupted orders with a real ACME server (pebble) behind a proxy that supports renewalInfo and
+// can end the client between two requests.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -149,7 +149,8 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
   test('an early renewal that the authority asks for names the replaced certificate', async () => {
     await using own = new AsyncDisposableStack()
     orders = []
-    onRequest = () => {}
+    const authorizations = new Set<string>()
+    onRequest = path => path.startsWith('/authZ/') && authorizations.add(path)
     let revoked = ''
     const later = new Date(Date.now() + 0.7 * validityS * 1000).toISOString()
     renewalInfo = certId => {
@@ -163,7 +164,7 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
     assert.equal(await at(old, 0.31), old, 'the suggestion is used now')
     const renewed = await at(old, 0.311)
     assert.notEqual(renewed.certId, old.certId)
-    assert.equal(shown(), 2, 'each order had a challenge of its own')
+    assert.equal(shown(), authorizations.size, 'each authorization had a challenge of its own')
     assert.deepEqual(
       orders.map(({ replaces }) => replaces),
       [undefined, old.certId],

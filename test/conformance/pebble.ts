@@ -74,7 +74,7 @@ export async function startPebble(options: PebbleOptions, stack: AsyncDisposable
     ...process.env,
     PEBBLE_VA_NOSLEEP: '1',
     PEBBLE_WFE_NONCEREJECT: `${options.badNonces}`,
-    // Every order is validated, including renewals.
+    // Pebble still reuses one authorization in a hundred.
     PEBBLE_AUTHZREUSE: '0',
   }
   const words = ['-config', file, '-strict', '-dnsserver', `127.0.0.1:${resolverPort}`]

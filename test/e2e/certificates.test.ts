@@ -1,5 +1,5 @@
 // Certificates for a network: three edges, a domain that its parent delegates to them, and an ACME server (pebble) that
-// resolves the domain through the edges' own DNS and validates at ports 80 and 443. Pebble validates every order anew.
+// resolves the domain through the edges' own DNS and validates at ports 80 and 443.
 // A proxy before it suggests an immediate renewal of the first certificate (RFC 9773).
 
 import assert from 'node:assert/strict'
@@ -234,6 +234,7 @@ describe('certificates of a network', { skip }, () => {
     const { edges } = network
     const old = await certificateAt(orderers.get(apex)!, apex)
     const shownBefore = await shown()
+    await namespace.file('renew', '')
     let handshakes = 0
     const renewed = await until('every edge has the new certificate', 180_000, async () => {
       const seen: X509Certificate[] = []
@@ -250,7 +251,9 @@ describe('certificates of a network', { skip }, () => {
     assert.ok(afterS < (validityS * 2) / 3, 'before a renewal is due')
     assert.equal(new Set(renewed.map(({ serialNumber }) => serialNumber)).size, 1, 'one for all')
     assert.equal(await issued(), 2)
-    assert.ok((await shown()) > shownBefore, 'the authority was shown a challenge of its own')
+    // Whatever its settings, Pebble reuses one authorization in a hundred.
+    const isNew = (await namespace.logOf('pebble')).includes('now 2 authorizations')
+    assert.equal((await shown()) > shownBefore, isNew, 'a new authorization has a challenge of its own')
     const orders = [...(await namespace.logOf('proxy')).matchAll(/^order (.*)$/gm)].map(([, json]) =>
       JSON.parse(json!),
     )

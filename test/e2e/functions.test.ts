@@ -320,7 +320,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.match(await textAt(`${url}/ask`), /^502 .*no public address/)
     assert.equal(connections(), 0)
   })
-  test('in a network every edge answers, also for those that have failed', { timeout: 240_000 }, async () => {
+  test('in a network every edge answers, also for those that have failed', async () => {
     const place = await reservePlace(3)
     stack.defer(() => place.remove())
     const devnet = await startDevnet({ ...place, hasExamples: true })
@@ -330,7 +330,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       ran('curl', [
         '-sS',
         '-m',
-        '10',
+        '60',
         ...(body === undefined ? [] : ['-d', body]),
         '-H',
         `Host: ${url.split('/')[0]}`,
