@@ -12,7 +12,7 @@ import {
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
 import { exportsDefault, exportsPagesHandler } from '../publish/server-code.ts'
-import { runtimeFlags } from './compatibility-flags.ts'
+import { hasNodeModules, runtimeFlags } from './compatibility-flags.ts'
 import { firstExisting } from './config-files.ts'
 import { openNextBuild } from './detect-framework.ts'
 import { valuesOfGuard } from './guard-secrets.ts'
@@ -259,7 +259,7 @@ function bundleOptionsOf(config: Wrangler | undefined): BundleOptions {
   )
   return {
     loader: Object.fromEntries(endings),
-    prefersPackages: !config.compatibility_flags?.some(flag => flag.startsWith('nodejs_compat')),
+    prefersPackages: !hasNodeModules(config),
     ...(define && { define }),
     ...(alias && { alias }),
     ...(tsconfig && { tsconfig: resolve(config.base, tsconfig) }),

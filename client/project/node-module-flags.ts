@@ -11,7 +11,7 @@ export function withNodeModules(
   flags: readonly string[] | undefined,
   builtIns: readonly string[] = [],
 ): readonly string[] | undefined {
-  if (!flags?.includes('nodejs_compat')) return flags
+  if (!flags?.some(flag => /^nodejs_compat(_v2)?$/.test(flag))) return flags
   const needed = builtIns.flatMap(specifier => {
     const name = specifier.slice('node:'.length).split('/')[0]!
     if (name === 'http' || name === 'https') return 'nodejs_http_modules'
