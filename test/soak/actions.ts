@@ -80,6 +80,11 @@ export const actions: Steps = {
       `kv delete ${key} ${site.name}`,
     )
   }),
+  'change a session': forSite(3, ['app'], (soak, site) => {
+    const key = soak.pick(['a', 'b'])!
+    const target = `SESSIONS:${key} ${site.name}`
+    return changeState(soak, site, 'session', key, `kv put ${target}`, `kv delete ${target}`)
+  }),
   'write a row': forSite(8, ['app'], (soak, site) =>
     writeRow(soak, site, soak.chance(0.3) ? 'a' : soak.unique('row')),
   ),
@@ -212,7 +217,7 @@ async function goLive(
 function changeState(
   soak: Soak,
   site: Site,
-  kind: 'secret' | 'value',
+  kind: 'secret' | 'value' | 'session',
   name: string,
   set: string,
   remove: string,

@@ -35,6 +35,11 @@ const program = `export default {
       if (found instanceof Error) return new Response(found.message, { status: 500 })
       return new Response(found ?? '${absent}')
     }
+    if (kind === 'session') {
+      const { keys } = await env.KV.list()
+      const isShared = keys.some(key => key.name.includes(':')) || (await env.KV.get('SESSIONS:' + name)) !== null
+      return new Response(isShared ? 'sessions to env.KV' : ((await env.SESSIONS.get(name)) ?? '${absent}'))
+    }
     return new Response((kind === 'secret' ? env[name] : await env.KV.get(name)) ?? '${absent}')
   },
 }
@@ -62,7 +67,11 @@ export function writeVersion(folder: string, kind: SiteKind, version: string): v
     'data.bin': dataOf(version),
     ...(kind === 'files' && { [staffPage.file]: staffPage.text }),
     ...(kind === 'app' && {
-      '_functions.json': JSON.stringify({ buckets: { FILES: 'files' }, databases: { DB: { name: 'main' } } }),
+      '_functions.json': JSON.stringify({
+        kv: ['SESSIONS'],
+        buckets: { FILES: 'files' },
+        databases: { DB: { name: 'main' } },
+      }),
       'functions/state.js': program,
       'functions/object.js': objectProgram,
     }),
@@ -163,7 +172,7 @@ export class Team {
   }
 
   /** Returns a secret or a stored value, as the site's function sees it. */
-  state(site: Site, kind: 'secret' | 'value' | 'row', name: string): Fact {
+  state(site: Site, kind: 'secret' | 'value' | 'session' | 'row', name: string): Fact {
     return this.fact(`the ${kind} ${name} of ${site.name}`, async address => {
       const page = await this.#browser.load(address, hostOf(site), `/state?${kind}=${name}`)
       return page.status === 200 ? `${page.body}` : pageText(page)
