@@ -30,17 +30,19 @@ export function runInSystem(root: string, command: string): Promise<string> {
 }
 
 export async function createSystem(root: string): Promise<void> {
-  await onHost(...withRegistries('mmdebstrap', ['--variant=apt', '--include=sudo', 'trixie', root]))
+  const options = ['--variant=apt', '--include=sudo', '--dpkgopt=force-unsafe-io']
+  await onHost(...withRegistries('mmdebstrap', [...options, 'trixie', root]))
   await copyFile('/etc/hosts', join(root, 'etc/hosts'))
   await writeFile(join(root, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 })
   await writeFile(join(root, 'etc/sudoers.d/frontend'), 'Defaults env_keep += DEBIAN_FRONTEND\n')
   await writeFile(
     join(root, 'etc/apt/apt.conf.d/90unattended'),
-    'APT::Get::Assume-Yes "true";\nAPT::Install-Recommends "false";\nAcquire::Retries "0";\n',
+    'APT::Get::Assume-Yes "true";\nAPT::Install-Recommends "false";\nAcquire::Retries "0";\nDpkg::Use-Pty "false";\n',
   )
   const settings = [`registry=${await onHost('npm', ['config', 'get', 'registry'])}`]
-  const authorities = await onHost('npm', ['config', 'get', 'cafile'])
-  if (existsSync(authorities)) {
+  const cafile = await onHost('npm', ['config', 'get', 'cafile'])
+  const authorities = [cafile, process.env['NODE_EXTRA_CA_CERTS'] ?? ''].find(existsSync)
+  if (authorities !== undefined) {
     await copyFile(authorities, join(root, 'etc/registry.pem'))
     settings.push('cafile=/etc/registry.pem')
   }

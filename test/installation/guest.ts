@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { typedLine } from '../../base/io/shell.ts'
 import { type Ran, ran, until } from '../e2e/devnet.ts'
@@ -45,15 +45,14 @@ export async function prepareGuest(root: string): Promise<void> {
     'root/.ssh/authorized_keys': await readFile(`${root}.key.pub`),
   }
   for (const [path, content] of Object.entries(files)) await writeFile(join(root, path), content)
+  await onHost('mke2fs', ['-q', '-t', 'ext4', '-d', root, `${root}.img`, '40G'])
   for (const line of ['tuntap add tap0 mode tap', `address add ${gateway}/24 dev tap0`, 'link set tap0 up'])
     await onHost('ip', line.split(' '))
 }
 
-/** Each guest starts with a new disk. One runs at a time. */
+/** Each guest starts with the prepared disk. One runs at a time. */
 export async function bootGuest(root: string): Promise<Guest> {
   const [disk, log] = [`${root}.img`, `${root}.log`]
-  await rm(disk, { force: true })
-  await onHost('mke2fs', ['-q', '-t', 'ext4', '-d', root, disk, '40G'])
   const options = {
     accel: 'tcg',
     cpu: 'Nehalem',
@@ -63,8 +62,8 @@ export async function bootGuest(root: string): Promise<Guest> {
     serial: `file:${log}`,
     kernel: join(root, 'vmlinuz'),
     initrd: join(root, 'initrd.img'),
-    append: 'root=/dev/vda rw console=ttyS0',
-    drive: `file=${disk},format=raw,if=virtio`,
+    append: 'root=/dev/vda rw console=ttyS0 mitigations=off',
+    drive: `file=${disk},format=raw,if=virtio,snapshot=on`,
     nic: 'tap,ifname=tap0,script=no,downscript=no,model=virtio-net-pci',
   }
   const words = Object.entries(options).flatMap(([name, value]) => [`-${name}`, value])

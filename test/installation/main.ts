@@ -113,7 +113,7 @@ describe('a fresh clone', { skip }, () => {
   before(async () => {
     await onHost('cp', ['-a', server, builder])
     for (const name of ['release', 'pack', 'earlier'])
-      await onHost('git', ['clone', '--quiet', '--no-local', projectRoot, join(builder, 'srv', name)])
+      await onHost('git', ['clone', '--quiet', '--no-hardlinks', projectRoot, join(builder, 'srv', name)])
   })
 
   test('builds a release', async () => {
