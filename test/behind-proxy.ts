@@ -1,5 +1,6 @@
-// `npm run test:behind-proxy`: docs/operating/tutorial.md from a laptop that reaches only Squid, which allows only port
-// 443. A capture on every machine must show none of the team's private texts. It needs root, squid and tcpdump.
+// `npm run test:long -- behind-proxy`: docs/operating/tutorial.md from a laptop that reaches only Squid, which allows
+// only port 443. A capture on every machine must show none of the team's private texts. It needs root, squid and
+// tcpdump.
 
 import assert from 'node:assert/strict'
 import { chmod, copyFile, mkdtemp, readFile, writeFile } from 'node:fs/promises'

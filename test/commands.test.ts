@@ -13,6 +13,7 @@ import { program } from '../cli/program.ts'
 import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }
 import { dnsTargets } from './fuzz/dns-targets.ts'
+import { suites } from './long.ts'
 
 const root = join(import.meta.dirname, '..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -33,13 +34,15 @@ const runners: Readonly<Record<string, (words: readonly string[]) => Promise<str
     )
     return unknownOption(words, usages.join())
   },
-  async fuzz(words) {
-    const targets = words.filter(word => /^[a-z]+$/.test(word))
-    const unknown = targets.find(name => name !== 'flood' && !Object.hasOwn(dnsTargets, name))
-    return unknown ? `no target ${unknown}` : unknownOption(words, read('test/fuzz/main.ts'))
+  async 'test:long'([name = 'NAME', ...words]) {
+    if (name.includes('NAME')) return undefined
+    if (!Object.hasOwn(suites, name)) return `no suite ${name}`
+    const targets = name === 'fuzz' ? words.filter(word => /^[a-z]+$/.test(word)) : []
+    const unknown = targets.find(target => target !== 'flood' && !Object.hasOwn(dnsTargets, target))
+    return unknown
+      ? `no target ${unknown}`
+      : unknownOption(words, read(suites[name]!.node.split(' ').at(-1)!))
   },
-  soak: async words => unknownOption(words, read('test/soak/main.ts')),
-  chaos: async words => unknownOption(words, read('test/chaos/main.ts')),
 }
 
 /** The first option that a program's text does not contain. */

@@ -1,5 +1,6 @@
-// `npm run dashboard`: a private network of one edge, in Chromium. A guest joins on the edge's page and runs a site
-// there, and the operator uses `inxt dashboard` on the server. The root server is an address at which nothing listens.
+// `npm run test:long -- dashboard`: a private network of one edge, in Chromium. A guest joins on the edge's page and
+// runs a site there, and the operator uses `inxt dashboard` on the server. The root server is an address at which
+// nothing listens.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,5 +1,6 @@
-// `npm run domain-moves`: a private network of two edges at public addresses, in a network namespace without a route
-// out. Zonemaster runs its whole test before delegation, and one import moves 60 proxied hosts on 12 servers.
+// `npm run test:long -- domain-moves`: a private network of two edges at public addresses, in a network namespace
+// without a route out. Zonemaster runs its whole test before delegation, and one import moves 60 proxied hosts on 12
+// servers.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

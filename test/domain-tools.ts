@@ -1,7 +1,8 @@
-// `npm run domain-tools`: the records of a domain with real tools. lego and certbot get wildcard certificates from
-// Pebble, Terraform and ddclient change records, Knot is a secondary of the edges, and BIND is their primary. It runs
-// as root, in a network namespace, and needs the Debian packages lego, certbot, python3-certbot-dns-rfc2136 and
-// ddclient beside those of `npm run test:system`. `micromamba` installs Terraform into ~/.cache/inxt.
+// `npm run test:long -- domain-tools`: the records of a domain with real tools. lego and certbot get wildcard
+// certificates from Pebble, Terraform and ddclient change records, Knot is a secondary of the edges, and BIND is their
+// primary. It runs as root, in a network namespace, and needs the Debian packages lego, certbot,
+// python3-certbot-dns-rfc2136 and ddclient beside those of `npm run test:system`. `micromamba` installs Terraform into
+// ~/.cache/inxt.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

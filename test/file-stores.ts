@@ -1,6 +1,6 @@
-// `npm run file-stores`: clients of S3, WebDAV and CalDAV get the same through an edge as through nginx. It runs as
-// root, in a network namespace. It needs Debian's nginx, rclone, vdirsyncer and xandikos, and `minio` in PATH
-// (conda-forge's minio-server).
+// `npm run test:long -- file-stores`: clients of S3, WebDAV and CalDAV get the same through an edge as through nginx.
+// It runs as root, in a network namespace. It needs Debian's nginx, rclone, vdirsyncer and xandikos, and `minio` in
+// PATH (conda-forge's minio-server).
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// `npm run test:mission`: edges resolve names from a registry cached in the P-Grid, pick a serving peer by coordinates
-// and reputation, and fetch content from the nearest holder, with fallback on gossip-detected failure.
+// `npm run test:long -- mission`: edges resolve names from a registry cached in the P-Grid, pick a serving peer by
+// coordinates and reputation, and fetch content from the nearest holder, with fallback on gossip-detected failure.
 //
 // The test of each clause runs twice. It must fail when its mechanism is switched off (mission-switches.ts).
 

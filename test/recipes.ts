@@ -1,5 +1,6 @@
-// `npm run test:recipes`: runs the commands of docs/publishing/recipes.md word for word, and checks what visitors get.
-// The private network has two edges and Pebble as its authority, in a network namespace without a route out.
+// `npm run test:long -- recipes`: runs the commands of docs/publishing/recipes.md word for word, and checks what
+// visitors get. The private network has two edges and Pebble as its authority, in a network namespace without a route
+// out.
 
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'

@@ -1,5 +1,5 @@
-// `npm run test:sign-in`: a server behind a tunnel, with middleware, an error page and single sign-on, on three edges.
-// It needs curl, and conda-forge's oauth2-proxy in PATH. All servers listen on loopback.
+// `npm run test:long -- sign-in`: a server behind a tunnel, with middleware, an error page and single sign-on, on three
+// edges. It needs curl, and conda-forge's oauth2-proxy in PATH. All servers listen on loopback.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,5 +1,6 @@
-// `npm run test:team-dashboard`: a colleague with only Chromium works at https://SUFFIX/, on one server and on three.
-// Each connection of the browser goes to the next edge. With SCREENSHOTS=FOLDER, pictures of the pages stay there.
+// `npm run test:long -- team-dashboard`: a colleague with only Chromium works at https://SUFFIX/, on one server and on
+// three. Each connection of the browser goes to the next edge. With SCREENSHOTS=FOLDER, pictures of the pages stay
+// there.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// `npm run test:verdicts`: what owners and operators see when one of three edges fails its readers.
+// `npm run test:long -- verdicts`: what owners and operators see when one of three edges fails its readers.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

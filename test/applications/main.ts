@@ -1,6 +1,6 @@
 // Real applications behind three edges, used in Chromium. CONTRIBUTING.md lists what this needs.
 //
-//     npm run test:applications
+//     npm run test:long -- applications
 //
 // Each edge has a browser of its own, and a visitor moves between them with its cookies.
 

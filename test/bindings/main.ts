@@ -1,5 +1,5 @@
-// `npm run test:miniflare [-- --seed N --calls N]`: makes the same random calls to KV and the Cache API under miniflare
-// and with our bindings, on each kind of store, and prints the first answers that differ.
+// `npm run test:long -- miniflare [--seed N --calls N]`: makes the same random calls to KV and the Cache API under
+// miniflare and with our bindings, on each kind of store, and prints the first answers that differ.
 
 import { readFile } from 'node:fs/promises'
 import { inspect, isDeepStrictEqual, parseArgs } from 'node:util'

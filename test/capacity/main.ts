@@ -1,5 +1,5 @@
-// `npm run test:capacity -- [--sites N] [--fits MB] [--overloaded MB] [--seconds N]`: one server with a memory limit
-// runs many active sites of one member. With the memory of `--fits` it must refuse nothing, and with that of
+// `npm run test:long -- capacity [--sites N] [--fits MB] [--overloaded MB] [--seconds N]`: one server with a memory
+// limit runs many active sites of one member. With the memory of `--fits` it must refuse nothing, and with that of
 // `--overloaded` it must refuse clearly. It never loses a confirmed write or a stream. 0 skips a size. It needs root.
 
 import assert from 'node:assert/strict'

@@ -1,12 +1,12 @@
-// `npm run chaos -- [--minutes N] [--seed N] [--edges N] [--readers N] [--size SHARE]`: injects faults into a network
-// of real edges under load and reports what readers noticed. The same seed gives the same sequence of faults. The exit
-// code is 1 if a reader met a failure or a wrong byte, or if an edge ended by itself.
+// `npm run test:long -- chaos [--minutes N] [--seed N] [--edges N] [--readers N] [--size SHARE]`: injects faults into a
+// network of real edges under load and reports what readers noticed. The same seed gives the same sequence of faults.
+// The exit code is 1 if a reader met a failure or a wrong byte, or if an edge ended by itself.
 //
-// `npm run chaos -- --neighbours [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs]`: other
-// clients misuse the edges instead (neighbours/run.ts).
+// `npm run test:long -- chaos --neighbours [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs]`:
+// other clients misuse the edges instead (neighbours/run.ts).
 //
-// `npm run chaos -- --table [--only PATTERN]`: three edges with the `internet` preset meet the faults of an operator,
-// one after the other (table/events.ts).
+// `npm run test:long -- chaos --table [--only PATTERN]`: three edges with the `internet` preset meet the faults of an
+// operator, one after the other (table/events.ts).
 
 import { parseArgs } from 'node:util'
 import { enterPrivateNetwork } from '../private-network.ts'

@@ -77,9 +77,9 @@ only cause a Fault, encoding must restore the decoded bytes, the text of a recor
 response must respect the limits of its query.
 
 \`\`\`sh
-npm run fuzz -- wire responder data transfer master --minutes 10
-npm run fuzz -- bundle subnet frames doh --minutes 2
-npm run fuzz -- flood --seconds 10
+npm run test:long -- fuzz wire responder data transfer master --minutes 10
+npm run test:long -- fuzz bundle subnet frames doh --minutes 2
+npm run test:long -- fuzz flood --seconds 10
 \`\`\`
 
 The last command sends noise and mutated queries to a responder with five zones, and reports the growth of its heap.

@@ -1,5 +1,5 @@
-// A short `npm run chaos`: providers that die or freeze during a download, an edge that falsifies a few of its answers
-// to other edges, and eight seconds of all faults.
+// A short `npm run test:long -- chaos`: providers that die or freeze during a download, an edge that falsifies a few of
+// its answers to other edges, and eight seconds of all faults.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

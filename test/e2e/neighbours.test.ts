@@ -1,6 +1,7 @@
-// A short `npm run chaos -- --neighbours` at a tenth of the rates, because other tests run beside it. In two minutes of
-// ordinary load the memory of the edges does not go on growing. Then misuse of all kinds breaks no request of ordinary
-// readers, the status of an edge names no client, and no edge returns a name that the registry does not prove.
+// A short `npm run test:long -- chaos --neighbours` at a tenth of the rates, because other tests run beside it. In two
+// minutes of ordinary load the memory of the edges does not go on growing. Then misuse of all kinds breaks no request
+// of ordinary readers, the status of an edge names no client, and no edge returns a name that the registry does not
+// prove.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,7 @@
 // Tries every route, protocol and command of test/rights/table.ts with every role, scope and state of a key.
 //
-// A command takes long, so `npm run test:system` tries each with some callers, and `npm run rights` with all.
+// A command takes long, so `npm run test:system` tries each with some callers, and `npm run test:long -- rights` with
+// all.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

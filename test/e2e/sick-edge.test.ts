@@ -1,4 +1,5 @@
-// The events of `npm run chaos -- --table` in which one edge is sick or refuses content, with the times of a devnet.
+// The events of `npm run test:long -- chaos --table` in which one edge is sick or refuses content, with the times of a
+// devnet.
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

@@ -1,4 +1,4 @@
-// Two minutes of `npm run soak`, always with the same seed.
+// Two minutes of `npm run test:long -- soak`, always with the same seed.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

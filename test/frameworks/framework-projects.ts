@@ -1,4 +1,5 @@
-// Small projects of frameworks. They need the real packages of these, so only `npm run frameworks` builds them.
+// Small projects of frameworks. They need the real packages of these, so only `npm run test:long -- frameworks` builds
+// them.
 
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'

@@ -1,4 +1,5 @@
-// `npm run frameworks [NAME ...]`: publishes sample projects unchanged to a devnet, and uses each in Chromium.
+// `npm run test:long -- frameworks [NAME ...]`: publishes sample projects unchanged to a devnet, and uses each in
+// Chromium.
 //
 // The installed and built projects stay in a folder outside the repository, and are built again only after a change.
 // `--install-only` does the part that needs npm's registry.

@@ -1,5 +1,5 @@
-// `npm run templates FOLDER [NAME ...]`: publishes Cloudflare's templates unchanged to a devnet, and runs their own
-// browser tests there. FOLDER is a checkout of github.com/cloudflare/templates after `pnpm install`.
+// `npm run test:long -- templates FOLDER [NAME ...]`: publishes Cloudflare's templates unchanged to a devnet, and runs
+// their own browser tests there. FOLDER is a checkout of github.com/cloudflare/templates after `pnpm install`.
 //
 // A template works, or the command refuses it. One that is published and fails its tests is an error.
 // `--no-build` uses the builds of an earlier run.

@@ -1,5 +1,6 @@
-// `npm run fuzz -- [TARGET …] [--minutes N] [--seed N]`: fuzzes one target after the other and reports coverage and
-// findings. `npm run fuzz -- flood [--seconds N]` counts the invalid packets that the responder processes.
+// `npm run test:long -- fuzz [TARGET …] [--minutes N] [--seed N]`: fuzzes one target after the other and reports
+// coverage and findings. `npm run test:long -- fuzz flood [--seconds N]` counts the invalid packets that the responder
+// processes.
 //
 // Findings are printed as shortened inputs in hexadecimal. The exit code is 1 after one finding. Memory is measured
 // after garbage collection, at a tenth of the time and at the end, and must not grow between them.

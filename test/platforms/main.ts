@@ -1,7 +1,7 @@
-// `npm run platforms`: checks the program on what is too large for CI. It needs root and the registries of
+// `npm run test:long -- platforms`: checks the program on what is too large for CI. It needs root and the registries of
 // npm and conda-forge.
 //
-//   npm run platforms -- [--reuse] [--prepare-only] [CHECK…]
+//   npm run test:long -- platforms [--reuse] [--prepare-only] [CHECK…]
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// `npm run redis-libraries -- [--url URL] [--folder FOLDER]`: runs 21 usual uses of Redis with their real libraries
-// against the store of a site, on a new devnet or at the given address. The exit code is 1 if one fails.
+// `npm run test:long -- redis-libraries [--url URL] [--folder FOLDER]`: runs 21 usual uses of Redis with their real
+// libraries against the store of a site, on a new devnet or at the given address. The exit code is 1 if one fails.
 //
 // The libraries for Node.js are installed into a folder outside the checkout. Those for Python are Debian's:
 // python3-redis, python3-django-redis, python3-rq and python3-kombu.

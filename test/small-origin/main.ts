@@ -1,5 +1,5 @@
-// `npm run test:small-origin`: an edge answers every visitor that nginx with a cache answers, in front of Django under
-// gunicorn's default workers. It needs root, and Debian's gunicorn, python3-django and nginx.
+// `npm run test:long -- small-origin`: an edge answers every visitor that nginx with a cache answers, in front of
+// Django under gunicorn's default workers. It needs root, and Debian's gunicorn, python3-django and nginx.
 
 import assert from 'node:assert/strict'
 import { hash, randomBytes } from 'node:crypto'

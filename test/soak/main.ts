@@ -1,6 +1,6 @@
-// `npm run soak -- [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N] [--application]
-// [--continue]`: a team uses a private network while faults strike it (docs/internals/soak.md). With `--open`, careless
-// operators run an open network instead. The exit code is 1 after a violation.
+// `npm run test:long -- soak [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N]
+// [--application] [--continue]`: a team uses a private network while faults strike it (docs/internals/soak.md). With
+// `--open`, careless operators run an open network instead. The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'

@@ -1,5 +1,6 @@
-// `npm run volumes`: a client adds rows to PostgreSQL throughout restarts of edges and runtimes, a partition, an
-// update, a lasting stop and a broken update. It fails if a confirmed row is lost, or a public block has the password.
+// `npm run test:long -- volumes`: a client adds rows to PostgreSQL throughout restarts of edges and runtimes, a
+// partition, an update, a lasting stop and a broken update. It fails if a confirmed row is lost, or a public block has
+// the password.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'

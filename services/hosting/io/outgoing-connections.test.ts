@@ -1,4 +1,4 @@
-// The edge's side of the ways out. `npm run entrances` tests the way from a container to a server.
+// The edge's side of the ways out. `npm run test:long -- entrances` tests the way from a container to a server.
 
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
