@@ -1,5 +1,5 @@
-// `npm run test:installation`: every command of docs/installation.md on an empty Debian 13, with a clone of the last
-// commit. With INXT_INSTALLATION=FOLDER, the releases stay in that folder, and the next run skips their build.
+// `npm run test:long -- installation`: every command of docs/installation.md on an empty Debian 13, with a clone of the
+// last commit. With INXT_INSTALLATION=FOLDER, the releases stay in that folder, and the next run skips their build.
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
