@@ -77,13 +77,22 @@ test('values stay where release 0.4.0 and Redis clients have them, and are reada
   assert.deepEqual(await contentOf(full()), [['user:1', 'user:1']])
   assert.deepEqual(await contentOf(full('S')), [['a', 'S:a']])
   const adopted: string[] = []
-  await put(openNamespaces(store, ['S', 'T'], name => adopted.push(name))('S'), 'b')
-  assert.deepEqual(adopted, ['S'])
+  await put(openNamespaces(store, ['S', 'T'], text => adopted.push(text))('S'), 'b')
+  assert.deepEqual(adopted, ['stored keys that begin with S: now belong only to env.S'])
   await full('S').delete('a')
   assert.deepEqual(
     (await contentOf(store)).map(([key]) => key),
     ['S:b', namesKey, 'user:1'],
   )
+})
+
+test('keys whose meaning changes are reported once, even in a full store', async t => {
+  const [store, warnings] = [await openStore(t), [] as string[]]
+  for (const key of ['S:a', 'T;:a']) await put(store, key)
+  const full = { ...store, put: () => Promise.reject(new Fault('store/full', 'full')) }
+  const keys = openNamespaces(full, ['S', 'T', 'U'], text => warnings.push(text))()
+  for (const key of ['a', 'b']) await assert.rejects(put(keys, key), { code: 'store/full' })
+  assert.deepEqual(warnings.map(text => /\w;?:/.exec(text)?.[0]).sort(), ['S:', 'T;:'])
 })
 
 test('a list skips another namespace without reading all its keys', async t => {

@@ -25,18 +25,23 @@ const prefixed = /^([^:;]+)(;*):/
 const readsMax = 200
 
 /**
- * Returns the keys of a name in `declared`, or without a name those of `env.KV`. `onAdopted` is called when a namespace
- * has keys at its first use.
+ * Returns the keys of a name in `declared`, or without a name those of `env.KV`. `onChange` is called when a new
+ * namespace changes the meaning of stored keys.
  */
 export function openNamespaces(
   store: KeyValues,
   declared: readonly string[],
-  onAdopted?: (name: string) => void,
+  onChange?: (warning: string) => void,
 ): (name?: string) => KeyValues {
   let recording: Promise<void> | undefined
   let isUsed = false
+  const warned = new Set<string>()
+  const warnOnce = (warning: string): void => {
+    if (!warned.has(warning)) onChange?.(warning)
+    warned.add(warning)
+  }
   const record = (): Promise<void> =>
-    (recording ??= recordNames(store, declared, onAdopted).catch(error => {
+    (recording ??= recordNames(store, declared, warnOnce).catch(error => {
       recording = undefined
       if (!isFault(error, 'store/full')) throw error
     }))
@@ -72,18 +77,24 @@ async function readNames(store: KeyValues, mayBeOld: boolean): Promise<string[]>
 async function recordNames(
   store: KeyValues,
   declared: readonly string[],
-  onAdopted?: (name: string) => void,
+  warn: (warning: string) => void,
 ): Promise<void> {
   if (declared.length === 0) return
   const recorded = await readNames(store, false)
   const added = declared.filter(name => !recorded.includes(name))
   if (added.length === 0) return
+  const hasKeys = async (prefix: string): Promise<boolean> =>
+    (await store.list({ prefix, after: '', countMax: 1 })).keys.length > 0
+  // The warnings precede the write, which a full store refuses.
+  await Promise.all(
+    added.map(async name => {
+      if (await hasKeys(`${name}:`))
+        warn(`stored keys that begin with ${name}: now belong only to env.${name}`)
+      if (await hasKeys(`${name};`)) warn(`env.KV now finds a stored key such as ${name};:a under ${name}:a`)
+    }),
+  )
   const text = [...new Set([...declared, ...recorded])].join('\n')
   await store.put(namesKey, utf8(text), { metadata: undefined, expiresAt: undefined })
-  for (const name of added) {
-    const { keys } = await store.list({ prefix: `${name}:`, after: '', countMax: 1 })
-    if (keys.length > 0) onAdopted?.(name)
-  }
 }
 
 function namedLayout(prefix: string): Layout {

@@ -332,11 +332,7 @@ export class FunctionRunner {
     const namespaceOf = openNamespaces(
       keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined)),
       program.options.kv,
-      name =>
-        onLog(tenure, {
-          level: 'warn',
-          text: `stored keys that begin with ${name}: now belong only to env.${name}`,
-        }),
+      text => onLog(tenure, { level: 'warn', text }),
     )
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
     const keysFor = (name?: string): Binding => counted(keyValueBinding(namespaceOf(name), Date.now))
