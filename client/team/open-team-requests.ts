@@ -85,12 +85,12 @@ export async function addToTeam(
 /** Changes the role or the sites of a member. Faults as `addToTeam`. */
 export async function setOpenTeamRole(request: TeamRequest & RoleRequest): Promise<ChangedTeam> {
   const { role, sites } = request
-  const named = sites === 'all' ? undefined : sites
-  refuseEmpty('sites', named, 'the present sites')
+  const named = sites === 'all' || sites === 'keep' ? undefined : sites
+  refuseEmpty('sites', named, 'all sites')
   const wanted = await grantOf(role, named)
   return await change(request, access => {
     const member = findMember(access.team, request.member)
-    const grant = sites === undefined && role !== 'administrator' ? { role, sites: member.sites } : wanted
+    const grant = sites === 'keep' && role !== 'administrator' ? { role, sites: member.sites } : wanted
     const what = `make ${member.name} ${role} of ${sitesText(grant)}`
     return { what, account: member.account, call: roleCall(access, member, grant) }
   })

@@ -19,8 +19,8 @@ export interface RoleRequest extends SignedRequest {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
-  /** If omitted, a publisher or viewer keeps the present sites. An empty list is refused. */
-  readonly sites?: readonly string[] | 'all' | undefined
+  /** Default: `all`. With `keep`, a publisher or viewer keeps the same sites. An empty list is refused. */
+  readonly sites?: readonly string[] | 'all' | 'keep' | undefined
 }
 
 export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
@@ -74,9 +74,11 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
 
 /** Changes the role or the sites of a member. Faults: access/denied, input/invalid, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
-  const { sites: typed } = request
-  if (typed !== 'all') refuseEmpty('sites', typed, 'the present sites')
-  const sites = typed === undefined || typed === 'all' ? typed : await Promise.all(typed.map(labelOf))
+  const { sites: typed = 'all' } = request
+  const isList = typed !== 'all' && typed !== 'keep'
+  if (isList) refuseEmpty('sites', typed, 'all sites')
+  const wanted = isList ? await Promise.all(typed.map(labelOf)) : typed
+  const sites = wanted === 'keep' ? undefined : wanted
   return withWallet(request, async (chain, wallet) => {
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
     if (block === undefined) return { ...change, isChanged: false }

@@ -7,7 +7,7 @@ import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
 import type { NetworkOptions } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { chainRequestFor } from '../../request-for.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { timeText } from '../publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
@@ -57,10 +57,13 @@ export async function networkRole(
     ...(await administrator(options)).request,
     member,
     role,
-    sites: options.allSites ? 'all' : omitEmpty(sites),
+    sites: options.allSites ? 'all' : (omitEmpty(sites) ?? 'keep'),
   })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, unconfirmedEdges = [] } = change
+  // A script for release 0.4.0 expects all sites here.
+  if (sites.length === 0 && after.sites !== 'all')
+    printWarning(`${after.name} keeps the same sites. For all sites, add --all-sites.`)
   if (options.json) return printJson({ ...after, isChanged, endedInvitations, unconfirmedEdges })
   const { line } = createTerminal()
   if (!isChanged) return line(`\n  ${after.name} is ${roleText(after)} already. Nothing was changed.\n`)

@@ -75,7 +75,7 @@ export async function teamRole(
     team,
     member: typed,
     role,
-    sites: options.allSites ? ('all' as const) : omitEmpty(options.site),
+    sites: options.allSites ? ('all' as const) : (omitEmpty(options.site) ?? ('keep' as const)),
   }
   printChange(await setOpenTeamRole(request), options)
 }

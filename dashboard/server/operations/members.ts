@@ -78,7 +78,7 @@ export const memberOperations = {
   'member.setRole': operation({
     input: { member: name, role: v.picklist(roles), sites, allSites: flag },
     run: ({ allSites, ...input }, { request }) =>
-      setRole({ ...input, ...request, sites: allSites ? 'all' : input.sites }),
+      setRole({ ...input, ...request, sites: allSites ? 'all' : (input.sites ?? 'keep') }),
   }),
   'member.invite': operation({
     input: invitation,
