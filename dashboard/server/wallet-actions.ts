@@ -28,6 +28,7 @@ import {
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
+import { runCommand } from './commands/run-command.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
@@ -39,6 +40,7 @@ const statisticsDays = 30
 
 export const actions: Readonly<Record<string, Action>> = {
   operation: runOperation,
+  command: runCommand,
 
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {

@@ -19,12 +19,14 @@ import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
 import type { Question } from '../../client/question.ts'
 import { listClaims } from '../../client/registry-from-edges.ts'
 import { removeMember } from '../../client/team/removal-requests.ts'
+import { setRole } from '../../client/team/team-requests.ts'
 import { keepZoneFile, publishZoneFile } from '../../client/zone-files/publish-zone-file.ts'
 import { networkOverview } from '../../dashboard/overviews/network-overview.ts'
 import { servingOf } from '../../dashboard/page/sites/serving-state.ts'
 import type { ActionContext } from '../../dashboard/server/action-context.ts'
 import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import { runOperation } from '../../dashboard/server/run-operation.ts'
+import { actions } from '../../dashboard/server/wallet-actions.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { newPrivateKey } from '../../registry-contract/built-in/io/testing-network.ts'
@@ -43,7 +45,7 @@ describe('operations of the dashboard', () => {
   const questions: Question[] = []
   let team: TeamNetwork
   let network: Network
-  let [ada, ben, cleo] = [] as unknown as [Wallet, Wallet, Wallet]
+  let [ada, ben, cleo, dora] = [] as unknown as [Wallet, Wallet, Wallet, Wallet]
   const asAda = () => ({ network, openWallet: async () => ada })
 
   /** Ada uses the page, and answers each question with no. */
@@ -74,6 +76,7 @@ describe('operations of the dashboard', () => {
       return wallet
     }
     ;[ada, ben, cleo] = [await admit('ada'), await admit('ben'), await admit('cleo')]
+    dora = await admit('dora')
     await team.change({ kind: 'role', account: ada.address, role: 'administrator', sites: 'all' })
     await team.change({ kind: 'role', account: ben.address, role: 'publisher', sites: 'all' })
     // The edge refuses an origin on loopback, so no request reaches it.
@@ -243,6 +246,64 @@ describe('operations of the dashboard', () => {
       message: /^0 of 2 machines run api/,
     })
     assert.equal((await callEdge(edge!, hostingApi.application, { params: { name: 'api' } })).count, 2)
+  })
+
+  test('the library gives a role for all sites by default, and the page keeps the sites', async () => {
+    const member = { member: 'dora', role: 'viewer' } as const
+    await perform('member.setRole', { ...member, role: 'publisher', sites: ['shop'] })
+    assert.deepEqual((await perform('member.setRole', member)).after.sites, ['shop'])
+    assert.equal((await setRole({ ...asAda(), ...member })).after.sites, 'all')
+  })
+
+  test('the commands of release 0.3.0 return their JSON, with the rights of the visitor', async () => {
+    const { data, address: server } = team.edges[0]!
+    const asked: unknown[] = []
+    const command = async (name: string, words: string[], more = {}, wallet = ada) => {
+      const context = {
+        network,
+        options: {
+          data,
+          servers: [{ address: server, options: { data, config: join(data, 'edge.json'), set: [] } }],
+        },
+        visitor: { address: wallet.address, openWallet: async () => wallet, isLocal: wallet === ada },
+        page: { emit() {}, askWallet: async (_: string, [text]: unknown[]) => void asked.push(text) },
+      } as unknown as ActionContext
+      return JSON.parse(
+        JSON.stringify(await actions['command']!(context, { command: name, arguments: words, ...more })),
+      )
+    }
+    const [name, key] = ['shop', 'WORD']
+    assert.deepEqual(await command('secret set', [key, name], { input: 'a', options: { yes: true } }), {
+      name,
+      key,
+    })
+    assert.equal((await command('secret list', [name])).secrets[0].key, key)
+    assert.deepEqual(await command('logs', [name]), { name, lines: [] })
+    await command('kv put', [key, name], { input: 'b' })
+    assert.deepEqual(await command('kv get', [key, name]), { name, key, text: 'b', base64: 'Yg==' })
+    assert.match((await command('domain claim', ['other.test', name])).token, /\w/)
+    const record = ['other.test', 'old', 'TXT', 'route']
+    assert.equal((await command('dns add', record, { options: { 'dry-run': true } })).change, null)
+    const { change } = await command('dns add', record, { options: { ttl: '88', backup: false } })
+    assert.equal((await command('dns list', ['other.test'])).records[0].ttlS, 88)
+    await command('dns undo', ['other.test', change])
+    assert.deepEqual((await command('dns list', ['other.test'])).records, [])
+    assert.equal((await command('name hand-over', [name, 'none'])).until, null)
+    await assert.rejects(command('name transfer', [name, dora.address]), declined)
+    assert.match(asked[0] as string, /^Transfer shop/)
+
+    await command('proxy', ['guarded', `http://${team.rootAddress}:8080`])
+    const setRules = (rules: object) =>
+      command('origin', ['guarded'], { options: { rules: '-' }, input: JSON.stringify(rules) })
+    await setRules({ access: [{ path: '/*', passwordSecret: 'USERS' }] })
+    await assert.rejects(setRules({}), { code: 'rule/weakens' })
+    assert.equal(asked.length, 1)
+
+    await assert.rejects(command('kv put', [key, name], {}, dora), { code: 'access/denied' })
+    await assert.rejects(command('deny list', [], { server }, dora), { code: 'access/denied' })
+    const { id } = await command('network invite', ['publisher'], { server, options: { hours: '1' } })
+    assert.deepEqual(await command('network revoke', [id], { server }), { revoked: id })
+    assert.equal((await command('network remove', ['dora'], { server })).removed, dora.address.toLowerCase())
   })
 
   test('a site on the deny list is not live', async () => {

@@ -56,7 +56,7 @@ export async function runAction<Result>(
           .then(outcome => send('/wallet', { id: event.wallet.id, ...outcome }))
           .catch(() => {})
       else if ('result' in event) return event.result as Result
-      else
+      else if ('error' in event)
         throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
     }
     throw new Error(

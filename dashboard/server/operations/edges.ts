@@ -2,8 +2,11 @@
 
 import * as v from 'valibot'
 import { checkServer } from '../../../cli/commands/edge/check-server.ts'
+import { openChainFor } from '../../../cli/open-chain.ts'
 import { edgeSettings } from '../../../cli/read-edge-settings.ts'
+import { checkDelegation } from '../../../client/checks/delegation.ts'
 import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/deny-rules.ts'
+import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { serverOperation, text } from './operation.ts'
 
 const rule = text(4096)
@@ -12,6 +15,14 @@ export const edgeOperations = {
   'edge.check': serverOperation({
     input: {},
     run: async (_, { server }) => ({ checks: await checkServer(server) }),
+  }),
+  'edge.checkDelegation': serverOperation({
+    input: {},
+    async run(_, { server, commandOptions }) {
+      const roots = (await edgeSettings(server)).settings['domains.roots'].split(',')
+      await using chain = await openChainFor(commandOptions)
+      return await checkDelegation(chain.addresses.suffix, await edgesOn(chain.rpc, chain.addresses), roots)
+    },
   }),
   'deny.list': serverOperation({
     input: {},

@@ -76,7 +76,7 @@ export const siteDataOperations = {
     run: (input, { request }) => listServices({ network: request.network, under: input.site }),
   }),
   'service.remove': operation({
-    input: { name: word, under: text(253), type: text(253), host: v.optional(text(64)) },
+    input: { name: word, under: text(253), type: v.optional(text(253)), host: v.optional(text(64)) },
     needs: 'local',
     run: (input, { request }) => removeService({ ...input, ...request }),
   }),

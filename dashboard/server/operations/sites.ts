@@ -15,7 +15,7 @@ import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-
 import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
-import { followLogs, followRequests } from '../../../client/site-logs.ts'
+import { followLogs, followRequests, readLogs } from '../../../client/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/site-statistics.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
@@ -58,6 +58,10 @@ export const siteOperations = {
     input: { sites: listOf(site), days: whole(1, statisticsDaysMax), details: flag },
     run: (input, { request }) => readStatistics({ ...input, ...request }),
   }),
+  'site.readOutput': operation({
+    input: { site },
+    run: (input, { request }) => readLogs({ ...input, ...request }),
+  }),
   'site.followOutput': operation({
     input: { site },
     run: (input, { request, signal, onLines }) => followLogs({ ...input, ...request, signal, onLines }),
@@ -98,6 +102,10 @@ export const siteOperations = {
   'name.renew': operation({
     input: { site, years: whole(1, 1000) },
     run: (input, { request }) => renewName({ ...input, ...request }),
+  }),
+  'name.handOver': operation({
+    input: { site, to: v.nullable(text(100)) },
+    run: (input, { request }) => handOver({ ...input, ...request }),
   }),
   'name.transfer': operation({
     input: { site, to: text(100), handsOver: flag },
