@@ -6,6 +6,9 @@ import { join } from 'node:path'
 import { projectRoot } from './e2e/devnet.ts'
 import { withRegistries } from './private-network.ts'
 
+/** Release 0.4.0, from which a rolling upgrade is promised. */
+export const previousRelease = '12232fd3'
+
 /** Unpacks the commit into a new folder. If its packages differ from ours, installing them takes a minute or two. */
 export function checkOutEarlier(commit: string, folder: string): void {
   const ready = process.env['INXT_EARLIER']

@@ -15,11 +15,13 @@ import { delay } from '../base/io/clock.ts'
 import type { DnsKey } from '../client/domains/domain-keys.ts'
 import type { ListedMember } from '../client/team/members.ts'
 import { parseInvitation } from '../registry-contract/built-in/invitation.ts'
+import { writeStorage } from './e2e/container-image.ts'
 import { projectRoot, type Ran, ran, until } from './e2e/devnet.ts'
 import { fetchSite } from './e2e/reader.ts'
 import { checkOutEarlier } from './earlier-checkout.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from './private-network.ts'
 import { removeFolder } from './remove-folder.ts'
+import { Publisher } from './upgrade-work.ts'
 
 enterPrivateNetwork()
 assert.ok(isNetworkPrivate(), 'this test needs root, for a network namespace')
@@ -42,9 +44,7 @@ checkOutEarlier(release, earlier)
 for (const address of [...edges, lateEdge, root])
   execFileSync('ip', ['addr', 'add', `${address}/32`, 'dev', 'lo'])
 const servers = new Map<string, ChildProcess>()
-stack.defer(
-  async () => void (await Promise.all([...servers.keys()].map(address => stop(address, 'SIGKILL')))),
-)
+stack.defer(async () => void (await Promise.all([...servers.keys()].map(address => stop(address)))))
 
 let phase = ''
 begin(`release ${release} founds the network`)
@@ -91,9 +91,9 @@ stack.defer(async () => {
 for (const edge of edges) {
   if (edge === edges.at(-1)) await refused(present, edges[0], 'network convert --yes', /\.3 .*0\.3\.0/)
   begin(`${edge} is upgraded`)
-  await stop(edge, 'SIGTERM')
+  await stop(edge)
   const words = edge === edges[0] ? `network create --domain ${suffix}` : `edge join ${edgeInvitation}`
-  await startEdge(present, edge, words)
+  await startEdge(present, edge, edge === edges[1] ? `${words} --set hosting.run=on` : words)
 }
 
 begin('names still belong to members')
@@ -121,6 +121,20 @@ await inxt(earlier, 'ada', 'publish site blog')
 const late = await invite(present, 'cleo', 'edge')
 assert.equal(parseInvitation(late).authority, 'none')
 await refused(earlier, lateEdge, `edge join ${late} --no-start ${placeOf(lateEdge)}`, /0\.3\.0/)
+
+begin('the command of the release updates an application with a volume')
+const ben = new Publisher({
+  folder,
+  suffix,
+  edges: edges.map(address => ({ address, httpPort: 80 })),
+  env: {
+    HOME: folder,
+    XDG_CONFIG_HOME: join(folder, 'ben.config'),
+    CONTAINERS_STORAGE_CONF: await writeStorage(folder),
+  },
+})
+await ben.deploy(present, 'first')
+await ben.deploy(earlier, 'second')
 
 begin('ada is removed, and ben goes on')
 await refused(present, 'cleo', 'network remove ada', /the key acme of corp\.test/)
@@ -224,9 +238,9 @@ async function startEdge(program: string, address: string, words: string): Promi
   })
 }
 
-async function stop(address: string, signal: NodeJS.Signals): Promise<void> {
+async function stop(address: string): Promise<void> {
   const child = servers.get(address)!
-  if (child.kill(signal)) await once(child, 'exit')
+  if (child.kill('SIGTERM')) await once(child, 'exit')
 }
 
 function delegate(nameServers: readonly { host: string; addresses: string[] }[]): void {

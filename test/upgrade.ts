@@ -17,11 +17,13 @@ import { sendCommand } from './e2e/cache-load.ts'
 import { projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
 import { edgeView, fetchSite } from './e2e/reader.ts'
 import { digShort } from './e2e/tools.ts'
-import { checkOutEarlier } from './earlier-checkout.ts'
+import { checkOutEarlier, previousRelease } from './earlier-checkout.ts'
+import { enterPrivateNetwork } from './private-network.ts'
 import { PaymentUpgrade } from './upgrade-payments.ts'
+import { Publisher } from './upgrade-work.ts'
 
-/** A rolling upgrade is promised from the previous release, 0.3.0. */
-const { values } = parseArgs({ options: { from: { type: 'string', default: '49330af7' } } })
+enterPrivateNetwork()
+const { values } = parseArgs({ options: { from: { type: 'string', default: previousRelease } } })
 const site = 'welcome.inxt'
 
 await using stack = new AsyncDisposableStack()
@@ -53,6 +55,12 @@ stack.defer(async () => {
   over.abort()
   await Promise.all([...upgraded.values()].map(stop))
 })
+const env = { HOME: join(place.folder, 'home'), INXT_NETWORK: join(place.folder, '.inxt') }
+const hasDatabases = existsSync(join(earlier, 'cli', 'commands', 'db.ts'))
+const publisher = hasDatabases
+  ? new Publisher({ folder: place.folder, suffix: 'inxt', edges, env })
+  : undefined
+await publisher?.changeSite(earlier, 'before')
 await payments?.begin()
 for (const edge of edges) {
   process.kill(edge.pid, 'SIGTERM')
@@ -61,7 +69,9 @@ for (const edge of edges) {
   const { counts: own } = await edgeView(edge)
   console.log(`edge ${edge.number} is of this checkout now and serves (${Object.keys(own).length} counters)`)
   if (edge.number === 1) await payments?.claimSideBySide()
+  if (edge.number === 1) await publisher?.changeSite(projectRoot, 'one-edge-upgraded')
 }
+await publisher?.changeSite(earlier, 'all-upgraded-earlier-client')
 await payments?.replaceContract(async () => {
   for (const edge of edges) {
     await stop(upgraded.get(edge)!)
