@@ -1,5 +1,6 @@
-// `npm run test:upgrade-clients`: release 0.4.0 founds a private network, whose two edges are then upgraded in turn. At
-// each stage, the commands and the libraries of both releases work with it. It needs root, for a network namespace.
+// `npm run test:long -- upgrade-clients`: release 0.4.0 founds a private network, whose two edges are then upgraded in
+// turn. At each stage, the commands and the libraries of both releases work with it. It needs root, for a network
+// namespace.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'

@@ -1,5 +1,5 @@
-// The payments of `npm run upgrade`: edges of release 0.2.0 and of this checkout are paid side by side, and then the
-// network replaces its payment contract. Only the notice of 30 days is shortened.
+// The payments of `npm run test:long -- upgrade`: edges of release 0.2.0 and of this checkout are paid side by side,
+// and then the network replaces its payment contract. Only the notice of 30 days is shortened.
 
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'

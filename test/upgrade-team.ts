@@ -1,4 +1,4 @@
-// `npm run upgrade:team`: a private network of release 0.3.0 becomes a team, and readers notice nothing.
+// `npm run test:long -- upgrade-team`: a private network of release 0.3.0 becomes a team, and readers notice nothing.
 //
 // The release founds three edges. A member publishes functions with a secret and a store, and connects a signed domain.
 // The edges are then upgraded one by one, the network converts, the member is removed, and a colleague publishes. The

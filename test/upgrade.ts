@@ -1,4 +1,5 @@
-// `npm run upgrade -- [--from COMMIT]`: edges of an earlier commit and of this checkout serve one network together.
+// `npm run test:long -- upgrade [--from COMMIT]`: edges of an earlier commit and of this checkout serve one network
+// together.
 //
 // A devnet of the earlier program starts. One edge after the other is then stopped and started again by the program of
 // this checkout, with the same data folder, while readers look a site up at every edge and read it. The exit code is 1
