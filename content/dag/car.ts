@@ -62,14 +62,19 @@ export async function readCar(
   const pieces = counted(source, bounds.bytesMax, failure)
   const reader = asyncIterableReader(pieces)
   let inHeader = true
-  const exactly = reader.exactly.bind(reader)
-  reader.exactly = async (length, seek) => {
-    const max = inHeader ? headerBytesMax : blockBytesMax
-    if (!(length <= max))
-      throw new Fault('bytes/too-large', `a CAR section of ${length} bytes; the limit is ${max}`)
-    return exactly(length, seek)
-  }
-  const decoder = createDecoder(reader)
+  const decoder = createDecoder({
+    get pos() {
+      return reader.pos
+    },
+    seek: length => reader.seek(length),
+    upTo: length => reader.upTo(length),
+    async exactly(length, seek) {
+      const max = inHeader ? headerBytesMax : blockBytesMax
+      if (!(length <= max))
+        throw new Fault('bytes/too-large', `a CAR section of ${length} bytes; the limit is ${max}`)
+      return reader.exactly(length, seek)
+    },
+  })
   const read = guard(failure)
   try {
     const head = await read(() => decoder.header())

@@ -5,24 +5,6 @@ import type { Libp2p } from 'libp2p'
 
 type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
 
-/** The package does not export these members of its streams. */
-interface YamuxStream {
-  readonly recvWindow: number
-  readonly recvWindowCapacity: number
-  sendWindowUpdate(): void
-}
-
-/** It is an eighth of the smallest window. */
-const windowUpdateBytes = 32 * 1024
-
-/** Yamux answers each frame with a window update, which doubles the packets of a dialogue of small messages. */
-function gatherWindowUpdates(stream: YamuxStream): void {
-  const send = stream.sendWindowUpdate.bind(stream)
-  stream.sendWindowUpdate = () => {
-    if (stream.recvWindow - stream.recvWindowCapacity >= windowUpdateBytes) send()
-  }
-}
-
 /** A `MuxedStream`, or the TLS socket of a bulk stream. */
 export interface ChannelStream extends Duplex {
   setTimeout(ms: number, onTimeout?: () => void): this
@@ -39,7 +21,6 @@ export class MuxedStream extends Duplex implements ChannelStream {
   constructor(stream: Libp2pStream) {
     super()
     this.#stream = stream
-    gatherWindowUpdates(stream as unknown as YamuxStream)
     stream.addEventListener('message', ({ data }) => {
       this.#idleTimer?.refresh()
       // Joining the parts would copy them.

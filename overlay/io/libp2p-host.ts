@@ -6,7 +6,6 @@
 // eighth of all connections, unfinished handshakes included.
 
 import { noise } from '@chainsafe/libp2p-noise'
-import { yamux } from '@chainsafe/libp2p-yamux'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
@@ -14,6 +13,7 @@ import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p'
 import type { Address } from '../peer-address.ts'
 import type { Identity } from './identity.ts'
 import { OverlayPort } from './overlay-port.ts'
+import { quietYamux } from './quiet-yamux.ts'
 
 export type Host = { readonly node: Libp2p; readonly address: Address; close(): Promise<void> }
 
@@ -37,7 +37,7 @@ const forgetMs = 2000
 const streamOptions = () =>
   ({
     connectionEncrypters: [noise()],
-    streamMuxers: [yamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
+    streamMuxers: [quietYamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
   }) satisfies Libp2pOptions
 
 /** A node that only opens connections, by default with a new key. Commands use it for edges of 0.4.0. */

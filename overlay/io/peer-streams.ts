@@ -92,7 +92,6 @@ export async function openPeerStreams(options: PeerStreamsOptions): Promise<Peer
     const from = remotePeer.toString()
     const splitter = new FrameSplitter()
     inbound.add(stream)
-    reduceWindowUpdates(stream)
     stream.addEventListener('close', () => inbound.delete(stream))
     stream.addEventListener('message', ({ data }) => {
       for (const frame of split(stream, splitter, data.subarray())) onFrame(from, frame)
@@ -117,24 +116,5 @@ export async function openPeerStreams(options: PeerStreamsOptions): Promise<Peer
       for (const { stream } of streams.values()) stream?.abort(closing)
       for (const stream of inbound) stream.abort(closing)
     },
-  }
-}
-
-/**
- * Halves the packets of an idle edge. Yamux answers every frame with a window update, which is a frame of its
- * own. Here the update is sent when half of the window is used, as in the Go implementation. This relies on
- * private fields of the library; if they are missing, Yamux behaves as usual.
- */
-function reduceWindowUpdates(stream: Stream): void {
-  const yamux = stream as Stream & {
-    recvWindow?: number
-    recvWindowCapacity?: number
-    sendWindowUpdate?: () => void
-  }
-  const sendUpdate = yamux.sendWindowUpdate
-  if (sendUpdate === undefined) return
-  yamux.sendWindowUpdate = () => {
-    const { recvWindow = 0, recvWindowCapacity = 0 } = yamux
-    if (recvWindowCapacity <= recvWindow / 2) sendUpdate.call(yamux)
   }
 }

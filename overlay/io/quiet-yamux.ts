@@ -1,0 +1,43 @@
+// Yamux with fewer window updates (https://github.com/hashicorp/yamux/blob/master/spec.md).
+//
+// The library answers every data frame with an update, which doubles the packets of small messages. A filter between
+// the muxer and its connection adds the updates of a stream up, and sends their sum when it is worth a packet.
+
+import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
+import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+
+const headerBytes = 12
+/** First word of a header: version 0, type 1, no flags. The stream ID and the credit follow. */
+const plainWindowUpdate = 0x00_01_0000
+/** Half of the initial window, as in the Go implementation, so a sender always has the other half. */
+const creditBytesMin = 128 * 1024
+
+export function quietYamux(options: YamuxMuxerInit): () => StreamMuxerFactory {
+  const factory = yamux(options)()
+  return () => ({ ...factory, createStreamMuxer: connection => createMuxer(factory, connection) })
+}
+
+function createMuxer(factory: StreamMuxerFactory, connection: MessageStream): StreamMuxer {
+  const withheldBytes = new WeakMap<Stream, number>()
+  const send: MessageStream['send'] = frame => {
+    if (frame.byteLength !== headerBytes) return connection.send(frame)
+    const header = Buffer.from(frame.subarray())
+    const id = `${header.readUInt32BE(4)}`
+    const stream = header.readUInt32BE(0) === plainWindowUpdate && muxer.streams.find(one => one.id === id)
+    if (!stream) return connection.send(frame)
+    const credit = (withheldBytes.get(stream) ?? 0) + header.readUInt32BE(8)
+    const isDue = credit >= creditBytesMin
+    withheldBytes.set(stream, isDue ? 0 : credit)
+    header.writeUInt32BE(credit, 8)
+    return !isDue || connection.send(header)
+  }
+  const filtered = new Proxy(connection, {
+    get(_, name: keyof MessageStream) {
+      if (name === 'send') return send
+      const member = connection[name]
+      return typeof member === 'function' && name !== 'log' ? member.bind(connection) : member
+    },
+  })
+  const muxer = factory.createStreamMuxer(filtered)
+  return muxer
+}
