@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { RegisteredEdge } from '../api/edge.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
+import { entriesUpTo } from '../cache-bound.ts'
 import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
@@ -118,7 +119,7 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
 }
 
 /** Edges that take only the transports of release 0.4.0. TLS is tried again soon, because they may be upgraded. */
-const earlierEdges = new LRUCache<string, true>({ max: 10_000, ttl: 10_000 })
+const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
 /** A connection that comes this much too late for its request still serves the next one. */

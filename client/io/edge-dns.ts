@@ -4,6 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { domainApi } from '../../base/api/domains.ts'
 import { transportApi } from '../../base/api/transport.ts'
 import { fromHex } from '../../base/bytes.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
@@ -14,7 +15,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 
 /** Addresses whose DNS port has just been silent. */
-const silent = new LRUCache<string, true>({ max: 10_000, ttl: 60_000 })
+const silent = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
 
 /** Throws a Fault if neither way gives an answer. */
 export function queryEdge(

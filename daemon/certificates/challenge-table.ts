@@ -1,6 +1,7 @@
 // The values of running DNS-01 challenges (RFC 8555 §8.4). Orders write them (dns-challenges.ts), and zones read them.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 
 /** No order lasts longer. */
@@ -12,7 +13,9 @@ const namesMax = 10_000
 export class ChallengeTable {
   readonly #now: () => number
   /** The key is the parent of the record. The inner key is the order. */
-  readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>({ max: namesMax })
+  readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>(
+    entriesUpTo(namesMax),
+  )
 
   constructor(now: () => number) {
     this.#now = now

@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
@@ -30,7 +31,7 @@ const verify = createVerify()
 export class EarlierCertificateRoute {
   readonly #options: EarlierRouteOptions
   /** Anybody who sees a request could repeat it, and so use up the quota of its sender. */
-  readonly #answered = new LRUCache<string, true>({ max: 10_000 })
+  readonly #answered = new LRUCache<string, true>(entriesUpTo(10_000))
 
   constructor(options: EarlierRouteOptions) {
     this.#options = options

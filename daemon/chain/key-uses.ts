@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { wholeNumber } from '../../base/schema.ts'
 
 export const savedUse = v.object({ owner: v.string(), key: v.string(), at: wholeNumber })
@@ -11,7 +12,7 @@ type Use = v.InferOutput<typeof savedUse>
 const usesMax = 5000
 
 export class KeyUses {
-  readonly #uses = new LRUCache<string, Use>({ max: usesMax })
+  readonly #uses = new LRUCache<string, Use>(entriesUpTo(usesMax))
   readonly #date: () => number
   /** A key was used since the last `save`. */
   isChanged = false

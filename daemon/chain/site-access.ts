@@ -8,6 +8,7 @@ import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -86,7 +87,7 @@ export class SiteAccess {
   readonly expiring = new ExpiringCredentials()
   readonly #options: SiteAccessOptions
   readonly #rules = new LRUCache<string, Rule>({
-    max: rulesMax,
+    ...entriesUpTo(rulesMax),
     dispose(rule) {
       rule.text = undefined
     },

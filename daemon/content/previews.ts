@@ -7,6 +7,7 @@
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -44,7 +45,7 @@ export function createPreviews(
   now: () => number,
   mayPublish = (_by: string, _name: string) => true,
 ): PreviewList {
-  const names = new LRUCache<string, readonly Preview[]>({ max: namesMax })
+  const names = new LRUCache<string, readonly Preview[]>(entriesUpTo(namesMax))
   const current = (previews: readonly Preview[]): readonly Preview[] =>
     previews.filter(
       ({ name, expiresAt, by }) => expiresAt > now() && (by === undefined || mayPublish(by, name)),

@@ -7,6 +7,7 @@
 // more; and a limit on versions, which small ones do not need.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 
 export interface UploadQuotaOptions {
@@ -52,7 +53,7 @@ interface RootUse {
 type Roots = Map<string, RootUse>
 
 export function createUploadQuota({ siteBytesMax, uploadTtlMs }: UploadQuotaOptions): UploadQuota {
-  const names = new LRUCache<string, Roots>({ max: namesMax })
+  const names = new LRUCache<string, Roots>(entriesUpTo(namesMax))
   const nameBytesMax = sitesMax * siteBytesMax
 
   const rootsOf = (name: string, now: number): Roots => {

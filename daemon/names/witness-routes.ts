@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { bucketNamesMax, type ChainView, witnessApi } from '../../base/api/witness.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
@@ -33,7 +34,7 @@ const recheckMs = 60_000
 export function witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher }: Parts): Routes {
   const { registry } = chain.follower
   const limits = createClientLimits(realClock.now)
-  const checked = new LRUCache<string, number>({ max: 10_000, ttl: recheckMs })
+  const checked = new LRUCache<string, number>({ ...entriesUpTo(10_000), ttl: recheckMs })
   const aboutName = async ({ key = '', block }: Question, client: string) => {
     const name = parseNameKey(chain.addresses.suffix, key)
     if (name === undefined) return {}

@@ -3,6 +3,7 @@
 // DNS never waits: until the file of a new version is read, that of the previous one counts, and at first none.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import {
@@ -38,7 +39,7 @@ export function createSitePolicies(
   { log }: Pick<EdgeContext, 'log'>,
   content: Pick<Content, 'resolve' | 'read'>,
 ): SitePolicies {
-  const sites = new LRUCache<string, KnownPolicy>({ max: sitesMax })
+  const sites = new LRUCache<string, KnownPolicy>(entriesUpTo(sitesMax))
   const reading = new Set<string>()
   const actions: ((label: string) => void)[] = []
   const read = async (root: string): Promise<EdgePolicy | undefined> => {

@@ -1,6 +1,7 @@
 // The sites of an account, one page at a time. Events give all its names, and only the shown ones are read in full.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import type { OwnSite } from '../../client/own-sites.ts'
 import { inBatches } from '../../client/payments/paid-edges.ts'
 import { cidOf, followsText } from '../../client/publish/point-name.ts'
@@ -44,7 +45,7 @@ interface Holder {
 const topicOf = (account: string): string => `0x${account.slice(2).padStart(64, '0')}`
 
 /** A node is the hash of its label, so an entry is never outdated. */
-const labels = new LRUCache<string, string>({ max: 20_000 })
+const labels = new LRUCache<string, string>(entriesUpTo(20_000))
 
 /** Methods throw the Faults of the chain. */
 export class AccountSites {

@@ -10,6 +10,7 @@
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
@@ -88,7 +89,7 @@ export interface Watch extends Disposable {
 export class SignIn {
   readonly #readMembers: () => Promise<Members>
   #known: { readonly at: number; readonly members: Members } | undefined
-  readonly #prompts = new LRUCache<string, Prompt>({ max: promptsMax })
+  readonly #prompts = new LRUCache<string, Prompt>(entriesUpTo(promptsMax))
   /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
   readonly #visitors = new LRUCache<string, Visitor>({
     max: visitorsMax,

@@ -1,6 +1,7 @@
 // Finds the sites whose requests have stopped. That is all an edge sees of a proxy that fails for one site.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 
 /** Requests are counted every ten seconds. */
 const quietMs = 12_000
@@ -9,7 +10,7 @@ const sitesMax = 4096
 export class QuietSites {
   readonly #now: () => number
   readonly #sites = new LRUCache<string, { readonly requests: number; readonly at: number }>({
-    max: sitesMax,
+    ...entriesUpTo(sitesMax),
   })
 
   constructor(now: () => number) {

@@ -6,6 +6,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -54,7 +55,7 @@ export function createSecretCheck(
   sites: Pick<Host['sites'], 'ownerOf' | 'hasEverActed'>,
   network: string,
 ): Check {
-  const signers = new LRUCache<string, string>({ max: checkedMax })
+  const signers = new LRUCache<string, string>(entriesUpTo(checkedMax))
   return (label, secret) => {
     if ((secret.network ?? network) !== network) return false
     if (sites.ownerOf(label) === undefined) return undefined

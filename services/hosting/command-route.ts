@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { type CommandResponse, hostingApi } from '../../base/api/hosting.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
@@ -17,7 +18,7 @@ export interface CommandRouteOptions {
 const usedMax = 10_000
 
 export function commandRoute({ self, publishers, execute }: CommandRouteOptions): Routes {
-  const used = new LRUCache<string, true>({ max: usedMax })
+  const used = new LRUCache<string, true>(entriesUpTo(usedMax))
   return serve(hostingApi.command, publishers, async ({ params, body, caller }) => {
     const { grant } = caller
     // A signature has several forms, so it cannot identify the grant.

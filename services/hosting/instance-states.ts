@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
@@ -44,7 +45,7 @@ export function createInstanceStates(
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
   // An edge that shuts down is no member, but goes on serving for a while. It is gone when it misses a question.
-  const gone = new LRUCache<string, true>({ max: goneMax })
+  const gone = new LRUCache<string, true>(entriesUpTo(goneMax))
   const liveEdge = (peer: string): Peer | undefined => {
     const member = peers.members().find(edge => edge.peer === peer)
     if (member !== undefined) gone.delete(peer)

@@ -7,6 +7,7 @@
 // takes their place until they have returned or have been replaced.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
@@ -86,7 +87,7 @@ export class ReplicatedValues {
   /** These homes have received all values of a site from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
-    max: sitesMax,
+    ...entriesUpTo(sitesMax),
   })
   /** Holds the site and the home of each running copy. */
   readonly #copying = new Set<string>()

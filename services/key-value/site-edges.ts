@@ -1,6 +1,7 @@
 // The edges of each site in the order of their rank. Ranking takes a hash for each edge, so the result is kept.
 
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Host } from '../host.ts'
 import type { SiteEdges } from './leader/store-context.ts'
@@ -12,7 +13,7 @@ const sitesMax = 10_000
 
 export function createSiteEdges({ sites, peers, tenures, clock }: Host): (space: string) => SiteEdges {
   const known = new LRUCache<string, SiteEdges & { readonly ids: string; untilAt: number; version: number }>({
-    max: sitesMax,
+    ...entriesUpTo(sitesMax),
   })
   let version = 0
   peers.onChange(() => version++)

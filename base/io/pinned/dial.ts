@@ -6,6 +6,7 @@ import type { KeyObject } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import { LRUCache } from 'lru-cache'
 import { transportApi } from '../../api/transport.ts'
+import { entriesUpTo } from '../../cache-bound.ts'
 import { upgrade } from '../http-upgrade.ts'
 import { openTcp, startTls } from '../https-proxy.ts'
 import { listenAddressText } from '../listen.ts'
@@ -27,7 +28,7 @@ type Attempt<T> = (signal: AbortSignal) => Promise<T>
 
 /** The head start of each attempt, as in RFC 8305. A port that has worked before gets a longer one. */
 const headStartMs = { unknown: 300, known: 3000 }
-const workingPorts = new LRUCache<string, number>({ max: 10_000 })
+const workingPorts = new LRUCache<string, number>(entriesUpTo(10_000))
 
 export function edgeOrigin({ address, httpPort }: EdgePlace): string {
   return `http://${listenAddressText({ address, port: httpPort })}`

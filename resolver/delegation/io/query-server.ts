@@ -7,6 +7,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../../base/cache-bound.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { rcodes, types } from '../../wire/codes.ts'
 import { type Message, rcodeOf } from '../../wire/message.ts'
@@ -56,7 +57,7 @@ export class ServerClient {
   readonly #options: ServerClientOptions
   readonly #sockets = new QuerySockets()
   readonly #known = new LRUCache<string, KnownServer>({
-    max: serversMax,
+    ...entriesUpTo(serversMax),
     ttl: rememberedMs,
     ttlResolution: 1000,
   })
