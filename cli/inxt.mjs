@@ -29,10 +29,6 @@ if (Number(process.versions.node.split('.')[0]) >= majorMin) {
   const project = dirname(dirname(fileURLToPath(import.meta.url)))
   const cache = process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'inxt')
   module.enableCompileCache(cache)
-  // An import of `node:http` reads all of its exports. These load undici, which nothing here uses from there: 80 ms of
-  // CPU time for each command that signs, because ethers imports `http`.
-  const http = process.getBuiltinModule('node:http')
-  for (const name of ['WebSocket', 'CloseEvent', 'MessageEvent']) delete http[name]
   const programs = (await usesSources()) ? [sources] : built
   if (programs === built) module.registerHooks({ resolve: resolveChunk })
   await import(programs.find(path => existsSync(new URL(path, import.meta.url))))

@@ -5,9 +5,10 @@
 // browser used, because frameworks compare it with the Origin of a form.
 
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
+import { http } from '../../base/io/node-http.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { localHostField } from '../../services/functions/io/function-requests.ts'
 
@@ -23,7 +24,7 @@ export async function serveOnLocalhost(
   suffix: string,
   edges: readonly NetworkEdge[],
 ): Promise<LocalSites | undefined> {
-  const server = createServer((incoming, response) => {
+  const server = http.createServer((incoming, response) => {
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
     if (site !== undefined) return forward(incoming, response, `${site}${suffix}`, edges)
     response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
@@ -83,7 +84,7 @@ function forward(
     return
   }
   const { method, url, headers } = incoming
-  const outgoing = request(
+  const outgoing = http.request(
     {
       host: edge.address,
       port: edge.httpPort,

@@ -1,7 +1,7 @@
 // The way of an application to the Internet: an HTTP proxy, which its containers reach through links.ts. They have no
 // other way there, so they reach only what the proxy permits.
 
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect, isIP, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { http } from '../../../base/io/node-http.ts'
@@ -35,7 +35,7 @@ export function proxyVariables(
 
 /** The returned function takes a connection to the proxy. */
 export function serveInternet(internet: Internet): (socket: Duplex) => void {
-  const server = createServer((request, response) => forward(internet, request, response))
+  const server = http.createServer((request, response) => forward(internet, request, response))
   server.on('connect', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
     tunnel(internet, request.url ?? '', socket, head),
   )
