@@ -78,33 +78,25 @@ export const ruledFiles: Readonly<Record<string, string>> = {
 }
 
 /** All variants of `cid`; others are compressed when requested. */
-export async function variantsOf(cid: string, text: string): Promise<Variants> {
-  const idle = Promise.withResolvers<void>()
-  let left = codings.length
+export function variantsOf(cid: string, text: string): Variants {
+  const store = new VariantStore(allocateSharedCache({ bytesMax: 1 << 20 }))
+  for (const coding of codings) store.set(cid, coding, 'best', compressSync(utf8(text), coding, 'best'))
   const clock = {
     now: () => 0,
     after: (_delayMs: number, action: () => void) => {
       action()
-      if (--left === 0) idle.resolve()
       return () => {}
     },
   }
   const onBug = (error: unknown): never => {
     throw error
   }
-  const variants = createVariants({
+  return createVariants({
     compress: async (bytes, coding, effort) => compressSync(bytes, coding, effort),
-    store: new VariantStore(allocateSharedCache({ bytesMax: 1 << 20 })),
+    store,
     clock,
     share: 1,
     meter: createMeter(),
     onBug,
   })
-  const bytes = utf8(text)
-  async function* read(): AsyncGenerator<Uint8Array> {
-    yield bytes
-  }
-  for (const coding of codings) variants.schedule({ root: cid, cid, sizeBytes: bytes.length, read }, coding)
-  await idle.promise
-  return variants
 }

@@ -46,7 +46,7 @@ const folders: Readonly<Record<string, string>> = {
   'cid-spoilt': 'spoilt',
 }
 
-const variants = await variantsOf('cid-long', longText)
+const variants = variantsOf('cid-long', longText)
 
 const byCid = new Map(Object.entries(files).map(([path, text]) => [cidOf(path), text]))
 
