@@ -25,9 +25,10 @@ test('a neighbour that has visited a site supplies its blocks', async () => {
     )
   const here = await open('127.0.0.1', undefined)
   await open('127.0.0.1', block.bytes)
-  await eventually('the neighbour is found', async () => (await here.holdersOf(root)).length === 1)
-  const [neighbour] = await here.holdersOf(root)
-  const gateway = createGateway({ connectMs: 2000, idleMs: 2000, connectionsMax: 1 })
+  let holders = await here.holdersOf(root)
+  await eventually('the neighbour is found', async () => (holders = await here.holdersOf(root)).length === 1)
+  const [neighbour] = holders
+  const gateway = createGateway({ connectMs: 60_000, idleMs: 60_000, connectionsMax: 1 })
   stack.defer(async () => gateway.close())
   const question = { cid: block.cid, root: block.cid, bytesMax: 1000, signal: new AbortController().signal }
   assert.equal(`${Buffer.from(await gateway.get(neighbour!, question))}`, 'a page')

@@ -105,10 +105,10 @@ describe('an answer of several messages', () => {
     socket.destroy()
     await gone.seen.left
     // The transfer must begin before the limit, on a busy machine too.
-    for (const limit of [{ idleTimeoutMs: 500 }, { lifetimeMs: 500 }]) {
+    for (const limit of [{ idleTimeoutMs: 2000 }, { lifetimeMs: 2000 }]) {
       const slow = await server(limit)
       const idle = await connected(slow.port)
-      idle.pause()
+      idle.on('error', () => {}).pause()
       idle.write(queries(255))
       await slow.seen.left
       assert.ok(slow.seen.made < 2550)

@@ -27,7 +27,7 @@ describe('TLS', () => {
   let folder: string
   let authority: LocalAuthority
   let server: HttpServer
-  let scanned: HttpServer
+  let impatient: HttpServer
   let requests = 0
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'inxt-tls-'))
@@ -44,18 +44,17 @@ describe('TLS', () => {
     const challenge = await authority.find('welcome.inxt')
     const secure = { certificates, onHandshake: (_: string, rttMs: number) => frames(rttMs) }
     const limits = {
-      headTimeoutMs: 400,
+      headTimeoutMs: 10_000,
       lingerMs: 20,
       handshakesPerClientPerS: 1e5,
       handshakesPerClientBurst: 1e5,
     }
     const common = { address, port: 0, ingress: createTestIngress(), log: silentLog, meter }
     server = await serveHttp({ ...common, limits, secure })
-    // Scanners are slower than other clients.
-    scanned = await serveHttp({ ...common, limits: { ...limits, headTimeoutMs: 10_000 }, secure })
+    impatient = await serveHttp({ ...common, limits: { ...limits, headTimeoutMs: 400 }, secure })
   })
   after(async () => {
-    await Promise.all([server.close(0), scanned.close(0)])
+    await Promise.all([server.close(0), impatient.close(0)])
     await removeFolder(folder)
   })
 
@@ -170,15 +169,15 @@ describe('TLS', () => {
   })
 
   test('a client that sends no hello, or garbage, is disconnected in time', async () => {
-    const talk = (bytes: Buffer): Promise<string> =>
+    const talk = (bytes: Buffer, { port } = impatient): Promise<string> =>
       new Promise(resolve => {
-        const socket = connectBare(server.port, address)
+        const socket = connectBare(port, address)
         const parts: Buffer[] = []
         socket.on('data', part => parts.push(part)).on('error', () => {})
         socket.once('close', () => resolve(Buffer.concat(parts).toString('hex')))
         socket.write(bytes)
       })
-    assert.equal(await talk(Buffer.from('GET / HTTP/1.1\r\n\r\n')), '15030100020232')
+    assert.equal(await talk(Buffer.from('GET / HTTP/1.1\r\n\r\n'), server), '15030100020232')
     assert.equal(await talk(Buffer.from([22, 3, 1, 2, 0, 1, 0])), '')
     assert.equal(await talk(Buffer.alloc(0)), '')
   })
@@ -204,7 +203,7 @@ describe('TLS', () => {
       const { stdout } = await ran('sslscan', [
         '--no-colour',
         `--sni-name=welcome.inxt`,
-        `${address}:${scanned.port}`,
+        `${address}:${server.port}`,
       ])
       assert.match(stdout, /TLSv1\.2 +enabled\nTLSv1\.3 +enabled/)
       for (const old of ['SSLv2', 'SSLv3', 'TLSv1.0', 'TLSv1.1'])
@@ -236,7 +235,7 @@ describe('TLS', () => {
         `--ip=${address}`,
         `--add-ca=${folder}/local-authority.pem`,
       ]
-      const url = `https://welcome.inxt:${scanned.port}`
+      const url = `https://welcome.inxt:${server.port}`
       await ran('testssl', [...words, `--jsonfile=${file}`, url], { timeoutMs: 400_000 })
       const all = JSON.parse(await readFile(file, 'utf8')) as {
         id: string
