@@ -98,7 +98,8 @@ async function runProcesses(processes: readonly (readonly string[])[], signal: A
     running.size < cores ||
     (running.size < processesPerCoreMax * cores && (await idleShare()) >= idleShareMin)
   for (const files of processes) {
-    while (!(await hasRoom())) if (running.size >= processesPerCoreMax * cores) await Promise.race(running)
+    while (!(await Promise.race([hasRoom(), Promise.race(running).then(() => false)])))
+      if (running.size >= processesPerCoreMax * cores) await Promise.race(running)
     const one: Promise<unknown> = runProcess(files, report, signal).finally(() => running.delete(one))
     running.add(one)
   }

@@ -246,7 +246,8 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     await untilAnswers(trial, 1, 'http://whole.inxt/', 451)
     await trial.last(20)
     assert.equal((await lab.status(1)).isExcluded, false)
-    await writeFile(lab.file('1.deny'), '')
+    // An empty file looks cut off, and would be loaded only after 30 s.
+    await writeFile(lab.file('1.deny'), '\n')
     await untilAnswers(trial, 1, 'http://partly.inxt/bad.txt', 200)
     await untilNames(trial, 2, 'whole.inxt', edgeMachines)
   },
