@@ -111,6 +111,15 @@ describe('docs', () => {
     )
   })
 
+  test('the index of decisions lists each one once, under its title', () => {
+    const read = (name: string): string => readFileSync(join(root, 'docs', 'decisions', name), 'utf8')
+    const entries = pages
+      .flatMap(page => /^docs\/decisions\/(?!README)(.*)/.exec(page)?.[1] ?? [])
+      .map(name => `- [${/^# (.*)/.exec(read(name))?.[1]}](${name})`)
+    const listed = read('README.md').match(/^- .*/gm)
+    assert.deepEqual(listed?.sort(), entries.sort())
+  })
+
   test('every file that a page names in code exists', () => {
     const problems: string[] = []
     for (const page of pages) {
