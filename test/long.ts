@@ -15,7 +15,7 @@ interface Suite {
 
 /** Shortest first. */
 export const suites: Readonly<Record<string, Suite>> = {
-  upgrade: { node: 'test/upgrade.ts', runs: ['--from 49330af7'] },
+  upgrade: { node: 'test/upgrade.ts' },
   'upgrade-team': { node: 'test/upgrade-team.ts' },
   'upgrade-clients': { node: 'test/upgrade-clients.ts' },
   'behind-proxy': { node: 'test/behind-proxy.ts' },

@@ -1,4 +1,4 @@
-// `POST /do/command` of release 0.3.0. It reaches the network only through `runOperation`, which checks input and rights.
+// `POST /do/command` of release 0.3.0. All work goes through `runOperation`, which checks input and rights.
 
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
