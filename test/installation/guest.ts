@@ -12,10 +12,10 @@ import { onHost, runInSystem, shellVariables, timeoutMs } from './empty-system.t
 
 export const guestAddress = '198.51.100.2'
 const gateway = '198.51.100.1'
-const installed = 'linux-image-cloud-amd64 systemd-sysv udev dbus apparmor openssh-server iproute2 procps'
+const installed =
+  'linux-image-cloud-amd64 systemd-sysv udev dbus apparmor openssh-server iproute2 procps ca-certificates'
 /** Packages that the Debian package, the set-up and the test install later. */
-const cached =
-  'bubblewrap ca-certificates redis-tools podman runc catatonit nftables btrfs-progs e2fsprogs ufw firewalld'
+const cached = 'bubblewrap redis-tools podman runc catatonit nftables btrfs-progs e2fsprogs ufw firewalld'
 
 export interface Guest extends AsyncDisposable {
   /** Runs a shell command as root in /srv. */

@@ -27,6 +27,8 @@ const [builder, server] = [join(folder, 'builder'), join(folder, 'server')]
 const releases = process.env['INXT_INSTALLATION'] ?? join(folder, 'releases')
 const skip = existsSync(join(releases, 'earlier')) && 'the releases are those of an earlier run'
 const laptop = 'XDG_CONFIG_HOME=/srv/laptop inxt'
+const network = `--domain cdn.example.org --address ${guestAddress} --authority none`
+const create = `inxt network create ${network} --hosting --json`
 const followed = new Set<string>()
 let guest: Guest
 let notes: string[] = []
@@ -68,9 +70,16 @@ async function keepsNotes(): Promise<void> {
   assert.equal(await ask('put', notes.at(-1)!), 'stored stored')
 }
 
-async function setUp(): Promise<void> {
-  const options = `--domain cdn.example.org --address ${guestAddress} --authority none --hosting --json`
-  const { invitations } = JSON.parse(await guest.run(`inxt network create ${options}`))
+/** Runs a command while apt has dpkg's lock, as during the updates of a new server, until the command says so. */
+const whileLocked = (command: string): string =>
+  `wait='touch /srv/locked; until grep -qs lock-frontend /srv/warnings; do sleep 2; done'
+  apt-get install -o DPkg::Pre-Invoke::="$wait" catatonit >/dev/null 2>&1 &
+  until test -e locked; do kill -0 $!; sleep 1; done
+  ${command} 2>warnings || { cat warnings; exit 1; }
+  grep -q lock-frontend warnings`
+
+async function setUp(command = create): Promise<void> {
+  const { invitations } = JSON.parse(await guest.run(command))
   await guest.run(`${laptop} network join ${invitations.administrator}; ${laptop} publish site site`)
   await guest.run(`${laptop} app deploy notes/compose.yaml notes`)
   notes = []
@@ -161,7 +170,8 @@ describe('a server', () => {
     test('runs a function under our profile, a store and an application', async () => {
       assert.equal(await guest.run('stat -f -c %T /sys/fs/cgroup; aa-enabled'), 'cgroup2fs\nYes')
       await follow('The Debian package')
-      await setUp()
+      await refuses(`ln -s /mnt /var/lib/inxt; trap 'rm /var/lib/inxt' EXIT; ${create}`, /is a symbolic link/)
+      await setUp(whileLocked(create))
       await follow('Supported systems')
       await runsUnderProfile()
     })

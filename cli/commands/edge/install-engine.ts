@@ -26,7 +26,8 @@ const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../depl
 
 const run = (program: string, ...words: string[]) =>
   promisify(execFile)(program, words, {
-    timeout: 300_000,
+    // A slow server needs minutes for Podman, and an interrupted apt must be repaired by hand.
+    timeout: 1_800_000,
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', LC_ALL: 'C' },
   })
 

@@ -1,7 +1,7 @@
 // Installs and starts the edge as a service of systemd, with the unit of deploy/systemd.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync, lstatSync, realpathSync } from 'node:fs'
 import { chmod, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -50,6 +50,12 @@ export function requireSystemd({ data, config }: ServicePaths): void {
     const hint = 'Keep Node.js and inxt in /usr or /opt (`sudo npm install -g`), and the data in /var/lib.'
     refuse(`the service cannot read ${hidden}, which is in a home or temporary folder`, hint)
   }
+  // StateDirectory= would fail with a bare status 238.
+  if (lstatSync(service.data, { throwIfNoEntry: false })?.isSymbolicLink())
+    refuse(
+      `systemd cannot use ${service.data}, which is a symbolic link`,
+      'Remove the link, and name its target with --data. A bind mount in its place also works.',
+    )
 }
 
 export function run(program: string, ...words: string[]): void {

@@ -59,15 +59,16 @@ Description=Trial of a new INXT release
 ${serviceLines(`${shipped}\n${service.dropIns}`).join('\n')}
 ExecStart=${commandLine(words)}
 PrivateNetwork=yes
-ReadWritePaths=${copy}
+ReadWritePaths=${trialFolder}
 ReadOnlyPaths=${quoted(service.data)}
 InaccessiblePaths=-${socketsFolderOf(serviceFolder)}
 OOMScoreAdjust=1000
 KillSignal=SIGKILL
+SuccessExitStatus=SIGKILL
 # The trial also ends if its command is killed.
 TimeoutStartSec=600
 RuntimeMaxSec=300
-ExecStopPost=+/bin/rm -rf ${trialFolder}
+ExecStopPost=+/bin/rm -rf ${copy}
 `
 }
 
