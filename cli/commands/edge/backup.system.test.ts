@@ -384,7 +384,10 @@ test('the volumes of a running application return, with what no copy has yet', {
   assert.ok(rows.equals(await fs.readFile(path)))
   const { uid, mode } = await fs.stat(path)
   assert.deepEqual([uid, mode & 0o777], [1234, 0o640])
-  await assert.rejects(fs.appendFile(path, Buffer.alloc(60 * 1024 ** 2)), { errno: -122 }) // EDQUOT
+  assert.throws(() => execFileSync('fallocate', ['-l', '60M', `${path}2`], { stdio: 'pipe' }), /quota/)
+  await fs.appendFile(path, Buffer.alloc(28 * 1024 ** 2))
+  assert.equal((await restored.fit(32 * 1024 ** 2)).usedBytes, 37 * 1024 ** 2)
+  await assert.rejects(fs.appendFile(path, 'x'), { errno: -122 }) // EDQUOT
   await old.close()
   assert.deepEqual((await backUp('stopped.tar.gz')).volumes, ['shop'])
 })

@@ -2,10 +2,12 @@
 
 import { poll } from '../../../base/io/poll.ts'
 import { isInstalled } from '../io/run-tool.ts'
-import { containerProblem } from './container-podman.ts'
 import { writeProgramImage } from './program-image.ts'
 
-export const skip = (await containerProblem()) ?? (!isInstalled('busybox') && 'needs busybox')
+// After an `await` here, the tests of all files that import this one would belong to the first of them.
+export const skip =
+  (process.getuid?.() !== 0 || !['podman', 'nsenter', 'ip', 'busybox'].every(name => isInstalled(name))) &&
+  'needs root, Podman and BusyBox'
 
 export async function until<T>(find: () => Promise<T | undefined | false>): Promise<T> {
   const found = await poll({ withinMs: 120_000, pauseMs: 100 }, async () => (await find()) || undefined)

@@ -39,12 +39,14 @@ import { setQuota, VolumeQuota } from './volume-quota.ts'
 
 type About = Omit<Copy, 'id'>
 
+const watchMs = 100
+
 /** The methods fail with Fault app/failed. The disk stays mounted when the process ends. */
 export class VolumeDisk {
   readonly #folder: string
   readonly #live: string
   readonly #quota: VolumeQuota
-  /** The empty key is that of the copies and the volumes, and each draft has its own. */
+  /** The empty key is that of the copies and the volumes, and `fit` and each draft have their own. */
   readonly #inTurn = createKeyedMutex()
   readonly #shell = new Shell(
     (output, program) => new Fault('app/failed', `${program}: ${lastWords(output) || 'it failed'}`),
@@ -52,6 +54,7 @@ export class VolumeDisk {
   /** These programs may not have opened their copies yet. */
   readonly #startingSends = new Set<Promise<void>>()
   #isReceiving = false
+  #watch: NodeJS.Timeout | undefined
   /** btrfs made the copy with this id in the transaction with this number. */
   #created: { readonly id: string; readonly generation: Promise<number> } | undefined
 
@@ -110,12 +113,22 @@ export class VolumeDisk {
     return this.#use(bytesMax, state => this.#restore(state, bytesMax))
   }
 
-  /** Counting files can take long, so copies do not wait for it. */
-  async fit(bytesMax: number): Promise<DiskUse> {
-    await checked(this.#live)
-    const { quotaBytes, ...use } = await this.#quota.measure(bytesMax, await growthBytesMax(this.#folder))
-    await this.#inTurn('', () => this.#quota.set(quotaBytes))
-    return use
+  /** Applies the limit now, and again when the files may have passed it. Copies do not wait for the count of files. */
+  fit(bytesMax: number): Promise<DiskUse> {
+    return this.#inTurn('fit', async () => {
+      clearInterval(this.#watch)
+      await checked(this.#live)
+      const { quotaBytes, ...use } = await this.#quota.measure(bytesMax, await growthBytesMax(this.#folder))
+      await this.#inTurn('', async () => {
+        await this.#quota.set(quotaBytes)
+        if (!isMounted(this.#path())) return
+        this.#watch = setInterval(() => {
+          // After a failure, the edge's next call starts the watch again.
+          if (this.#quota.mayExceed(bytesMax)) this.fit(bytesMax).catch(() => {})
+        }, watchMs).unref()
+      })
+      return use
+    })
   }
 
   hasChanged(): Promise<boolean> {
@@ -253,6 +266,7 @@ export class VolumeDisk {
   }
 
   async #unmount(): Promise<void> {
+    clearInterval(this.#watch)
     await this.#created?.generation
     await this.#shell.close()
     await unmount(this.#path())
