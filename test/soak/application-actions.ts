@@ -28,7 +28,7 @@ export const applicationActions: Steps = {
   'update the application': whenDeployed(3, async soak => {
     // A version that a fault has interrupted may stay failed until the next one.
     if ((await deploy(soak)).result !== 'confirmed')
-      soak.later(async () => void (await soak.insist(() => deploy(soak))))
+      soak.later(async () => void (await soak.insist(() => deploy(soak))), 'application')
   }),
   'restart the application': whenDeployed(2, soak => command(soak, `restart ${name}`)),
   'stop and start the application': whenDeployed(2, async soak => {

@@ -12,8 +12,8 @@ const pauseMs = 250
 /** An edge looks at these only every few minutes, so they outlast their cause. */
 const slowKinds = ['errors', 'delegation', 'repaired']
 
-/** Waits until each edge names all edges, has the same chain, and reports no problem. */
-export async function requireHealth(edges: readonly Host[]): Promise<void> {
+/** Waits until each edge names all edges, has the same chain, and reports no problem but the `excused` kinds. */
+export async function requireHealth(edges: readonly Host[], excused: readonly string[] = []): Promise<void> {
   const wanted = edges.map(({ address }) => address).sort()
   const ended = await until('the edges are healthy', healingMs, async () => {
     const dead = edges.find(({ edgePid }) => edgePid === undefined || !isRunning(edgePid))
@@ -22,8 +22,7 @@ export async function requireHealth(edges: readonly Host[]): Promise<void> {
     for (const edge of edges) {
       const { serving, problems: all = [], chain, isWithheld } = await edge.status()
       if (!isWithheld) throw new Error(`${edge} shows its sites to a stranger`)
-      // An update that a fault has interrupted is deployed again only after the network has healed.
-      const problems = all.filter(({ kind }) => !slowKinds.includes(kind) && kind !== 'application')
+      const problems = all.filter(({ kind }) => !slowKinds.includes(kind) && !excused.includes(kind))
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
       if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)

@@ -65,7 +65,7 @@ export class Soak {
   /** The newest archive of each server, as a path on the machines. */
   readonly backups = new Map<Host, string>()
   readonly #setup: SoakSetup
-  readonly #unfinished: (() => Promise<void>)[] = []
+  readonly #unfinished: { readonly work: () => Promise<void>; readonly problem: string | undefined }[] = []
   #serial = 0
   #depth = 0
 
@@ -158,9 +158,9 @@ export class Soak {
     }
   }
 
-  /** Somebody finishes this when the network is healthy again. */
-  later(work: () => Promise<void>): void {
-    this.#unfinished.push(work)
+  /** Somebody finishes this when the network is healthy again. Until then, edges may report the kind `problem`. */
+  later(work: () => Promise<void>, problem?: string): void {
+    this.#unfinished.push({ work, problem })
   }
 
   /** People do a few things. */
@@ -206,9 +206,11 @@ export class Soak {
 
   /** Waits until the network is healthy, and finishes what a fault has interrupted. */
   async settle(): Promise<void> {
-    await requireHealth(this.network.edges)
+    const excused = this.#unfinished.flatMap(({ problem }) => problem ?? [])
+    await requireHealth(this.network.edges, excused)
     await this.network.findSequencer(this.network.edges[0]!)
-    for (const work of this.#unfinished.splice(0)) await work()
+    for (const { work } of this.#unfinished.splice(0)) await work()
+    if (excused.length > 0) await requireHealth(this.network.edges)
   }
 
   /** Checks rules 1, 4 and 9. Call it while no fault is in force. */

@@ -94,7 +94,12 @@ export class VolumeQuota {
   async #countFiles(pause: number): Promise<number> {
     const [at, writtenBytes] = [performance.now(), this.#writtenBytes()]
     if (this.#files === undefined || at >= this.#files.at + pause * this.#files.tookMs)
-      this.#files = { bytes: await bytesIn([this.#subvolume]), writtenBytes, at, tookMs: performance.now() - at }
+      this.#files = {
+        bytes: await bytesIn([this.#subvolume]),
+        writtenBytes,
+        at,
+        tookMs: performance.now() - at,
+      }
     return this.#files.bytes
   }
 }
