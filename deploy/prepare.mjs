@@ -28,6 +28,9 @@ if (isGlobal === 'true' && copiesFolders !== 'true' && /_cacache.tmp.git-clone/.
   fail('npm cannot install inxt globally from git in this way. Add --install-links to the command.')
 
 if (!['esbuild', 'typescript'].every(name => existsSync(join(modules, name)))) {
+  // The npm 9.2 of Debian and Ubuntu fails at the overrides of package.json, and reports a missing lock file.
+  if (/^npm\/\d\./.test(process.env.npm_config_user_agent ?? ''))
+    fail('A checkout needs npm 10 or newer. Run `sudo npm install -g npm@11`, and open a new shell.')
   const npm = process.env.npm_execpath ?? fail('The dependencies are missing. Run `npm install` first.')
   console.error('Installing the dependencies of the build.')
   // The options of the calling npm arrive in the environment, and its standard output is the name of the package.

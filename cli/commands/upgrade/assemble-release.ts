@@ -14,7 +14,10 @@ export const packageIn = (release: string): string => join(release, 'node_module
 /** Needs npm and its registry. Both paths are absolute. */
 export async function assembleRelease(tarball: string, home: string, arch: string): Promise<void> {
   await mkdir(join(home, 'bin'), { recursive: true })
-  await installFor(arch, tarball, home)
+  await writeFile(join(home, 'package.json'), '{ "private": true }\n')
+  const target = [`--prefix=${home}`, '--os=linux', `--cpu=${arch}`, '--libc=glibc', '--include=optional']
+  const quiet = ['--no-audit', '--no-fund', '--no-package-lock', '--no-save', '--ignore-scripts']
+  await runProgram(['npm', 'install', ...target, ...quiet, tarball])
   const node = join('node_modules', `node-linux-${arch}`)
   // npm skips an optional package whose download fails.
   if (!existsSync(join(home, node))) throw new Fault('edge/not-upgraded', `npm has not installed ${node}`)
@@ -35,29 +38,4 @@ home=$(dirname "$(dirname "$(readlink -f "$0")")")
 exec "$home/${node}/bin/node" "$home/node_modules/inxt/cli/inxt.mjs" "$@"
 `
   await writeFile(launcherIn(home), launcher, { mode: 0o755 })
-}
-
-interface Lock {
-  packages: Record<string, { cpu?: string | string[] }>
-}
-
-/** Chooses the native packages in a lock file, because npm 9, as in Debian 13 and Ubuntu 24.04, ignores --cpu. */
-async function installFor(arch: string, tarball: string, home: string): Promise<void> {
-  const [manifestFile, lockFile] = [join(home, 'package.json'), join(home, 'package-lock.json')]
-  const options = ['--include=optional', '--package-lock', '--no-audit', '--no-fund', '--ignore-scripts']
-  const npm = (...words: string[]) => runProgram(['npm', ...words, `--prefix=${home}`, ...options])
-  await writeFile(manifestFile, JSON.stringify({ dependencies: { inxt: `file:${tarball}` } }))
-  await npm('install', '--package-lock-only')
-  const lock = (await readJson(lockFile)) as Lock
-  for (const [path, entry] of Object.entries(lock.packages)) {
-    if (entry.cpu === undefined) continue
-    const fits = [entry.cpu].flat().includes(arch) && !path.endsWith('-musl')
-    entry.cpu = [fits ? process.arch : 'none']
-  }
-  await writeFile(lockFile, JSON.stringify(lock))
-  await npm('ci')
-  // These files name the temporary path of the package.
-  for (const file of [lockFile, join(home, 'node_modules/.package-lock.json')])
-    await rm(file, { force: true })
-  await writeFile(manifestFile, '{ "private": true }\n')
 }
