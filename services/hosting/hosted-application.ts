@@ -8,7 +8,9 @@ import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
-const noCopy = `${protocolPhrases.noVolumeQuorum}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
+const noCopy =
+  `${protocolPhrases.noVolumeQuorum}, and this one has no copy; ` +
+  'to begin without them, deploy with --drop-silent-machines'
 /** This pause follows a failed start. */
 export const retryMs = 30_000
 /** A machine that does not run an application checks this often whether it has to. */
