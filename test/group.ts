@@ -51,6 +51,7 @@ const filesText = files.length > 2 ? `${files.length} files, from ${files[0]}` :
 const failed = new Set(lastFailed())
 // A suite for each file, so that its hooks run for its own tests only, and what they start ends with the file.
 let loading = files.length
+const loaded = Promise.withResolvers<void>()
 for (const file of files.sort((a, b) => Number(failed.has(b)) - Number(failed.has(a))))
   describe(file, async () => {
     try {
@@ -61,6 +62,9 @@ for (const file of files.sort((a, b) => Number(failed.has(b)) - Number(failed.ha
         stopTracking()
         // The processes that start before this one ends can then use it too.
         flushCompileCache()
+        loaded.resolve()
       }
+      // Imports block the thread for seconds, which would use up the timeouts of a running test.
+      await loaded.promise
     }
   })
