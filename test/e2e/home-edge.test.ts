@@ -2,7 +2,7 @@
 // does not name it, and it supplies its sites to other edges all the same.
 
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
+import { randomFillSync } from 'node:crypto'
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -76,11 +76,7 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const [program, ...words] = testMachines.inside(size)
     const { code, stderr } = await ran(program!, [...words, 'nft', '-f', rules])
     assert.equal(code, 0, stderr)
-    network = await openTestbedNetwork(testMachines, size, stack, {
-      'content.replicas': replicas,
-      // An edge that counts as dead leaves its sites to another one. No stall of a busy machine lasts this long.
-      'membership.suspicionAlpha': 50,
-    })
+    network = await openTestbedNetwork(testMachines, size, stack, { 'content.replicas': replicas })
     home = network.edges[size - 1]!
   })
   after(() => stack.disposeAsync())
@@ -98,10 +94,10 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
     const { peer } = await homeStatus()
     const peers = (await Promise.all(others.map(edgeView))).map(view => view.peer)
     let name = ''
-    const page = randomBytes(600_000)
-    await writeFile(join(folder, 'page.bin'), page)
-    // If an edge takes two seconds to accept a copy, a spare one is asked too (replicate-upload.ts), and all hold it.
+    const page = Buffer.alloc(600_000)
+    // If an edge is slow to accept a copy or counts as dead, a spare one gets it too, and all hold it.
     const reader = await until('one edge does not hold the site', 400_000, async () => {
+      await writeFile(join(folder, 'page.bin'), randomFillSync(page))
       const root = await writeSiteFor(peer, peers)
       // A holder of the previous version would be asked for a copy again.
       name = `mysite-${version}`
