@@ -8,6 +8,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
+import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
@@ -188,6 +189,8 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
         return { notes: kept.notesOf(params.name), listedAt: kept.listedAt(params.name) }
       }),
       ...serve(publisherApi.keepVersions, async ({ params, body, signal }) => {
+        // After name/invalid, the publisher would wait a minute for the registration.
+        if (denied.sites().has(params.name)) throw deniedFault(params.name)
         await (body.isPreview ? access.caughtUp() : access.confirmRights())
         const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
         if (by !== undefined && rules.mayPreview(by, params.name) && !rules.mayPublish(by, params.name))

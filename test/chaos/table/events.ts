@@ -5,6 +5,8 @@ import assert from 'node:assert/strict'
 import { statSync } from 'node:fs'
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { publisherApi } from '../../../base/api/publisher.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { createRpc } from '../../../registry-contract/io/json-rpc.ts'
 import { until } from '../../e2e/devnet.ts'
 import { edgeMachines, spareMachine } from './lab.ts'
@@ -242,6 +244,10 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
       assert.ok(!stored.some(one => statSync(join(one.parentPath, one.name)).size === secondChunk))
       return true
     })
+    const body = { at: 0, isPreview: false, versions: [{ root }], signature: `0x${'11'.repeat(65)}` }
+    const edge = { address: lab.bed.address(1), httpPort: 80 }
+    const noted = callEdge(edge, publisherApi.keepVersions, { params: { name: 'whole' }, body })
+    await assert.rejects(noted, { code: 'content/denied' })
     succeeds(await publishFiles(lab, 'whole', { 'index.html': 'new\n' }))
     await untilAnswers(trial, 1, 'http://whole.inxt/', 451)
     await trial.last(20)
