@@ -1,4 +1,4 @@
-// Builds the files of a release: the npm package, an archive and a Debian package for each architecture, and
+// Builds the files of a release: the npm package, an archive, a Debian package and an SBOM for each architecture, and
 // SHA256SUMS. `npm run bundle` builds only one archive, which the Ansible role and the container image install.
 //
 //   npm run release -- [--arch x64|arm64] [--out FOLDER]
@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { assembleRelease } from '../cli/commands/upgrade/assemble-release.ts'
 import packageJson from '../package.json' with { type: 'json' }
 import { packDebian } from './debian-package.ts'
+import { releaseSbom } from './sbom.ts'
 
 const { values } = parseArgs({
   options: { arch: { type: 'string' }, out: { type: 'string' }, release: { type: 'boolean' } },
@@ -46,7 +47,10 @@ try {
     await assembleRelease(tarball, join(work, name), arch)
     const rights = ['--owner=0', '--group=0', '--mode=u=rwX,go=rX']
     execFileSync('tar', [...rights, '-czf', join(files, `${name}.tar.gz`), '-C', work, name])
-    if (values.release) packDebian(join(work, name), version, arch, files)
+    if (values.release) {
+      writeFileSync(join(files, `${name}.cdx.json`), JSON.stringify(releaseSbom(join(work, name)), null, 2))
+      packDebian(join(work, name), version, arch, files)
+    }
     rmSync(join(work, name), { recursive: true })
   }
   if (values.release)

@@ -128,7 +128,7 @@ describe('a fresh clone', { skip }, () => {
   test('builds a release', async () => {
     const run = inClone('release')
     await follow('Build a release', /./, run)
-    assert.equal((await run('cd release; sha256sum --check SHA256SUMS')).split('\n').length, 5)
+    assert.equal((await run('cd release; sha256sum --check SHA256SUMS')).split('\n').length, 7)
     await run(`npm version --no-git-tag-version ${next}; npm run release -- --arch x64 --out next`)
     await run('mv next/inxt* release')
     await inClone('earlier')(
