@@ -72,7 +72,7 @@ for (const line of [
 async function work(program: string, stage: string): Promise<void> {
   const { token } = await ada.command(
     program === present ? earlier : present,
-    `key new ${stage} --site shop --scope values`,
+    `key new ${stage} --site shop --scope publish,values`,
   )
   await ada.changeSite(program, stage, token)
 }

@@ -56,7 +56,7 @@ export class Publisher {
     await this.#shows('shop', '/', stage)
     await this.command(program, 'secret set WORD shop --yes', stage)
     const sql = `CREATE TABLE IF NOT EXISTS stages (name); INSERT INTO stages VALUES ('${stage}')`
-    await this.command(program, ['db', 'query', sql, 'shop'])
+    await this.command(program, ['db', 'query', sql, 'shop', '--database', 'shop'])
     await this.command(program, `bucket put files/${stage} site/index.html shop`)
 
     const next = `${stage}-library`
@@ -67,7 +67,7 @@ export class Publisher {
       await inxt.queryDatabase({ ...data, sql: "INSERT INTO stages VALUES ('${next}')" })
       await inxt.putObject({ ...data, key: '${next}', bytes: Buffer.from('${next}') })
       const { rows } = await inxt.queryDatabase({ ...data, sql: 'SELECT name FROM stages' })
-      for (const key of rows.flatMap(Object.values))
+      for (const key of rows.flat())
         console.log(Buffer.from(await inxt.getObject({ ...data, key })).toString())`
     assert.deepEqual((await this.#library(program, script, token)).trim().split('\n'), this.#stages)
     await this.command(program, `bucket get files/${this.#stages[0]} ${stage}.txt shop`)
