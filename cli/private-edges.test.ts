@@ -122,6 +122,14 @@ test('nothing is sent to an address where the registered key does not answer', a
   assert.deepEqual(plainRequests, [])
 })
 
+test('an edge of 0.4.0 gets no plain request without its overlay port, which the error names', async t => {
+  const { add, plainRequests, registered } = createNetwork(t)
+  await add('0.4.0')
+  const edge = { ...registered[0]!, overlayPort: 1 }
+  await assert.rejects(askLogs(edge, undefined), { code: 'net/unreachable', message: /its port 1, or use/ })
+  assert.deepEqual(plainRequests, [])
+})
+
 test('a grant works only for its holder and in its network', async t => {
   const { add, connect } = createNetwork(t)
   const edge = await add()

@@ -43,6 +43,9 @@ class WrongKey extends Error {
   }
 }
 
+/** A failure of the last resort that says more than the failed handshake. */
+export class UnprovenEdge extends Error {}
+
 /** Returns the key that answered in place of the expected one, if that made a call fail. */
 export function otherKeyIn({ cause }: Error): string | undefined {
   return cause instanceof DialError ? cause.errors.find(error => error instanceof WrongKey)?.key : undefined
@@ -55,6 +58,7 @@ export class DialError extends AggregateError {
   constructor(errors: readonly NodeJS.ErrnoException[]) {
     const telling: NodeJS.ErrnoException =
       errors.find(error => error instanceof WrongKey) ??
+      errors.find(error => error instanceof UnprovenEdge) ??
       errors.find(({ code }) => code !== 'ECONNREFUSED') ??
       errors[0]!
     super(errors, telling.message)
@@ -78,7 +82,7 @@ export function dialEdge(
       const isFinal =
         port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
       if (isFinal || lastResort === undefined) throw error
-      return lastResort(stop).catch(() => Promise.reject(error))
+      return lastResort(stop).catch(cause => Promise.reject(cause instanceof UnprovenEdge ? cause : error))
     })
   const attempts = [...ports].flatMap(port => (port ? attemptAt(port) : []))
   return race(attempts, headStartMs[known ? 'known' : 'unknown'], signal)

@@ -10,7 +10,7 @@ import { readResponse } from '../../api/response.ts'
 import { entriesUpTo } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 import { createHttpClient } from '../http-client.ts'
-import { type EdgePlace, edgeOrigin } from './dial.ts'
+import { type EdgePlace, edgeOrigin, UnprovenEdge } from './dial.ts'
 
 /** The parameter of the request for the chain, and the name of the service on the channel. */
 export const plainQuestion = 'plain-http'
@@ -52,7 +52,13 @@ export async function requirePlainConsent(
   }
   if (status === 404 || status === 405) {
     const at = { host: edge.address, port: edge.overlayPort || 4001 }
-    await overlayQuestions.join(peerKey, () => askOverlay(peerKey, at).then(note), signal)
+    // A firewall that drops packets ends the question by the signal.
+    await overlayQuestions.join(peerKey, () => askOverlay(peerKey, at).then(note), signal).catch(() => {})
+    if (!consents.has(peerKey))
+      throw new UnprovenEdge(
+        "the server offers no TLS with the edge's key; if it runs release 0.4.0, " +
+          `allow connections to its port ${at.port}, or use that release`,
+      )
   } else {
     const { result, edges, signature } = readResponse(chainApi.rpc, edge.address, status, `${body}`)
     const text = `inxt/chain-rpc/1\0${JSON.stringify([...Object.values(question), [result], edges])}`
