@@ -215,7 +215,7 @@ export const faultCodes = {
 
 export type FaultCode = keyof typeof faultCodes
 
-/** These replace the texts of the list that speak of a command line. */
+/** Overrides for default texts that mention the command line. */
 const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undefined, hint: string]>> = {
   'input/invalid': ['The request contains an error.', 'Correct what is named above, then try again.'],
   'input/declined': [undefined, 'Try again, and confirm the question.'],
@@ -242,9 +242,9 @@ export const unknownNameMeaning = 'The edge knows no such site.'
 
 export class Fault extends Error {
   readonly code: FaultCode
-  /** The hint says what to try. It comes from the list, unless the thrower knows a better one. */
+  /** What to try next. Defaults to the standard hint for the code. */
   readonly hint: string
-  /** The meaning comes from the list too, unless the code covers several cases. */
+  /** What the error means. The standard text for the code, unless the code covers several cases. */
   readonly meaning: string
 
   constructor(

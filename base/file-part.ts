@@ -4,7 +4,7 @@
 export interface FileVersion {
   readonly inode: number
   readonly sizeBytes: number
-  /** This is `ctimeMs`, which no program can set. */
+  /** `ctimeMs`, which no program can set. */
   readonly changedAt: number
 }
 
@@ -22,9 +22,9 @@ export interface FilePart extends StoredFile {
 /** Consecutive bytes of a body. */
 export interface FileRun {
   readonly parts: readonly FilePart[]
-  /** The length is the sum of all parts. */
+  /** Total length of all parts. */
   readonly length: number
-  /** The server sets this. The source of the body continues after these bytes. */
+  /** Set by the server. The body's source resumes after these bytes. */
   sentBytes: number
 }
 

@@ -77,9 +77,8 @@ function longestZeros(groups: readonly string[]): { at: number; count: number } 
 }
 
 /**
- * The network that limits count `address` under: the /56 of an IPv6 address, which is about what one customer has, and
- * the /24 or /32 of an IPv4 address. IPv4 addresses mapped into IPv6 (RFC 4291 §2.5.5.2) count as IPv4. A text that is
- * no address is returned unchanged.
+ * Returns the network that limits count `address` under: the /56 for IPv6 (about one customer), the /24 or /32 for
+ * IPv4. IPv4-mapped addresses (RFC 4291 §2.5.5.2) count as IPv4. An invalid address is returned unchanged.
  */
 export function networkOf(address: string, ipv4Bits: 24 | 32): string {
   const text = /^::ffff:(?=\d+\.)/i.test(address) ? address.slice(7) : address
@@ -110,7 +109,7 @@ export function parseIpNetwork(text: string): IpNetwork | undefined {
   return octets === undefined || bits > 8 * octets.length ? undefined : { octets, bits }
 }
 
-/** An IPv4 address that is mapped into IPv6 counts as IPv4. A text that is no address is in no network. */
+/** Treats IPv4-mapped addresses as IPv4. Returns false for an invalid address. */
 export function isInNetworks(address: string, networks: readonly IpNetwork[]): boolean {
   const own = parseIpv4(address.replace(/^::ffff:/i, '')) ?? parseIpv6(address)
   return networks.some(

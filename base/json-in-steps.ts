@@ -24,7 +24,7 @@ export function* readJsonInSteps(
   }
 }
 
-/** Its methods return undefined for a text that they cannot cut. JSON.parse then decides about all of it. */
+/** Methods return undefined for text that they cannot split. JSON.parse then handles the whole text. */
 class PieceReader {
   readonly #text: string
   readonly #pieceLength: number
@@ -124,7 +124,7 @@ export function* writeJsonInSteps(value: unknown): Work<Uint8Array> {
   return concatBytes(parts)
 }
 
-/** The halves of a character that a cut separates are written as escapes, which every reader joins again. */
+/** Escapes the halves of a split surrogate pair, which every JSON parser rejoins. */
 export function* jsonPieces(value: unknown, pieceLength = usualPieceLength): Generator<string, void> {
   if (!hasLongString(value, pieceLength)) yield JSON.stringify(value ?? null)
   else if (typeof value === 'string') {

@@ -28,7 +28,7 @@ const client = v.strictObject(
   'does not fit: a client has a name and addresses, and may have usesCommonLists, block and rules',
 )
 
-/** The page can change these settings of the configuration file. */
+/** Settings of the configuration file that the page can change. */
 export const editableSettings = v.object({
   block: lists,
   unblock: lists,
@@ -271,9 +271,9 @@ export const resolverApi = defineRoutes({
     body: v.object({ name: line, isBlocked: v.boolean(), client: v.optional(line) }),
     response: v.object({
       rule: v.string(),
-      /** The rule belongs to the client with this name. */
+      /** Name of the client that the rule applies to. */
       client: v.optional(v.string()),
-      /** The own settings of these clients override a common rule. */
+      /** Clients whose own settings override a common rule. */
       exceptFor: v.array(v.string()),
     }),
   },

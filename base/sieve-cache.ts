@@ -23,7 +23,7 @@ type Entry<Value> = {
   value: Value
   bytes: number
   seen: boolean
-  /** This points towards the head, where new entries enter. */
+  /** Neighbour towards the head, where new entries are inserted. */
   newer: Entry<Value> | undefined
   older: Entry<Value> | undefined
 }
@@ -34,7 +34,7 @@ const overheadBytes = 300
 export function createSieve<Value>(options: {
   bytesMax: number
   bytesOf: (value: Value) => number
-  /** It is not called for replaced or deleted values. */
+  /** Called on eviction, but not for replaced or deleted values. */
   onEvicted?: (value: Value) => void
 }): Sieve<Value> {
   const { bytesMax, bytesOf, onEvicted } = options

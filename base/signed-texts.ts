@@ -46,7 +46,7 @@ export function textToSign(title: Title, fields: Fields): string {
   return [title, ...lines].join('\n')
 }
 
-/** The time in a signed request may differ from the clock of the edge by this much. */
+/** Maximum skew between the time in a signed request and the edge's clock. */
 export const skewsMsMax = {
   /** The operator's command runs on the same machine. */
   'request to the own edge': 60_000,

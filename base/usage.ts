@@ -38,8 +38,8 @@ export const usageUnits = {
 } as const satisfies Record<string, Record<string, string>>
 
 /**
- * The details of traffic are kept apart, for this many days. Their units are `hour 13`, `hour-errors 13`, `status 404`,
- * `result hit`, `path /about`, and `missing /old` for a path with the status 404.
+ * Retention of traffic details, which are stored separately. Their units are `hour 13`, `hour-errors 13`, `status 404`,
+ * `result hit`, `path /about`, and `missing /old` for a path with status 404.
  */
 export const detailDaysMax = 31
 
@@ -47,11 +47,11 @@ export type UsageService = keyof typeof usageUnits
 
 export interface Usage {
   readonly service: UsageService
-  /** The site is named by its label in the registry. */
+  /** Site's label in the registry. */
   readonly site: string
-  /** The unit is one of `usageUnits`. */
+  /** One of `usageUnits`. */
   readonly unit: string
-  /** The amount counts from the last report. It is not negative, and may be a fraction. */
+  /** Amount since the last report: non-negative, possibly fractional. */
   readonly amount: number
 }
 

@@ -12,7 +12,7 @@ interface Word {
 }
 
 interface Completion {
-  /** These are the commands before the cursor, separated by spaces. */
+  /** Commands before the cursor, separated by spaces. */
   readonly path: string
   readonly words: readonly Word[]
 }

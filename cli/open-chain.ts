@@ -24,15 +24,15 @@ import { readProject } from './project.ts'
 import { createTerminal } from './terminal.ts'
 
 export interface NetworkOptions {
-  /** It is the name of an added network, a profile, or the folder of a devnet. */
+  /** Name of an added network, a profile, or a devnet folder. */
   readonly network?: string
-  /** This is the folder of a devnet. */
+  /** Devnet folder. */
   readonly data?: string
   /** Several endpoints are separated by commas. */
   readonly rpc?: string
   /** `inxt network deploy` writes this file. */
   readonly addresses?: string
-  /** A network without a profile starts from these edges. The registry has the others. */
+  /** Bootstrap edges for a network without a profile. The rest come from the registry. */
   readonly knownEdges?: readonly NetworkEdge[]
   readonly patience?: Patience
 }

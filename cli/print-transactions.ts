@@ -7,11 +7,11 @@ import type { UnsentTransactions } from '../registry-contract/io/wallet/unsent-t
 import { createTerminal, printJson } from './terminal.ts'
 
 export interface PrintOptions {
-  /** The command prints its transactions instead of sending them. */
+  /** Print transactions instead of sending them. */
   readonly print?: boolean | undefined
-  /** The command acts for this address, and not for that of its wallet. */
+  /** Address to act for, instead of the wallet's. */
   readonly account?: string | undefined
-  /** The dashboard passes the wallet of its visitor. No option of the command line sets this. */
+  /** Wallet of the dashboard's visitor. Not settable from the command line. */
   readonly openWallet?: OpenWallet | undefined
 }
 

@@ -34,15 +34,15 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
 
 export interface OpenedProject {
   readonly file: ProjectFile
-  /** It is undefined for a folder of finished pages. */
+  /** Undefined for a folder of prebuilt pages. */
   readonly project: Project | undefined
-  /** It is undefined if the project decides after its build. */
+  /** Undefined if only known after the build. */
   readonly folder: string | undefined
-  /** It is undefined if there is nothing to build. Fault build/failed. */
+  /** Undefined if there is nothing to build. Fault build/failed. */
   readonly build: ((deployment?: Deployment) => Promise<void>) | undefined
 }
 
-/** A typed folder is taken as it is, without a build. Faults: input/invalid with `hint`, config/*. */
+/** Uses an explicitly given folder as is, without a build. Faults: input/invalid with `hint`, config/*. */
 export async function openProject(
   typed: string | undefined,
   hint: string,

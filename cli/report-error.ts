@@ -33,7 +33,7 @@ export function reportError(error: unknown, words: readonly string[]): number {
   return (isFault(error) ? exitCodes[error.code] : undefined) ?? 1
 }
 
-/** It reads the words, because an error in the command line leaves no parsed options. */
+/** Scans the raw arguments, because a usage error leaves no parsed options. */
 function wantsJson(words: readonly string[]): boolean {
   return words.find(word => word === '--json' || word === '--') === '--json'
 }

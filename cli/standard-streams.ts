@@ -12,7 +12,7 @@ export function readInput(): Promise<string> {
   return readStandardInput(fileLimits.text)
 }
 
-/** A command that has a result and has found a problem ends with the exit code 1. */
+/** Sets exit code 1, for a command that produced a result but found a problem. */
 export function markFailed(): void {
   process.exitCode = 1
 }

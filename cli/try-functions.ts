@@ -37,7 +37,7 @@ const mib = 1024 * 1024
 /** The runtime's report of an exception in code that has compiled and has found its imports. */
 const thrownAtStart =
   /Uncaught (?!SyntaxError(?!.*JSON)|.*(No such module|Module not found|Disallowed operation))/
-/** The ways to `env` outside of a handler. */
+/** Ways to reach `env` outside a handler. */
 const reachesEnv = /cloudflare:workers|node:process|\bprocess\.env\b/
 
 /**

@@ -39,7 +39,7 @@ export async function awaitAccessChange(
 
 export interface AppliedChange {
   readonly block: number
-  /** The former rights may apply at these addresses until their edges have read the block. */
+  /** Addresses of edges that may apply the old rights until they have read the block. */
   readonly unconfirmedEdges: readonly string[]
 }
 

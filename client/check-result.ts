@@ -7,7 +7,7 @@ export interface CheckResult {
   /** With `warning`, the edge works but has a limitation. */
   readonly state: 'ok' | 'warning' | 'failed'
   readonly what: string
-  /** The hint says what to do. It is empty for `ok`. */
+  /** Suggested fix; empty for `ok`. */
   readonly hint: string
   /** With `failed`, this part fails. With `warning`, the check could not find out whether it works. */
   readonly affects?: Affected

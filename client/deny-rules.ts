@@ -15,11 +15,11 @@ export interface DenyRequest {
 
 export interface DenyRules {
   readonly rules: readonly { readonly rule: string; readonly reason: string }[]
-  /** The edge also follows these lists. URLs are cut short, because the rest may contain a key. */
+  /** Lists that the edge also follows. URLs are truncated, because they may contain a key. */
   readonly lists: readonly string[]
 }
 
-/** The edge takes an empty file for an aborted copy, so one line always stays. */
+/** The edge treats an empty file as an aborted copy, so one line always stays. */
 const firstLine = '# `inxt deny` writes this file.'
 const serialise = createKeyedMutex()
 

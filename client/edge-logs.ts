@@ -10,7 +10,7 @@ export interface LogRequest {
   readonly edges: readonly EdgeEndpoint[]
   /** Grants name this holder. */
   readonly holder?: GrantHolder | undefined
-  /** It is called once for each edge whose lines are missing. */
+  /** Called once for each edge whose lines are missing. */
   readonly onMissing: (fault: Fault) => void
   readonly name: string
   /** Returns the system time in ms. */
@@ -27,7 +27,7 @@ type ReadLog<Line> = (
   call: { readonly authorization: string; readonly timeoutMs: number },
 ) => Promise<{ readonly last: number | undefined; readonly lines: readonly Line[] }>
 
-/** Each call of the result returns the lines since the last one, in the order of time. Fault if no edge answers. */
+/** Returns a function that fetches the lines since its last call, oldest first. Fault if no edge answers. */
 export function openEdgeLogs<Line extends { readonly at: number }>(
   request: LogRequest,
   read: ReadLog<Line>,

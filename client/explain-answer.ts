@@ -9,7 +9,7 @@ import type { Network, NetworkEdge } from './network-profile.ts'
 import { noEdgeAnswers } from './status.ts'
 
 export interface ExplainRequest {
-  /** The first of these edges that answers explains its choice. */
+  /** Edges to query. The first that answers explains its choice. */
   readonly network: Pick<Network, 'edges'>
   /** A site or a host. */
   readonly name: string

@@ -5,19 +5,19 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { type LogRequest, openEdgeLogs } from './edge-logs.ts'
 
 export interface FunctionLogLine {
-  /** The edge is named by its IP address. */
+  /** IP address of the edge. */
   readonly edge: string
-  /** The time is in ms since the epoch. */
+  /** In ms since the epoch. */
   readonly at: number
   readonly level: string
   readonly text: string
-  /** It is the method and the path, or a schedule. Lines outside a request, and those of release 0.3.0, lack it. */
+  /** Method and path, or a schedule. Absent outside a request, and in lines from release 0.3.0. */
   readonly request?: string | undefined
-  /** All lines of one request have the same id. */
+  /** Id shared by all lines of one request. */
   readonly requestId?: string | undefined
 }
 
-/** Each call of the result returns the lines since the last one, in the order of time. Fault if no edge answers. */
+/** Returns a function that fetches the lines since its last call, oldest first. Fault if no edge answers. */
 export function openFunctionLog(request: LogRequest): () => Promise<FunctionLogLine[]> {
   const params = { name: request.name }
   return openEdgeLogs(request, async (edge, after, call) => {

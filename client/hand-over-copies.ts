@@ -15,15 +15,15 @@ export interface StoringEdge {
 }
 
 export interface HandOverOptions {
-  /** The leaving edge has these versions. */
+  /** Versions stored on the leaving edge. */
   readonly copies: readonly Copy[]
-  /** These edges remain. */
+  /** Remaining edges. */
   readonly others: readonly StoringEdge[]
-  /** The wait ends after this time without a new copy. */
+  /** Timeout, reset by each new copy. */
   readonly patienceMs?: number
 }
 
-/** This many edges are asked to store each version. */
+/** Number of edges asked to store each version. */
 const askedMax = 3
 const roundMs = 1000
 const timeoutMs = 5000

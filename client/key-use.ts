@@ -11,13 +11,13 @@ export interface KeyUseRequest {
   /** The edges and the holder come from `PrivateEdges`. */
   readonly edges: readonly EdgeEndpoint[]
   readonly holder: GrantHolder | undefined
-  /** This is the system time in ms. */
+  /** System time in ms. */
   readonly now: number
-  /** It is called for each edge that gave no answer. A key may have been used there later. */
+  /** Called for each edge that did not answer. A key may have been used there more recently. */
   readonly onMissing?: (address: string, why: string) => void
 }
 
-/** A grant lasts longer than clocks differ. */
+/** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
 const timeoutMs = 8000
 

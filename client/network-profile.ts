@@ -26,17 +26,17 @@ export interface NetworkEdge {
   readonly address: string
   readonly dnsPort: number
   readonly httpPort: number
-  /** It is 0 if the edge has no HTTPS. */
+  /** 0 if the edge has no HTTPS. */
   readonly httpsPort: number
   readonly overlayPort: number
   /** The registered key. Profiles of a devnet, which is on this machine, and of release 0.4.0 have none. */
   readonly peerKey?: string | undefined
-  /** It is 0 unless the edge is a process of a local devnet. */
+  /** Process id in a local devnet, otherwise 0. */
   readonly pid: number
 }
 
 export interface Network {
-  /** This is the version of the file format. */
+  /** File format version. */
   readonly version: 1
   readonly suffix: string
   /** Ethereum endpoints or edges of a private network, with commas. It is empty if each user brings an endpoint. */
@@ -44,15 +44,15 @@ export interface Network {
   /** `inxt network deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
-  /** It is empty if the profile has no wallet. */
+  /** Empty if the profile has no wallet. */
   readonly walletFile: string
-  /** The list may be incomplete or empty. The registry on the chain has all edges. */
+  /** Known edges, possibly incomplete or empty. The on-chain registry lists all. */
   readonly edges: readonly NetworkEdge[]
-  /** It is 0 unless the chain is a process of a local devnet. */
+  /** Process id of the chain in a local devnet, otherwise 0. */
   readonly chainPid: number
-  /** A devnet shows its sites below `localhost` at this port. */
+  /** Port at which a devnet serves its sites under `localhost`. */
   readonly localhostPort?: number
-  /** This URL gives away INXT and ETH of a test network. */
+  /** URL of a test network's faucet for INXT and ETH. */
   readonly faucet?: string
   /** Block of a private network after the last removal of an edge that this machine has seen. */
   readonly block?: Infer<typeof knownBlock> | undefined
@@ -60,7 +60,7 @@ export interface Network {
 
 export const knownBlock = v.object({ number: wholeNumber, hash: hex(32) })
 
-/** A devnet writes this file into its data folder. */
+/** Name of the profile in a devnet's data folder. */
 export const profileName = 'network.json'
 
 export type PublicNetwork = Pick<Network, 'rpc' | 'edges' | 'faucet'> & { readonly addresses: Addresses }

@@ -14,17 +14,17 @@ import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface OwnSite {
   readonly name: string
-  /** It is false for a key or a viewer, who may not change the keys and settings of the site. */
+  /** False for a key or a viewer, who may not change the site's keys and settings. */
   readonly isOwner: boolean
   /** Only the sites of a team have it. */
   readonly role?: TeamRole | 'key'
-  /** The time is in ms since the epoch. */
+  /** In ms since the epoch. */
   readonly expiresAt: number
-  /** It is null if the name has no live version. */
+  /** Null if the name has no live version. */
   readonly cid: string | null
-  /** A site that follows a source has no CID on chain, and says so here. */
+  /** Source that the site follows, instead of having a CID on chain. */
   readonly follows?: string | undefined
-  /** The account has claimed these domains for this site. */
+  /** Domains that the account has claimed for this site. */
   readonly domains: readonly string[]
 }
 

@@ -26,7 +26,7 @@ import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface Leaver {
   readonly account: string
-  /** The account loses these names, of which it is the owner or the deploy key. */
+  /** Names that the account loses, as their owner or deploy key. */
   readonly names: readonly LabelledName[]
   /** Without a removal, the account keeps its claims for other sites, and the keys of domains that it made. */
   readonly isRemoved: boolean
@@ -35,25 +35,25 @@ export interface Leaver {
 }
 
 export interface InheritancePlan {
-  /** The owner of the site holds each domain afterwards. */
+  /** Domains that pass to the owner of their site. */
   readonly domains: readonly { readonly domain: string; readonly site: string | undefined }[]
-  /** The deploy keys of these names end. */
+  /** Names whose deploy keys are revoked. */
   readonly deployKeys: readonly string[]
-  /** These sites follow a key that the heir must replace before anybody can change them through it. */
+  /** Sites following a key that the heir must replace before anybody can change them through it. */
   readonly followedKeys: readonly string[]
-  /** These keys of domains end. Zone transfers that use one stop. */
+  /** Domain keys that are revoked, which stops zone transfers that use them. */
   readonly dnsKeys: readonly {
     readonly domain: string
     readonly name: string
     readonly servers: readonly string[]
   }[]
-  /** The private keys of these zones are on the machine that signed them. */
+  /** Zones whose private keys are on the machine that signed them. */
   readonly signedDomains: readonly string[]
-  /** The member signed these zone files. Only the machine with their keys can renew them. */
+  /** Zone files signed by the member. Only the machine with their keys can renew them. */
   readonly expiringZones: readonly ExpiringZone[]
   /** No edge answered with the records of these domains, so their keys are unknown. */
   readonly unreadDomains: readonly string[]
-  /** The member published these versions, which stay live. */
+  /** Versions published by the member, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string }[]
   /** Edges of release 0.3.0 take an inheritance for a sale, and do not check membership. */
   readonly earlierEdges: readonly string[]

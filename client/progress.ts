@@ -2,9 +2,9 @@
 // draws these events on the terminal, a web page may show them in any other way.
 
 export interface ProgressEvent {
-  /** All events of one step have the same number. Steps may overlap. */
+  /** Number shared by all events of one step. Steps may overlap. */
   readonly step: number
-  /** The title is in English, and may change while the step runs. */
+  /** English title, which may change while the step runs. */
   readonly title: string
   readonly state: 'running' | 'done' | 'failed'
   /** Completed part of the step, from 0 to 1; undefined if its total is unknown. */

@@ -4,7 +4,7 @@
 export interface CostQuestion {
   readonly kind: 'cost'
   readonly expenses: readonly Readonly<Record<'what' | 'gas' | 'eth' | 'inxt', string>>[]
-  /** The wallet spends no more ETH on gas, unless `gweiMax` is given. */
+  /** Maximum ETH spent on gas, unless `gweiMax` is given. */
   readonly ethMax: string
   /** The highest price of the gas that cannot be estimated yet. */
   readonly gweiMax: string | undefined
@@ -17,7 +17,7 @@ export interface ConsentQuestion {
   /** Paragraphs that say what will happen. */
   readonly details?: readonly string[]
   readonly text: string
-  /** A yes leaves a site with less protection. */
+  /** Whether consenting weakens a site's protection. */
   readonly weakens?: boolean
 }
 

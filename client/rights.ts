@@ -15,9 +15,9 @@ type Chain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
 
 export interface SiteRights {
   readonly record: NameRecord
-  /** The name was never registered, or its term has ended. */
+  /** Whether the name is unregistered or expired. */
   readonly isFree: boolean
-  /** It is undefined unless the name belongs to a team, or would after its registration. */
+  /** Set only if the name belongs to a team, or would once registered. */
   readonly roster: Roster | undefined
   /** Returns the cause in words, or undefined if the account may. Without `scopes`, a deploy key has all of them. */
   refusal(account: string, action: Action, scopes?: readonly Scope[]): string | undefined

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { Fault } from '../base/fault.ts'
 
-/** The order of lists does not count, because edges answer in any order. */
+/** Hashes a plan, ignoring list order, because edges answer in any order. */
 export function digestOf(plan: unknown): string {
   const text = JSON.stringify(plan, (_, value) => (Array.isArray(value) ? value.map(digestOf).sort() : value))
   return createHash('sha256').update(`${text}`).digest('hex')

@@ -43,9 +43,9 @@ export interface ValueRequest extends SignedRequest {
 export interface KeyRange {
   /** Only keys that begin with this text are listed. */
   readonly prefix?: string | undefined
-  /** The list begins after this key, which is usually `next` of the previous list. */
+  /** Key after which the list starts, usually `next` of the previous list. */
   readonly after?: string | undefined
-  /** It is 100 by default, and 1000 at most. */
+  /** 100 by default, 1000 at most. */
   readonly limit?: number | undefined
 }
 

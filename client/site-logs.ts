@@ -11,7 +11,7 @@ import { type SiteRequest, siteOf } from './site-request.ts'
 export type RequestLogLine = LoggedRequest & { readonly edge: string }
 
 export interface FollowRequest<Line> extends SiteRequest {
-  /** The operation runs until it aborts. */
+  /** Signal that stops the operation. */
   readonly signal: AbortSignal
   /** Called once when the edges have answered, perhaps without lines, and then with new lines. */
   readonly onLines: (lines: readonly Line[]) => void

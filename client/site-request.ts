@@ -4,7 +4,7 @@ import { requireNotReserved } from './publish/reserved-labels.ts'
 import { labelOf, type SignedRequest } from './signed-request.ts'
 
 export interface SiteRequest extends SignedRequest {
-  /** The name has no suffix. */
+  /** Site name without the suffix. */
   readonly site: string
 }
 

@@ -15,7 +15,7 @@ export interface Traffic {
   readonly requests: number
   /** Only the bodies of responses count. */
   readonly bytes: number
-  /** These requests needed no other edge and no origin. */
+  /** Requests served without another edge or an origin. */
   readonly cacheHits: number
   /** Functions of the site made these responses. */
   readonly functions: number
@@ -35,12 +35,12 @@ export interface TrafficDetails {
   /** Only hours with requests are listed, the oldest first. */
   readonly hours: readonly { readonly at: number; readonly requests: number; readonly errors: number }[]
   readonly statuses: readonly RequestsBy[]
-  /** The values are those of the request log, such as `file`, `hit` and `miss`. */
+  /** Requests by cache result as in the request log, such as `file`, `hit` and `miss`. */
   readonly cacheResults: readonly RequestsBy[]
   readonly countries: readonly RequestsBy[]
   /** Edges name frequent paths only. */
   readonly paths: readonly RequestsBy[]
-  /** These paths had the status 404. */
+  /** Paths that returned 404. */
   readonly missingPaths: readonly RequestsBy[]
 }
 
@@ -51,21 +51,21 @@ export interface RequestsBy {
 
 export interface SiteStatistics {
   readonly name: string
-  /** The days are in UTC and end with today. */
+  /** UTC days, ending with today. */
   readonly days: readonly (Traffic & { readonly day: string; readonly countries: Countries })[]
   /** DNS names an edge near the visitor, so the traffic of each edge shows where visitors are. */
   readonly edges: readonly (Traffic & { readonly address: string })[]
   /** Edges whose figures are missing in the sums. */
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
-  /** These are the sums of the services other than traffic. */
+  /** Totals of the services other than traffic. */
   readonly services: readonly { readonly service: string; readonly unit: string; readonly amount: number }[]
-  /** It is there if the request asked for it. */
+  /** Present only if requested. */
   readonly details?: TrafficDetails
 }
 
 export interface TrafficRequest extends SignedRequest {
   readonly sites: readonly string[]
-  /** The days end with today. There are at most 400. */
+  /** Number of days, ending with today; 400 at most. */
   readonly days: number
   /** Adds hours, statuses, cache results, countries and paths. */
   readonly details?: boolean
@@ -79,13 +79,13 @@ export interface StatisticsRequest {
   readonly name: string
   readonly days: number
   readonly details?: boolean | undefined
-  /** This is the system time in ms. */
+  /** System time in ms. */
   readonly now: number
 }
 
 type Usage = UsageResponse['usage']
 
-/** A grant lasts longer than clocks differ. */
+/** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
 const dayMs = 86_400_000
 const timeoutMs = 5000

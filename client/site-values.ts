@@ -22,7 +22,7 @@ const answerMs = 15_000
 /** Enough for the largest value at 2 Mbit/s. */
 const transferMs = 150_000
 
-/** The values and the databases of a site are reached with this. */
+/** Access to a site's values and databases. */
 export interface ValueAccess {
   readonly name: string
   readonly edges: readonly EdgeEndpoint[]

@@ -8,7 +8,7 @@ import type { Network, NetworkEdge } from './network-profile.ts'
 
 export interface EdgeReport {
   readonly edge: NetworkEdge
-  /** It is undefined if the edge did not answer. */
+  /** Undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
 }
 

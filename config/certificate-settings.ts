@@ -2,7 +2,6 @@
 
 import { onOff, path, type SettingDefinition } from './setting-definition.ts'
 
-/** This is the directory of Let's Encrypt. */
 export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
 
 export const certificateSettings = {
@@ -85,7 +84,7 @@ export const certificateSettings = {
   },
 } as const satisfies Record<string, SettingDefinition>
 
-/** An invitation passes these on to a new edge. The usual authority is left out, which keeps the invitation short. */
+/** Returns the settings that an invitation passes to a new edge. Omits the default CA to keep the invitation short. */
 export function edgeDefaultsOf(
   settings: Readonly<Record<`certificates.${'authority' | 'contact'}` | 'origin.privateNetworks', string>>,
 ) {

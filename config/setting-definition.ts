@@ -1,9 +1,8 @@
 // The form of a setting's definition, and the patterns that several settings share.
 
 interface Documentation {
-  /** The description says what the setting does. */
   readonly description: string
-  /** The advice says when to change the setting, or gives the reason for its default. */
+  /** When to change the setting, or the reason for its default. */
   readonly advice: string
 }
 
@@ -17,11 +16,11 @@ export interface NumberSetting extends Documentation {
 export interface TextSetting extends Documentation {
   readonly default: string
   readonly unit: 'address' | 'url' | 'path' | 'label' | 'level' | 'endpoint' | 'list' | 'switch'
-  /** The pattern must match the whole value. */
+  /** Must match the whole value. */
   readonly pattern: RegExp
-  /** This text describes the pattern. Error messages put "must be" before it. */
+  /** Description of the pattern, which follows "must be" in error messages. */
   readonly expected: string
-  /** The value may contain a key, so no error message quotes it. */
+  /** True if the value may contain a key, so that error messages never quote it. */
   readonly isSecret?: boolean
 }
 

@@ -17,7 +17,7 @@ const sessionMs = 12 * 3_600_000
 const sessionsMax = 100
 
 export class PageSignIn {
-  /** A session ends when the password changes. */
+  /** Changing the password invalidates all sessions. */
   readonly #sessions = new Map<string, { readonly hash: string; readonly endsAt: number }>()
   readonly #triesOfClient = new RateLimiter({ perS: 0.1, burst: 5, clientsMax: 1000 })
   readonly #triesOfAll = new RateLimiter({ perS: 1, burst: 20, clientsMax: 1 })

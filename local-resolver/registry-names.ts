@@ -17,7 +17,7 @@ import type { Site } from '../resolver/zone/registered-names.ts'
 import { EdgeProofs, type EdgeProofsOptions, type Proven } from './edge-proofs.ts'
 
 export interface ProvenSite extends Proven {
-  /** The site is undefined if nobody holds the name. */
+  /** Undefined if nobody holds the name. */
   readonly site: Site | undefined
   readonly provedAt: number
 }
@@ -33,15 +33,15 @@ export interface RegistryNamesOptions extends EdgeProofsOptions {
   readonly prove: (header: Promise<TrustedHeader>, target: ProofTarget) => Promise<Proven>
   /** Resolves when `edges` is ready after a start. */
   readonly awaitEdges?: () => Promise<unknown>
-  /** An earlier run has proved these names, the oldest first. */
+  /** Names proven by an earlier run, oldest first. */
   readonly restored?: readonly SavedName[]
-  /** It is called after each proof. `isNew`: the site differs from that of the last proof. */
+  /** Called after each proof. `isNew` is true if the site changed since the last proof. */
   readonly onChange?: (isNew: boolean) => void
   /** Returns the version that edges serve for a site that follows a source. Nothing proves it. */
   readonly followedRoot?: (label: string, source: string) => Promise<string | undefined>
 }
 
-/** This equals the TTL of answers. */
+/** Same as the TTL of answers. */
 const freshMs = 5_000
 /** An earlier proof is better than no answer when no endpoint can be reached. */
 const keptMs = 7 * 86_400_000
@@ -58,9 +58,9 @@ const headerMs = 1_000
 const [namesMax, missingMax] = [10_000, 1_000]
 
 export class RegistryNames {
-  /** These edges gave an invalid proof or wrong bytes, so their proofs are no longer requested. */
+  /** Edges that sent an invalid proof or wrong bytes, and are no longer asked for proofs. */
   readonly liars: Set<string>
-  /** This is the newest block that a proof was made for. */
+  /** Newest block for which a proof was made. */
   height = 0
   readonly #options: RegistryNamesOptions
   readonly #edges: EdgeProofs

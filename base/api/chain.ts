@@ -11,10 +11,10 @@ const envelope = v.object({
 })
 export type Envelope = Infer<typeof envelope>
 
-/** This is the text of the envelope that asks an edge to take over. `at` is in ms since the epoch. */
+/** Envelope payload that asks an edge to take over. `at` is in ms since the epoch. */
 export const takeOverRequest = v.object({ at: v.number(), without: v.array(v.string()) })
 
-/** This asks an edge what a repair would discard. With the hash from the answer as `discard`, the edge does that. */
+/** Request for a preview of what a repair would discard. Pass the returned hash as `discard` to run the repair. */
 export const repairRequest = v.object({ at: v.number(), discard: v.optional(hex(32)) })
 
 const id = v.union([v.pipe(v.string(), v.maxLength(100)), v.number()])

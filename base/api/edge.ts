@@ -104,7 +104,7 @@ export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kin
 const trialResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
 export type TrialResult = Infer<typeof trialResult>
 
-/** An edge announces at most this many sites, and as many roots. */
+/** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
 export const withdrawnMax = 5000
 const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
 

@@ -7,7 +7,7 @@ import { defineRoutes } from './route.ts'
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
 const root = v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,119}$/))
 
-/** The Pinning Service API defines this object. */
+/** Pin object of the Pinning Service API. */
 export const pinObject = v.object({
   cid: text(256),
   name: v.optional(text(255)),

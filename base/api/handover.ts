@@ -5,7 +5,7 @@ import { about, type Infer } from '../schema.ts'
 import { textToSign } from '../signed-texts.ts'
 import { defineRoutes } from './route.ts'
 
-/** An offer ends after this time. */
+/** Lifetime of an offer. */
 export const offerMs = 30 * 86_400_000
 
 const offer = v.object({

@@ -51,7 +51,7 @@ const voucher = v.object({
 
 export type Voucher = Infer<typeof voucher>
 
-/** An account signs this text to read statements. It is valid only on a channel that `holder` has opened. */
+/** Returns the text that an account signs to read statements. Valid only on a channel opened by `holder`. */
 export function statementText(network: string, holder: string): string {
   return textToSign('INXT statements of use', { network, holder })
 }

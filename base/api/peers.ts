@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { about, type Infer, nonNegative } from '../schema.ts'
 import { defineRoutes, type ResponseOf } from './route.ts'
 
-/** A request lists at most this many blocks. */
+/** Maximum blocks per request. */
 export const listedMax = 256
 
 const root = v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,200}$/))

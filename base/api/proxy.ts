@@ -5,7 +5,7 @@ import { about, type Infer } from '../schema.ts'
 import { defineRoutes, type ResponseOf } from './route.ts'
 
 export const purgeBytesMax = 64 * 1024
-/** A purge has at most this many URLs, prefixes and tags each. */
+/** Maximum URLs per purge, and likewise prefixes and tags. */
 export const purgedMax = 500
 
 export const purgedUrl = /^(\/|https?:\/\/)/i

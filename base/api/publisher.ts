@@ -5,14 +5,14 @@ import { missingMigrations } from '../databases/missing-migrations.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 
-/** A request names at most this many CIDs. */
+/** Maximum CIDs per request. */
 export const askedCidsMax = 5000
-/** This is twice what `inxt publish` sends at once: it stops at the first block past 4 MiB. */
+/** Twice the batch size of `inxt publish`, which stops at the first block past 4 MiB. */
 export const uploadBytesMax = 8 * 1024 * 1024
-/** The largest block has 2 MiB. */
+/** Maximum block size. */
 const lastBlockBytes = 2 * 1024 * 1024
 
-/** A name keeps this many versions, the live one included. */
+/** Versions retained per name, including the live one. */
 export const keptVersionsMax = 10
 export const messageLengthMax = 200
 

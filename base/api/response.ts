@@ -19,7 +19,7 @@ const problem = v.pipe(
   }),
 )
 
-/** The HTTP server sends these statuses without the code of a Fault. */
+/** Fallback codes for statuses that the HTTP server sends without a Fault code. */
 const codesByStatus: Readonly<Record<number, FaultCode>> = { 413: 'bytes/too-large', 429: 'net/limited' }
 
 /** Throws the Fault that the edge sent, or `edge/failed`. `edge` names the edge in messages. */

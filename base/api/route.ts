@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import type { FaultCode } from '../fault.ts'
 import type { Infer, Schema } from '../schema.ts'
 
-/** These are the callers that a route may allow, in the words of the reference page. */
+/** Kinds of caller that a route may allow, with their descriptions for the reference page. */
 export const callers = {
   page: 'Anybody, including the scripts of any web page.',
   anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
@@ -24,7 +24,7 @@ export const callers = {
 export type Caller = keyof typeof callers
 export type OpenCaller = 'page' | 'anybody'
 
-/** A grant permits one of these. */
+/** Action that a grant can permit. */
 export type GrantAction =
   | 'publish'
   | 'publish-previews'
@@ -46,7 +46,7 @@ type RequestBody =
   | { readonly method: 'GET' | 'DELETE'; readonly body?: undefined; readonly bytesMax?: undefined }
   | {
       readonly method: 'POST'
-      /** This is the schema of a JSON body, or the media type of any other. Without it, the body is ignored. */
+      /** Schema of a JSON body, or media type of any other body. If omitted, the body is ignored. */
       readonly body?: Schema | string
       readonly bytesMax: number
     }
@@ -58,25 +58,23 @@ export type RouteDefinition = Access &
     readonly summary: string
     /** A parameter whose schema is an array may be repeated. */
     readonly query?: v.ObjectSchema<v.ObjectEntries, undefined>
-    /**
-     * This is the schema of a JSON response, or the media type of any other. Unknown fields of newer edges are dropped.
-     */
+    /** Schema of a JSON response, or media type of any other. Unknown fields from newer edges are dropped. */
     readonly response?: Schema | string
     /** Limit of a JSON response that clients accept. Default: 16 MiB. */
     readonly responseBytesMax?: number
     /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
     readonly isBelowSites?: true
-    /** The suffix has the route too, where it has HTTPS. */
+    /** Also served at the suffix, if that has HTTPS. */
     readonly isAtSuffix?: true
     /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */
     readonly isForTeam?: true
     /** A private network that requires keys refuses callers without one (base/io/key-proofs.ts). */
     readonly needsKey?: true
-    /** This protocol takes the connection over if the request names it in `Upgrade`. */
+    /** Protocol that takes over the connection if the request names it in `Upgrade`. */
     readonly upgrade?: string
     /** The code for a caller or a request that the edge refuses. The default is `access/denied`. */
     readonly refusal?: FaultCode
-    /** The limit applies to each client network. */
+    /** Rate limit per client network. */
     readonly rate?: { readonly perS: number; readonly burst: number }
   }
 

@@ -1,6 +1,6 @@
 // Runs a task such as a flush for many callers: one run at a time, and the next one for all who came during it.
 
-/** The returned function settles as a run that began after the call. */
+/** Returns a function whose promise settles with a run of `task` that started after the call. */
 export function batchRuns(task: () => Promise<void>): () => Promise<void> {
   let running: Promise<void> = Promise.resolve()
   let queued: Promise<void> | undefined

@@ -21,11 +21,11 @@ export type Migrations = Infer<typeof migrationList>
 const database = v.strictObject({
   name: databaseName,
   migrations: v.optional(migrationList),
-  /** The project's deployment applies its migrations. Without this, only an empty live database gets them. */
+  /** Whether deploying the project applies its migrations. Otherwise only an empty live database gets them. */
   migratesLive: v.optional(v.boolean()),
 })
 export type DatabaseOptions = Infer<typeof database>
-/** The keys are names in `env`. */
+/** Options by binding name in `env`. */
 export type DatabaseBindings = Readonly<Record<string, DatabaseOptions>>
 
 export const databaseBindingsSchema = v.record(v.string(), database)

@@ -24,7 +24,7 @@ export const scriptMsMax = 180_000
 /** Longest wait for an answer, including its replication. Edges close a silent stream after five minutes. */
 export const sqlAnswerMs = 290_000
 
-/** These are the limits of Cloudflare's D1, except that a script may have a statement with the largest value. */
+/** Limits of Cloudflare's D1, except that a statement in a script may hold a maximum-size value. */
 export const sqliteLimits = {
   length: 2_200_000,
   sqlLength: 8 * mib,

@@ -17,7 +17,7 @@ export interface Rows {
   readonly rows: readonly (readonly SqlValue[])[]
 }
 
-/** The members have the names of Cloudflare's D1. */
+/** Field names follow Cloudflare's D1. */
 export interface QueryResult<Results> {
   readonly success: true
   readonly results: Results
@@ -32,7 +32,7 @@ export const migrationRules = ['always', 'if-continued', 'if-empty'] as const
 export type MigrationRule = (typeof migrationRules)[number]
 
 export interface MigrationState {
-  /** The database lacks these migrations, or has just got them. */
+  /** Migrations not yet applied, or applied by this call. */
   readonly pending: readonly string[]
   /** Whether there are some, and the rule allows them. */
   readonly isDue: boolean
@@ -90,7 +90,7 @@ export interface Operations {
   import: { input: Script; answer: { readonly changes: number } }
   /** Runs the script in an empty database, which then takes the place of the present one. */
   replace: { input: Script; answer: { readonly changes: number } }
-  /** The part 0 copies the database as it is then. `parts` is the number of parts known so far. */
+  /** Requesting part 0 snapshots the database. `parts` is the number of parts known so far. */
   export: {
     input: { readonly id: string; readonly index: number }
     answer: { readonly sql: string; readonly parts: number }
@@ -105,8 +105,8 @@ export interface Operations {
 export type ProcessAction = Exclude<keyof Operations, 'delete' | 'points' | 'restore'>
 
 /**
- * The edge sends this to SQLite's process, before the bytes of the input. After a write, it fetches the remaining
- * `pages`, and then orders a `checkpoint` or ends the process.
+ * Header that the edge sends to the SQLite process before the input bytes. After a write, the edge fetches the
+ * remaining `pages`, then orders a `checkpoint` or terminates the process.
  */
 export type Order =
   | { readonly action: 'pages' | 'checkpoint' | 'close' }
@@ -118,7 +118,7 @@ export type Order =
       readonly pagesMax: number
     }
 
-/** The process sends this before the bytes of the answer, and the pages that have changed. */
+/** Header that the process sends before the answer bytes and the changed pages. */
 export interface Outcome {
   readonly error?: string | undefined
   readonly cause?: 'damage' | 'size' | undefined

@@ -13,7 +13,7 @@ export const sqlRequestSchema = v.object({
   database: databaseName,
   action: v.picklist(sqlActions),
   input: bytes,
-  /** The request writes nothing, and so may be repeated. */
+  /** Whether the request is read-only, and so safe to retry. */
   isRead: v.boolean(),
 })
 export type SqlRequest = Infer<typeof sqlRequestSchema>

@@ -6,7 +6,7 @@ import type { HttpClient, HttpRequestOptions, HttpResponse } from './http-client
 
 export interface ChannelWay {
   readonly connect: () => Promise<Duplex>
-  /** An edge needs none, because the channel proves its key. */
+  /** Omitted by edges, whose key the channel already proves. */
   readonly authorization?: string
 }
 

@@ -30,7 +30,7 @@ export const realClock: Clock = {
   },
 }
 
-/** Its timers keep the process alive, for a deadline at a start or a stop, when nothing else may do so. */
+/** Clock whose timers keep the process alive, for startup and shutdown deadlines when nothing else may. */
 export const keepAliveClock: Pick<Clock, 'after'> = {
   after(delayMs, action) {
     const timer = setTimeout(action, delayMs)

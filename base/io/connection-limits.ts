@@ -16,18 +16,18 @@ export interface ConnectionLimits {
 }
 
 export interface ConnectionLimiterEvents {
-  /** An idle connection was closed for a new one. */
+  /** Called when an idle connection is closed to make room for a new one. */
   displaced(): void
-  /** A new connection was closed because no other one was idle. */
+  /** Called when a new connection is closed because no other was idle. */
   refused(): void
 }
 
 export interface LimitedConnection {
-  /** It is undefined if the client has left. */
+  /** Undefined once the client has disconnected. */
   readonly remoteAddress: string | undefined
-  /** The limit for one network does not apply to a load balancer. */
+  /** True for a load balancer, which is exempt from the per-network limit. */
   readonly hasManyClients?: boolean
-  /** It is undefined while the connection is in use. */
+  /** Undefined while the connection is in use. */
   readonly idleSince: number | undefined
   destroy(): unknown
 }
@@ -42,7 +42,7 @@ export class ConnectionLimiter {
   readonly #counts: ConnectionCounts | undefined
   #limits: ConnectionLimits
   readonly #events: ConnectionLimiterEvents
-  /** The values are the networks of the clients. */
+  /** Client network of each connection. */
   readonly #all = new Map<LimitedConnection, string>()
   readonly #networks = new Map<string, Set<LimitedConnection>>()
 

@@ -22,7 +22,7 @@ import { startInterval } from './interval.ts'
 
 const attemptsMax = 10
 
-/** The copy is one file, and has passed SQLite's check. Faults: state/locked, state/broken, store/full. */
+/** Copies to a single file that has passed SQLite's check. Faults: state/locked, state/broken, store/full. */
 export async function copyDatabase(from: string, to: string): Promise<void> {
   if (!(await tryCopy(from, to))) await copyPaused(from, to)
   try {

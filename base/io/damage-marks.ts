@@ -17,7 +17,7 @@ export interface Damage {
   readonly hadPeers: boolean
 }
 
-/** The mark with this part lasts while the file is being replaced. */
+/** Part name of the mark that exists while the file is being replaced. */
 export const salvagePart = '(salvage)'
 
 const content = v.object({ part: v.string(), what: v.string(), hadPeers: v.boolean() })

@@ -12,15 +12,15 @@ import { makeFolder, syncFolder, unlessMissing } from './file.ts'
 
 export interface DatabaseOptions {
   readonly path: string
-  /** This limits the file. The write-ahead log takes up to 2 MB more. */
+  /** Maximum file size. The write-ahead log takes up to 2 MB more. */
   readonly bytesMax: number
-  /** The statements create the missing tables. A new layout uses new table names. */
+  /** SQL that creates missing tables. A new layout uses new table names. */
   readonly schema: string
   /** Other processes may open the file at the same time. */
   readonly isShared?: boolean
   /**
-   * A commit does not wait for the disk: it survives a SIGKILL, but a power cut can undo the last seconds. This is for
-   * data that nobody was promised, or that can be rebuilt.
+   * Commit without waiting for the disk. Commits survive SIGKILL, but a power cut can undo the last seconds. Only for
+   * data that needs no durability or can be rebuilt.
    */
   readonly mayLoseLatest?: boolean
   /** Policy of the data folder. Without it and `onBroken`, damage is Fault state/broken, and the file stays. */
@@ -34,18 +34,18 @@ export interface DatabaseOptions {
 }
 
 const pageBytes = 4096
-/** A process waits this long for the transaction of another one. */
+/** How long to wait for another process's transaction. */
 const sharedWaitMs = 2000
 /** 1 MB. A checkpoint blocks the event loop for about 1 ms and runs every few hundred writes. */
 const checkpointPages = 256
 export const pauseCheckMs = 1000
-/** A pause ends after this many checks without a renewal, because its copier was killed. */
+/** Checks without a renewal after which a pause expires, because its copier must have been killed. */
 const pauseChecksMax = 15
 
 /** Checkpoints wait while another process renews the time of this file (base/io/copy-database.ts). */
 export const pauseFileOf = (path: string): string => `${path}-pause`
 
-/** A backup creates this file if its copy fails the check. The edge then salvages the database. */
+/** Returns the marker file that a backup creates if its copy fails the check. The edge then salvages the database. */
 export const suspicionFileOf = (path: string): string => `${path}-suspect`
 
 /**

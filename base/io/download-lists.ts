@@ -24,7 +24,7 @@ export type CheckUpdate = (update: Uint8Array, copy: Uint8Array, ageMs: number) 
 
 /** Also after a failure, such as a start without a network. */
 const checkedEveryMs = 60_000
-/** A list that was downloaded but refused would only be the same a minute later. */
+/** Retry delay for a downloaded list that was rejected: a minute later it would still be the same. */
 const refusedMs = 3_600_000
 const firstMs = 500
 const bytesMax = 64 * 1024 * 1024

@@ -122,7 +122,7 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
 const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
-/** A connection that comes this much too late for its request still serves the next one. */
+/** Grace period in which a connection that missed its request is still kept for the next one. */
 const graceMs = 1000
 
 /** Returns undefined if the edge has no known key, or has consented to plain HTTP. */

@@ -27,7 +27,7 @@ interface Version {
   /** Differs between two versions of a file. */
   readonly id: string
   readonly size: number
-  /** The file was renamed or linked after it was written. */
+  /** Whether the file was renamed or linked after it was written. */
   readonly isRenamed: boolean
 }
 

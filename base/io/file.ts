@@ -17,7 +17,7 @@ import { thisPlatform } from './platform.ts'
 export interface Modes {
   /** Without a mode, the umask of the process decides. */
   readonly file?: number
-  /** The mode applies only to folders that are created. */
+  /** Mode for newly created folders. */
   readonly folder?: number
   /**
    * Root writes into the folder of a user who must read the file. All may read it, with any umask, and a link that the

@@ -11,7 +11,7 @@ import { isDiskFull, makeFolder, unreadable, unwritten } from './file.ts'
 import { startInterval } from './interval.ts'
 import { poll } from './poll.ts'
 
-/** A service manager may start an edge again while the killed one still ends. */
+/** A service manager may restart an edge while the killed process is still exiting. */
 const endingMs = 2000
 const retryMs = 5000
 

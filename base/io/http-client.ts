@@ -15,17 +15,17 @@ import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
 export interface HttpClientOptions {
-  /** The limit applies to each origin. Further requests wait for a free connection. */
+  /** Maximum connections per origin. Further requests wait for a free one. */
   readonly connectionsMax: number
-  /** These authorities, in PEM, are trusted instead of those that Node.js knows. */
+  /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly authorities?: string
-  /** The client connects to this IP address, whatever host a URL names. */
+  /** IP address to connect to, regardless of the URL's host. */
   readonly address?: string
-  /** The client connects only to addresses that the guard permits. Use it for URLs that strangers choose. */
+  /** Filter for the addresses that the client may connect to. Use it for untrusted URLs. */
   readonly guard?: Guard
   /** Connections are opened from this IP address. By default the kernel chooses. */
   readonly localAddress?: string | undefined
-  /** An idle connection is kept for this long, and by default until the server closes it. */
+  /** How long to keep an idle connection; by default until the server closes it. */
   readonly idleConnectionMs?: number
 }
 
@@ -34,32 +34,32 @@ export interface HttpRequestOptions {
   readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array
-  /** The request uses this stream instead of a connection, and closes it. */
+  /** Stream to use instead of a connection. Closed by the request. */
   readonly stream?: Duplex | undefined
   /** Opens a stream in place of a connection. It is kept for later requests to the same origin that have `connect`. */
   readonly connect?: () => Promise<Duplex>
   /** The name under which the streams of `connect` are kept apart from others to the same origin. */
   readonly pool?: string
-  /** This limits the body of the response. */
+  /** Maximum size of the response body. */
   readonly bytesMax: number
   readonly connectMs?: number
-  /** This limits the time from the connection to the first byte of the response, and between any two chunks. */
+  /** Timeout from connecting to the first response byte, and between chunks. */
   readonly idleMs?: number
-  /** This limits the time from the call to the last byte, including the wait for a connection. */
+  /** Timeout from the call to the last byte, including the wait for a connection. */
   readonly totalMs?: number
   readonly signal?: AbortSignal | undefined
   /** Receives the body of a response with status 200 as it arrives; `body` of the response is then empty. */
   readonly onChunk?: (chunk: Buffer) => void
 }
 
-/** The request exceeded `totalMs`. */
+/** Thrown when a request exceeds `totalMs`. */
 export class DeadlineError extends Error {}
 
 export interface HttpResponse {
   readonly status: number
   /** Names are in lower case, and Node.js has joined repeated fields. */
   readonly headers: IncomingHttpHeaders
-  /** It is undefined if the body was longer than `bytesMax`. The connection is closed then. */
+  /** Undefined if the body exceeded `bytesMax`, in which case the connection is closed. */
   readonly body: Buffer | undefined
   /** Earlier responses on the same connection count too. */
   readonly receivedBytes: number
@@ -149,7 +149,7 @@ function honourProxy(agent: https.Agent): void {
   })
 }
 
-/** An agent calls these methods of a connection that it keeps. */
+/** Socket methods that an agent calls on a kept-alive connection. */
 const socketMethods = { setKeepAlive() {}, ref() {}, unref() {} }
 
 /** Keeps the streams that the option `connect` of its requests opens. */

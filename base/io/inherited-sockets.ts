@@ -7,7 +7,7 @@ import { SocketAddress } from 'node:net'
 export interface OpenSocket {
   readonly descriptor: number
   readonly transport: 'tcp' | 'udp'
-  /** It has the form of inet_ntop(3). */
+  /** In inet_ntop(3) format. */
   readonly address: string
   readonly port: number
 }

@@ -8,24 +8,24 @@ import { Fault } from '../fault.ts'
 import { takeSockets } from './inherited-sockets.ts'
 
 export interface Listener {
-  /** This is the requested port, or the kernel's choice if 0 was requested. */
+  /** Bound port: the requested one, or the kernel's choice if 0 was requested. */
   readonly port: number
   /** Resolves when no socket is open any more. */
   close(): Promise<void>
 }
 
 export interface ListenAddress {
-  /** An IPv6 address has no brackets. */
+  /** IP address, without brackets for IPv6. */
   readonly address: string
   /** 0 lets the kernel choose. */
   readonly port: number
   /** Other threads listen on the same port, and the kernel spreads connections over them (SO_REUSEPORT). */
   readonly isSharedPort?: boolean
-  /** This socket is already bound to the address. */
+  /** Descriptor of a socket already bound to the address. */
   readonly descriptor?: number | undefined
 }
 
-/** A server that stops waits this long after accepting a connection for its first request. */
+/** How long after accepting a connection a stopping server waits for its first request. */
 export const firstRequestMs = 1000
 
 /** `192.0.2.1:53` or `[2001:db8::1]:53`. */

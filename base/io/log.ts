@@ -15,7 +15,7 @@ export interface LogOptions {
   readonly level?: string
   /** Without a file, or with an empty name, the log goes to standard error. */
   readonly file?: string
-  /** The log has sentences instead of JSON, for a person at a terminal. */
+  /** Write human-readable lines instead of JSON. */
   readonly isForPeople?: boolean
 }
 

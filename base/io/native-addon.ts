@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { wantedAddOn } from './environment-variables.ts'
 
-/** The first path holds in a checkout, and the second from `dist/` of an installed package. */
+/** Candidate paths: from a checkout, then from `dist/` of an installed package. */
 const folders = ['../../native', '../../../native'].map(path => fileURLToPath(new URL(path, import.meta.url)))
 
 const platform = `${process.platform}-${process.arch}`

@@ -112,7 +112,7 @@ function explain(
   return [(stderr?.trim() || message).split('\n').slice(0, 3).join('\n'), checkRegistry]
 }
 
-/** The folder gets its name when it is complete, so an interrupted installation is never used. */
+/** Installs into a folder that is renamed when complete, so an interrupted installation is never used. */
 async function runNpm(names: readonly string[], prefix: string, pins: Pins): Promise<void> {
   await mkdir(dirname(prefix), { recursive: true })
   const draft = await mkdtemp(`${prefix}-draft-`)

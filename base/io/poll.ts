@@ -3,14 +3,14 @@
 import { delay, realClock } from './clock.ts'
 
 export interface PollRules {
-  /** The last attempt is the first one that ends after this time. An attempt is never interrupted. */
+  /** Time after which no further attempt follows. A running attempt is never interrupted. */
   readonly withinMs: number
   readonly pauseMs: number
   /** With it, each pause is half as long again as the one before, up to this length. */
   readonly pauseMsMax?: number
   /** No attempt follows its abort. */
   readonly signal?: AbortSignal | undefined
-  /** The default is the real time. */
+  /** Defaults to the real clock. */
   readonly time?: { now(): number; pause(delayMs: number, signal?: AbortSignal): Promise<void> }
 }
 

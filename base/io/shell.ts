@@ -4,7 +4,7 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { createKeyedMutex } from '../concurrency/keyed-mutex.ts'
 
-/** The shell ends with its input, and so with this process. */
+/** The shell exits when its input closes, and so with this process. */
 const loop = `while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done`
 
 /** Quotes words for a shell. */

@@ -14,7 +14,7 @@ const hashPattern = /^[0-9a-f]{40}$/
 
 export interface ProgramVersion {
   readonly version: string
-  /** This is the first seven digits of the hash, if it is known. */
+  /** First seven digits of the commit hash, if known. */
   readonly commit: string | undefined
 }
 

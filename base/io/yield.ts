@@ -9,7 +9,7 @@ const unitsPerLook = 16
 /** Gossip, and calls from the threads of readers, take several turns of the main thread's event loop. */
 const sliceMs = 1
 
-/** The returned function is called between units of work; it gives a promise to await if it is time for a break. */
+/** Returns a function to call between units of work, which returns a promise to await when it is time to yield. */
 export function createYield(betweenMs = workMs, unitsEach = unitsPerLook): () => Promise<void> | undefined {
   let breakAt = performance.now() + betweenMs
   let units = 0
@@ -21,7 +21,7 @@ export function createYield(betweenMs = workMs, unitsEach = unitsPerLook): () =>
   }
 }
 
-/** The result of `work`, which is one slice in each turn of the event loop; rejects with what `work` throws. */
+/** Runs one slice of `work` per event loop turn. Resolves with its result, or rejects with its error. */
 export async function runInSlices<T>(work: Work<T>): Promise<T> {
   const pause = createYield(sliceMs, 1)
   for (;;) {
@@ -34,7 +34,7 @@ export async function runInSlices<T>(work: Work<T>): Promise<T> {
 
 const waiting: (() => void)[] = []
 let nextWaiting = 0
-/** It is undefined while no such work has run in this turn. */
+/** Undefined until sliced work has run in this event loop turn. */
 let sliceEndsAt: number | undefined
 let isReleasing = false
 
@@ -60,7 +60,7 @@ function beginSlice(): void {
   if (!isReleasing) releaseSoon()
 }
 
-/** A tick that a microtask asks for runs after all other microtasks. */
+/** A tick scheduled from a microtask runs after all other microtasks. */
 function releaseSoon(): void {
   isReleasing = true
   queueMicrotask(() => process.nextTick(release))

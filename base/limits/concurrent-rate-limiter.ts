@@ -14,7 +14,7 @@ const lagNsMax = 1_000_000_000n
 
 export interface SharedRates {
   readonly table: SharedArrayBuffer
-  /** The seed is random, so that nobody can choose who shares a slot. */
+  /** Random, so that nobody can provoke slot collisions. */
   readonly seed: number
 }
 
@@ -25,7 +25,7 @@ export function createSharedRates(seed: number): SharedRates {
 export class ConcurrentRateLimiter {
   readonly #freeAt: BigInt64Array
   readonly #seed: number
-  /** This is the time between two events at the full rate. The next field is the time of a whole burst. */
+  /** Time between two events at the full rate. */
   #intervalNs = 0n
   #burstNs = 0n
 

@@ -35,7 +35,7 @@ export interface LimitFinding {
 /** For processes that have no operator to tell, such as `inxt dev`. */
 export const noLimitReports: LimitReports = { watch() {}, refused() {} }
 
-/** A warning ends below the share at which it begins, so that it does not flap. */
+/** Hysteresis: a warning clears at a lower share than triggers it, so that it does not flap. */
 const warningShare = { begin: 0.8, end: 0.75 }
 /** Longer than a problem must last before a notification is sent. */
 export const refusalMemoryMs = 10 * 60_000

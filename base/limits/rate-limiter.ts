@@ -7,14 +7,14 @@ import { TokenBucket } from './token-bucket.ts'
 
 export interface RateLimiterOptions {
   readonly perS: number
-  /** This many events are allowed at once. The default is `perS`. */
+  /** Number of events allowed at once. Defaults to `perS`. */
   readonly burst?: number
   readonly clientsMax: number
 }
 
 export class RateLimiter {
   #options: RateLimiterOptions
-  /** The least recently used bucket comes first. */
+  /** Least recently used first. */
   readonly #buckets = new Map<string, TokenBucket>()
   /** Requests often come in a row from one client, and the order then needs no change. */
   #latest: string | undefined

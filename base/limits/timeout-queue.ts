@@ -7,7 +7,7 @@ import type { Clock } from '../io/clock.ts'
 export type StartTimeout = (action: () => void) => () => void
 
 export function createTimeoutQueue(clock: Clock, delayMs: number): StartTimeout {
-  /** The entry that ends first comes first. */
+  /** Earliest deadline first. */
   const waiting = new Set<{ readonly endsAt: number; readonly action: () => void }>()
   let hasTimer = false
   const finish = (): void => {

@@ -2,7 +2,7 @@
 
 const dayMs = 86_400_000
 
-/** An owner has this time to notice the warning and to renew. */
+/** Time that an owner has to notice the warning and renew. */
 export const renewalMs = 30 * dayMs
 
 /** Time after the expiry in which nobody else can register a name (`GRACE` of the contracts). */

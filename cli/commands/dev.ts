@@ -27,7 +27,7 @@ interface DevOptions {
 
 const firstPort = 3000
 const portsTried = 20
-/** A build writes many files, so a change counts when nothing has changed since the check before. */
+/** Debounce interval: a build writes many files, so a change counts only after a check finds nothing new. */
 const checkMs = 150
 /** While nothing changes, the pause between two checks is this many times as long as one takes. */
 const checkCost = 50

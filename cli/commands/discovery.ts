@@ -23,7 +23,7 @@ import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'
 
 interface DiscoveryOptions extends PublishingOptions {
-  /** This is the data folder of an edge on this machine. */
+  /** Data folder of an edge on this machine. */
   edge?: string
   allow: string[]
 }

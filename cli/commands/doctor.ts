@@ -16,7 +16,7 @@ interface DoctorOptions extends EdgeOptions {
   json: boolean
   network?: string
   roots?: string
-  /** It is true without the address of the page. */
+  /** Address of the resolver's page; true if the flag has no value. */
   resolver?: string | true
 }
 

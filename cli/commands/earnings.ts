@@ -94,7 +94,7 @@ export async function earningsShow(options: EarningsOptions): Promise<void> {
   printJson({ peerKey, unpaidByOthersWei: `${uncovered}`, claims: claims.map(claimJson) })
 }
 
-/** The exit code is 1 if the approvers refuse a voucher. */
+/** Exits with 1 if the approvers refuse a voucher. */
 export async function earningsClaim(options: EarningsOptions & { yes: boolean }): Promise<void> {
   const output = noticeTerminal(options)
   const { before, collected, refusals } = await claimEarnings({
@@ -108,7 +108,7 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
   else output.line()
 }
 
-/** The exit code is 1 if a bill differs from its statement, and otherwise 2 if an edge has not answered. */
+/** Exits with 1 if a bill differs from its statement, otherwise with 2 if an edge did not answer. */
 export async function earningsVerify(options: AccountOptions & { json: boolean }): Promise<void> {
   const { checkBills } = await import('../../client/payments/verify-bills.ts')
   const isWalletOptional = !(options.wallet ?? options.passphraseFile ?? options.account)

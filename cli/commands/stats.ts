@@ -110,7 +110,7 @@ function countriesText({ requests, countries }: SiteStatistics['days'][number]):
     .join(', ')
 }
 
-/** The unit and the amount for people. */
+/** Formats the unit and the amount for display. */
 function amountText(unit: string, amount: number): [unit: string, amount: string] {
   if (unit.startsWith('reserved-')) {
     const [name, text] = amountText(unit.slice('reserved-'.length), amount)

@@ -22,7 +22,7 @@ import { type DevnetPlan, publisherAccount } from './plan.ts'
 const one = 10n ** 18n
 /** A thousand stakes, or as many years of any label. */
 const inxtEach = 100_000n * one
-/** This pays for several hundred thousand transactions at anvil's usual gas price. */
+/** Enough for several hundred thousand transactions at anvil's usual gas price. */
 const etherEach = 100n * one
 const funded = 10
 

@@ -56,10 +56,10 @@ async function prepareEdges(): Promise<void> {
 }
 
 export interface StartOptions {
-  /** Each entry has the form `name=value`. */
+  /** Settings as `name=value`. */
   readonly set?: readonly string[] | undefined
   readonly preset?: 'devnet' | 'internet'
-  /** The edge runs behind this command prefix, such as `['ip', 'netns', 'exec', name]`. */
+  /** Prefix for the edge's command, such as `['ip', 'netns', 'exec', name]`. */
   readonly inside?: readonly string[]
   /** Replaces those for edges that are mostly idle. */
   readonly nodeFlags?: readonly string[] | undefined
@@ -114,7 +114,7 @@ async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> 
   clearTimeout(timer)
 }
 
-/** The hosting runtime of a killed edge still ends its containers, and needs the folder for that. */
+/** Waits for the hosting runtime of a killed edge, which needs the folder while it stops its containers. */
 async function awaitRuntime({ folder }: EdgePlan): Promise<void> {
   const lock = join(folder, 'hosting', lockName)
   if (existsSync(lock))

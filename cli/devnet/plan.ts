@@ -33,13 +33,13 @@ export interface EdgePlan {
 
 export interface DevnetPlan extends DevnetOptions {
   readonly rpc: string
-  /** All edges share the certificate authority in this folder. */
+  /** Folder of the certificate authority that all edges share. */
   readonly authorityFolder: string
   readonly chainFolder: string
-  /** The deployment writes the addresses of the contracts to this file. */
+  /** File to which the deployment writes the contract addresses. */
   readonly addressesFile: string
   readonly networkFile: string
-  /** The local resolver listens here, at the DNS port of the edges and at the port of its page. */
+  /** Listen address of the local resolver, for DNS (same port as the edges) and for its page. */
   readonly resolverAddress: string
   /** Browsers find the sites at NAME.localhost and this port. */
   readonly localhostPort: number

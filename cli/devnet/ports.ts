@@ -8,7 +8,7 @@ import { Fault } from '../../base/fault.ts'
 export interface Endpoint {
   readonly address: string
   readonly port: number
-  /** The error message names this option, which sets the port. */
+  /** Option that sets the port, for the error message. */
   readonly flag: string
   readonly udp: boolean
 }

@@ -12,7 +12,7 @@ export interface RunningDevnet {
   readonly edges: readonly RunningEdge[]
   readonly sites: readonly string[]
   readonly resolver: LocalResolver | undefined
-  /** This is the address of the dashboard, if it runs. */
+  /** Address of the dashboard, if it is running. */
   readonly dashboard: string | undefined
 }
 

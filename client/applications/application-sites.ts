@@ -13,7 +13,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface EntranceSite extends FurtherEntrance {
   readonly site: string
-  /** It is undefined if the site leads to the entrance already. Its owner may have added rules, so it stays. */
+  /** Undefined if the site already points to the entrance. The site is then kept, as its owner may have added rules. */
   readonly files: ReadonlyMap<string, string> | undefined
 }
 

@@ -15,7 +15,7 @@ import { readApplication, urlOf } from './read-application.ts'
 export interface RunningApplication {
   readonly name: string
   readonly url: string
-  /** The machines are named by their IP address. */
+  /** IP addresses of the machines. */
   readonly machines: readonly string[]
 }
 
@@ -23,7 +23,7 @@ const pollMs = 300
 const defaultDeadlineMs = 180_000
 
 interface Start {
-  /** The services may take this long beyond the deadline. */
+  /** Extra time beyond the deadline for the services to start. */
   readonly startMs?: number
   /** No version was published before this one. */
   readonly isFirst?: boolean

@@ -49,7 +49,7 @@ export function chooseMachines(
   })
 }
 
-/** A machine that runs the application has that room for its next version. */
+/** Counts the capacity that the application already uses on a machine as free for its next version. */
 export function withOwnRoom(all: readonly Machine[], before: Published | undefined): Machine[] {
   return all.map(machine => {
     if (before === undefined || !hasContainers(before, machine)) return machine
@@ -58,7 +58,7 @@ export function withOwnRoom(all: readonly Machine[], before: Published | undefin
   })
 }
 
-/** An update goes to the machines that run the application, so that its unchanged services go on. */
+/** Prefers machines that already run the application, so that unchanged services keep running. */
 export function withRunningFirst(all: readonly Machine[], before: Published | undefined): Machine[] {
   return [
     ...new Set([...all.filter(machine => before !== undefined && hasContainers(before, machine)), ...all]),

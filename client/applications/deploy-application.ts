@@ -70,7 +70,7 @@ export interface DeployRequest extends SessionOptions {
   /** Machines near the edges that store this site are preferred. */
   readonly near?: string | undefined
   readonly engine?: EngineName
-  /** The new version may lack volumes of the running one. */
+  /** Allow the new version to omit volumes of the running one. */
   readonly dropVolumes?: boolean | undefined
   /** Machines that do not answer are given up, with the data that only they have. */
   readonly dropSilentMachines?: boolean | undefined

@@ -13,7 +13,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import type { ComposeService, NamedImage, Recipe } from '../../services/hosting/compose/compose-service.ts'
 import { pathBeside } from './project.ts'
 
-/** The fields have the names of an image's configuration. */
+/** Field names follow the image configuration. */
 export interface ImageSettings {
   readonly Volumes?: Readonly<Record<string, unknown>> | null
   readonly Healthcheck?:
@@ -33,7 +33,7 @@ export interface ImageOptions {
 }
 
 interface PackedImage {
-  /** The published service names its image by this. */
+  /** Image reference in the published service. */
   readonly image: string
   readonly architecture: string
   readonly settings: ImageSettings

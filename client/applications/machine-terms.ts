@@ -9,7 +9,7 @@ import { type FullService, forEarlierMachines } from '../../services/hosting/sea
 export interface Terms {
   /** Services have no limit for these unless their file sets one. */
   readonly unlimited: readonly Resource[]
-  /** The machines at these addresses run release 0.3.0 or an earlier one. */
+  /** Addresses of machines running release 0.3.0 or earlier. */
   readonly earlier: readonly string[]
 }
 

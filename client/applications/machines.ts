@@ -51,7 +51,7 @@ export interface OfferedMachine extends Machine {
   /** The monthly price of what is asked for, or else of the whole offer. */
   readonly priceInxt: number
   readonly fits: boolean
-  /** The reason for which it does not fit. */
+  /** Why the machine does not fit. */
   readonly why?: string
 }
 

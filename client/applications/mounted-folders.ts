@@ -9,7 +9,7 @@ import { type Project, pathBeside } from './project.ts'
 
 export interface FolderVolume {
   readonly name: string
-  /** A new volume begins with the files of the folder. */
+  /** Whether a new volume is seeded with the folder's files. */
   readonly isSeeded: boolean
 }
 

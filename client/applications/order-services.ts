@@ -23,9 +23,9 @@ import { readApplication } from './read-application.ts'
 
 export interface ControlRequest extends SiteRequest {
   readonly action: 'start' | 'stop' | 'restart'
-  /** The default is all services. */
+  /** Defaults to all services. */
   readonly service?: string | undefined
-  /** The default is three minutes. */
+  /** Defaults to three minutes. */
   readonly deadlineMs?: number
 }
 
@@ -34,20 +34,20 @@ export interface OrderRequest {
   readonly chain: Pick<OpenChain, 'addresses'>
   readonly wallet: Signer
   readonly name: string
-  /** The default is all services. */
+  /** Defaults to all services. */
   readonly service?: string | undefined
   readonly deadlineMs: number
 }
 
 export interface OrderResult {
-  /** These machines have the containers. Each is named by its address. */
+  /** Machines that have the containers, identified by address. */
   readonly machines: readonly { readonly edge: string; readonly services: readonly ServiceState[] }[]
 }
 
 type Machine = ApplicationResponse['machines'][number]
 
 const pollMs = 500
-/** A program that ends within this time has not started. */
+/** A program that exits within this time has failed to start. */
 const settleMs = 2000
 
 const done = { start: 'started', stop: 'stopped', restart: 'restarted' }

@@ -5,9 +5,9 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { type MachineRequest, withMachine } from './machine-access.ts'
 
 export interface CommandRequest extends MachineRequest {
-  /** The program and its arguments. No shell reads them. */
+  /** Program and arguments, not interpreted by a shell. */
   readonly command: readonly string[]
-  /** The default is the first service of the Compose file. */
+  /** Defaults to the first service of the Compose file. */
   readonly service?: string | undefined
 }
 
@@ -19,7 +19,7 @@ export interface CommandResult {
   readonly stderr: string
 }
 
-/** This is longer than the machine lets a command run. */
+/** Longer than the machine's own command timeout. */
 const timeoutMs = 70_000
 
 /** Runs a command in a container, and returns its output. An exit code is no Fault. Faults: access/denied, app/*. */

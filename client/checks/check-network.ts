@@ -16,7 +16,7 @@ import { reachedAt, type Viewpoint, ZonePath } from './zone-path.ts'
 
 export interface NetworkCheckOptions {
   readonly network: Network
-  /** It is the Fault if the chain could not be opened. Edges serve readers without it. */
+  /** Open chain, or the Fault from opening it. Edges serve readers without the chain. */
   readonly chain: OpenChain | Fault
   readonly viewpoint: Viewpoint
   /** By default, a sample of the sites is checked. */
@@ -26,7 +26,7 @@ export interface NetworkCheckOptions {
 export interface NetworkCheck {
   readonly checks: readonly CheckResult[]
   readonly reports: readonly EdgeReport[]
-  /** It is undefined for a suffix that no zone can delegate, and if no edge answers. */
+  /** Undefined if the suffix cannot be delegated, or no edge answers. */
   readonly delegation: DelegationCheck | undefined
 }
 

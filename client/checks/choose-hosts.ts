@@ -20,14 +20,14 @@ export interface ChosenHosts {
   /** The names of sites with a version. */
   readonly sites: readonly string[]
   readonly domains: readonly ChosenDomain[]
-  /** The network has so many domains, of which `domains` may be a sample. */
+  /** Total number of domains in the network; `domains` may be a sample. */
   readonly domainCount: number
 }
 
 export const noHosts: ChosenHosts = { sites: [], domains: [], domainCount: 0 }
 
 const sitesMax = 8
-/** An edge looks up so many domains for a caller at once. */
+/** Maximum domains that an edge looks up for one caller at once. */
 const domainsMax = 16
 
 /** Returns the hosts for which an edge reports a problem. */

@@ -12,11 +12,11 @@ import { type CheckResult, failed, ok, warning } from '../check-result.ts'
 type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
 
 export interface DelegationCheck {
-  /** The parent zone lacks these records. They are lines of a zone file. */
+  /** Records missing from the parent zone, as zone file lines. */
   readonly missing: readonly string[]
-  /** The parent zone has these records, which name no edge. */
+  /** Records in the parent zone that point to no edge. */
   readonly outdated: readonly string[]
-  /** It says why the parent zone could not be read. All records count as missing then. */
+  /** Why the parent zone could not be read. All records then count as missing. */
   readonly unclear?: string
   /** No name server in the parent zone can be an edge, so resolvers find none. */
   readonly isCutOff?: boolean
@@ -107,7 +107,7 @@ export function compareDelegation(
   }
 }
 
-/** The public DNS delegates nothing below these (RFC 6762 appendix G, RFC 8375). */
+/** Names that public DNS never delegates (RFC 6762 appendix G, RFC 8375). */
 const internalNames = /(^|\.)(internal|intranet|private|corp|home|lan|local|home\.arpa)$/
 
 /** A suffix of one label or an internal one has no parent zone, and resolvers ask no other port than 53. */

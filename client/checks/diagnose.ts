@@ -13,7 +13,7 @@ import { type Verdict, verdictOf } from './verdict.ts'
 export interface DiagnosisRequest extends SignedRequest {
   /** By default, the network and a sample of its sites are checked. */
   readonly site?: string | undefined
-  /** These addresses replace those of the root servers. */
+  /** Addresses to use instead of the root servers. */
   readonly roots?: readonly string[] | undefined
 }
 

@@ -13,14 +13,14 @@ type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
 export interface GlueChange {
   readonly domain: string
   readonly host: string
-  /** It is empty for a name server that the registrar lacks. */
+  /** Empty if the registrar does not have the name server. */
   readonly present: readonly string[]
   readonly wanted: readonly string[]
 }
 
 export interface GlueCheck {
   readonly glue: readonly GlueChange[]
-  /** The parents of these domains did not answer in time. */
+  /** Domains whose parent zone timed out. */
   readonly uncheckedDomains: readonly string[]
 }
 

@@ -12,7 +12,7 @@ import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { type CheckResult, failed, ok, warning } from '../check-result.ts'
 
 export interface ServiceList {
-  /** The user changes this setting or option. */
+  /** Setting or option that configures the list. */
   readonly setting: string
   readonly urls: readonly string[]
   /** Rejects with a Fault that names the server. */
@@ -34,7 +34,7 @@ interface EnsSettings {
 
 /** Every IPFS node has the empty folder. */
 const emptyFolder = 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354'
-/** The specification of trustless gateways names this CID of no bytes as their probe. */
+/** Empty CID, the probe defined by the trustless gateway specification. */
 const probeCid = 'bafkqaaa'
 const bytesMax = 1024 * 1024
 
@@ -108,7 +108,7 @@ export function ipfsLists(settings: SourceSettings): ServiceList[] {
   ]
 }
 
-/** An announcement cannot be tried without its effect, so only the route for health checks is asked. */
+/** Probes only the health check route, because a test announcement would take effect. */
 export function indexerList(list: string): ServiceList {
   const urls = entriesOf(list).map(url => url.replace(/(\/announce)?\/*$/, ''))
   return httpList('ipfs.indexers', urls, [], async get => void (await get('/health', '*/*')))

@@ -33,7 +33,7 @@ const invalidCodes = ['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID', 'DEPTH_ZERO_SELF
 const client = createHttpClient({ connectionsMax: 1 })
 
 export class ProbeClient {
-  /** A host that is no site and gets no certificate, so that a probe causes no order and moves no key. */
+  /** Host without a site or certificate, so that a probe triggers no certificate order or key transfer. */
   readonly neutralHost: string
   /** Whether a front ends TLS; undefined before `tlsPort`. Only a front can be asked for any certificate for free. */
   hasTlsFront: boolean | undefined

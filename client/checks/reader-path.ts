@@ -34,9 +34,9 @@ import {
 export interface ReaderPathOptions {
   readonly suffix: string
   readonly edges: readonly NetworkEdge[]
-  /** The edges that DNS names have these addresses. */
+  /** Addresses of the edges that are in DNS. */
   readonly serving: readonly string[]
-  /** This edge has answered. */
+  /** An edge that has answered. */
   readonly helper: EdgeEndpoint | undefined
   readonly viewpoint: Viewpoint
   readonly path: ZonePath
@@ -59,7 +59,7 @@ const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 export class ReaderPath {
   readonly #options: ReaderPathOptions
   readonly #results: CheckResult[] = []
-  /** These results count only if this machine can use port 53. */
+  /** Results that count only if this machine can use port 53. */
   readonly #zones: CheckResult[] = []
   #reachesDns = false
   readonly #visits: Visit[] = []

@@ -3,7 +3,7 @@
 import { type Affected, type CheckResult, ok, warning } from '../check-result.ts'
 
 export interface Judgement {
-  /** It is `unknown` if a check could not be made from this machine. */
+  /** `unknown` if a check could not run from this machine. */
   readonly state: 'ok' | 'failed' | 'unknown'
   readonly what: string
 }
@@ -25,12 +25,12 @@ export function hasFailed({ readers, changes }: Verdict): boolean {
   return readers.state === 'failed' || changes.state === 'failed'
 }
 
-/** A failure makes `part` fail. Other results stay as they are. */
+/** Marks a failed result as affecting `part`. Returns other results unchanged. */
 export function affecting(part: Affected, result: CheckResult): CheckResult {
   return result.state === 'failed' ? { ...result, affects: part } : result
 }
 
-/** The check could not be made, so nobody can say whether `part` works. */
+/** Returns the result of a check that could not run, which leaves the state of `part` unknown. */
 export function unknown(part: Affected, name: string, what: string, hint: string): CheckResult {
   return { name, state: 'warning', what, hint, affects: part }
 }

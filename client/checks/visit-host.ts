@@ -14,11 +14,11 @@ import { readersFail, unknown } from './verdict.ts'
 export interface Visit {
   readonly host: string
   readonly edge: NetworkEdge
-  /** It is absent if the edge has no HTTPS, or refused the connection. */
+  /** Absent if the edge has no HTTPS or refused the connection. */
   readonly certificate?: CheckResult
   /** The common name and organisation of the certificate's issuer. */
   readonly issuer?: string
-  /** It is absent if the handshake failed. */
+  /** Absent if the handshake failed. */
   readonly page?: StartPage & { readonly isLate: boolean }
   /** Whether a cache in front of the edge keeps an earlier version. */
   readonly isStale?: boolean
@@ -178,7 +178,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
   return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address))]
 }
 
-/** The access rules of a site send these statuses. */
+/** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]
 
 function pageHint(status: number, address: string): string {

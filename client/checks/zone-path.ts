@@ -26,7 +26,7 @@ import { asWarning, readersFail } from './verdict.ts'
 /** The machine from which the checks are made. */
 export interface Viewpoint {
   readonly roots: readonly string[]
-  /** The edge of this machine. Behind address translation, it may be reachable only where it listens. */
+  /** Local edge. Behind NAT, it may be reachable only at its listen address. */
   readonly own?: { readonly address: string; readonly listensAt: string } | undefined
 }
 
@@ -35,7 +35,7 @@ export function reachedAt({ own }: Viewpoint, address: string): string {
 }
 
 export interface ZoneAnswers {
-  /** It is false if no name server answers with authority. */
+  /** Whether any name server answers authoritatively. */
   readonly isServed: boolean
   readonly servers: readonly CheckResult[]
   readonly dnssec: readonly CheckResult[]
@@ -58,7 +58,7 @@ export interface NameServerAddress {
 
 interface ServerAnswers {
   readonly messages: readonly Message[]
-  /** They are in the order of the hosts. */
+  /** In the same order as the hosts. */
   readonly answers: readonly (HostAnswer | undefined)[]
   readonly caa: readonly string[]
 }
@@ -72,7 +72,7 @@ interface ServerFault {
 const answerMs = 3000
 const lookupMs = 3000
 const serversMax = 16
-/** This machine lacks the address family then, which says nothing of the server. */
+/** Error codes meaning that this machine lacks the address family, which says nothing about the server. */
 const noRouteCodes = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT']
 
 export class ZonePath implements Disposable {
@@ -86,7 +86,7 @@ export class ZonePath implements Disposable {
     this.#lookup = createDelegationLookup({ roots: viewpoint.roots, timeoutMs: 1500, totalMs: lookupMs })
   }
 
-  /** It is false if the first look-up failed, as in the many networks that block port 53. */
+  /** False if the first look-up failed, as in the many networks that block port 53. */
   get reachesRoots(): boolean {
     return this.#reachesRoots !== false
   }

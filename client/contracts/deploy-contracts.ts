@@ -23,7 +23,7 @@ import { type DeploymentTarget, openDeployer, openTarget } from './deployment-ta
 import { type DeploymentTerms, parametersOf, presetOf, receiversOf } from './deployment-terms.ts'
 
 export interface DeploymentRequest extends DeploymentTarget, DeploymentTerms {
-  /** All names are under this domain. */
+  /** Parent domain of all names. */
   readonly suffix: string
   /** Creates other contracts although a deployment exists, and keeps the file of the old ones. */
   readonly replace?: boolean
@@ -44,7 +44,7 @@ export interface Deployment {
   readonly file: string
   /** `openNetwork` takes this file. */
   readonly profile: string
-  /** It is undefined if an earlier run has finished the deployment. */
+  /** Undefined if an earlier run finished the deployment. */
   readonly created?: { readonly token: TokenSource; readonly sharedRpc: string }
 }
 

@@ -16,11 +16,11 @@ export interface DeploymentTarget
   extends Pick<SignedRequest, 'passphrase' | 'confirm' | 'onProgress' | 'onWarning'> {
   /** Ethereum endpoints, separated by commas. */
   readonly rpc: string
-  /** This folder has the addresses of the contracts and the profile, for each chain. */
+  /** Output folder for each chain's contract addresses and profile. */
   readonly out: string
-  /** The profile names this endpoint. The default is those of `rpc` without a provider's key. */
+  /** Endpoint to put in the profile. Defaults to the `rpc` endpoints without a provider's key. */
   readonly publicRpc?: string | undefined
-  /** The default is the wallet that commands use. */
+  /** Defaults to the wallet that commands use. */
   readonly walletFile?: string | undefined
 }
 

@@ -18,16 +18,16 @@ type Roles = { readonly [K in keyof Receivers]?: string }
 
 /** Outside a development chain, one of `token`, `supply` and `sale` is needed, with `governor` and `treasury`. */
 export interface DeploymentTerms extends Roles {
-  /** The default is `production`, or `devnet` on a development chain without a source of INXT. */
+  /** Defaults to `production`, or to `devnet` on a development chain without a source of INXT. */
   readonly preset?: string
   /** INXT is the existing token at this address. */
   readonly token?: string
-  /** A new token has this many whole INXT, all for `holder`. */
+  /** Supply of a new token in whole INXT, all assigned to `holder`. */
   readonly supply?: number
   readonly holder?: string
   /** The file with the terms of a sale. */
   readonly sale?: string
-  /** A purchase above this many whole ETH counts as large. */
+  /** Threshold in whole ETH above which a purchase counts as large. */
   readonly largePurchase?: number
 }
 

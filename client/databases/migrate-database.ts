@@ -8,7 +8,7 @@ import type { SiteDatabase } from './site-database.ts'
 export interface MigrationRequest extends DatabaseRequest {
   /** The folder with the SQL files. */
   readonly folder: string
-  /** This table lists the applied files. Name the project's `migrations_table`, or all of them run again. */
+  /** Table that records applied files. Must match the project's `migrations_table`, or all files run again. */
   readonly table?: string | undefined
   readonly dryRun?: boolean
 }
@@ -16,7 +16,7 @@ export interface MigrationRequest extends DatabaseRequest {
 export interface MigratedDatabase {
   readonly name: string
   readonly applied: readonly string[]
-  /** A dry run has left these files unapplied. */
+  /** Files that a dry run left unapplied. */
   readonly missing: readonly string[]
 }
 

@@ -16,11 +16,11 @@ import { connectChannel } from '../../services/io/secure-socket.ts'
 export interface CarriedOptions {
   readonly identity: Identity
   readonly edge: EdgeEndpoint & { readonly peer: string }
-  /** The host has no suffix, as in `demo.lab.mysite`. */
+  /** Host without the suffix, such as `demo.lab.mysite`. */
   readonly host: string
-  /** The first byte of the edge only announces a client. */
+  /** If true, the edge's first byte only announces a client. */
   readonly isTcp: boolean
-  /** The service listens here. */
+  /** Where the service listens. */
   readonly target: { readonly host: string; readonly port: number }
 }
 

@@ -26,9 +26,9 @@ import {
 } from './registration-steps.ts'
 
 export interface ForwardRequest extends OfferRequest {
-  /** The service listens here. The default is `localhost`. */
+  /** Host that the service listens on. Defaults to `localhost`. */
   readonly host?: string | undefined
-  /** The port at the edges, for a service that is no web server. The default follows from the name. */
+  /** Port at the edges, for a service that is not a web server. By default derived from the name. */
   readonly edgePort?: number | undefined
   readonly signal: AbortSignal
   /** Receives the address of each edge that begins to forward. */
@@ -47,9 +47,9 @@ export interface ForwardedService extends ServiceKind {
 const webType = '_http._tcp'
 const edgesWanted = 2
 const retryMs = 2000
-/** A tunnel with only one edge looks for a second one this often. */
+/** How often a tunnel with one edge looks for a second. */
 const searchMs = 30_000
-/** An edge that was lost is tried again after this time, or sooner if there is no other. */
+/** Delay before a lost edge is retried; shorter if there is no other edge. */
 const avoidMs = 60_000
 /** Edges open these ports by default (`discovery.tcpPorts`). */
 const ports = { first: 21_000, count: 1000 }
@@ -77,7 +77,7 @@ class Tunnel {
   readonly #request: ForwardRequest
   readonly #opened: Opened
   readonly #kind: ServiceKind
-  /** It is undefined for a web server, which shares the ports of the edges. */
+  /** Undefined for a web server, which shares the edges' ports. */
   readonly #tcpPort: number | undefined
   readonly #ended: AbortSignal
   /** Each promise resolves when its edge is lost. */

@@ -14,9 +14,9 @@ export interface Keeping {
   readonly record: SignedRecord
   /** Returns whether the service works. */
   readonly check: (() => Promise<boolean>) | undefined
-  /** It is called when the service leaves the answers because of its check, and when it returns. */
+  /** Called when the health check removes the service from answers, and when the service recovers. */
   readonly onFailing: (isFailing: boolean) => void
-  /** It is called with each state that an edge reports. */
+  /** Called with each state that an edge reports. */
   readonly onState?: (state: Offer['state']) => void
 }
 

@@ -25,20 +25,20 @@ import {
 export interface RegistrationRequest extends OfferRequest {
   /** The IP addresses of the service. The default is that of this machine. */
   readonly hosts?: readonly string[] | undefined
-  /** The caller will call `keepUntil`. A check by a script implies this. */
+  /** Whether the caller will call `keepUntil`. Implied by a script check. */
   readonly keep?: boolean
 }
 
 export interface RegisteredService {
   readonly kind: ServiceKind
   readonly offer: Offer
-  /** It is null if no edge lists the service yet, or if its name cannot be part of a host name. */
+  /** Null if no edge lists the service yet, or if its name is not valid in a host name. */
   readonly host: string | null
-  /** A person opens this, or enters it in a program. */
+  /** Address to open in a browser or enter in a program. */
   readonly address: string | undefined
   /** In ms since the epoch. The lease is a day by default, and short if this machine checks the service. */
   readonly expiresAt: number
-  /** This many edges have answered with the service after `tookMs`. */
+  /** Number of edges that answered with the service after `tookMs`. */
   readonly confirmedBy: number
   readonly tookMs: number
   readonly notes: readonly string[]

@@ -24,14 +24,14 @@ import { openServiceKey, type ServiceKey } from './owner-permission.ts'
 export type Offer = Omit<Registration, 'admission'>
 
 export interface ServiceKind {
-  /** The domain has no suffix, as in `lab.mysite`. */
+  /** Domain without the suffix, such as `lab.mysite`. */
   readonly domain: string
-  /** An example is `_http._tcp`. */
+  /** Service type, such as `_http._tcp`. */
   readonly type: string
 }
 
 const askedMax = 3
-/** A removal must outlast the differences between clocks. */
+/** A removal must outlast clock skew. */
 const removalMsMin = 60_000
 
 export function recordsIn(answer: ServicesResponse | undefined): SignedRecord[] {
@@ -68,7 +68,7 @@ export class Registrar {
   readonly #edges: readonly NetworkEdge[]
   readonly #session: SessionOptions
 
-  /** The nearest of the `edges` is first. */
+  /** Expects `edges` sorted nearest first. */
   constructor(key: ServiceKey, suffix: string, edges: readonly NetworkEdge[], session: SessionOptions) {
     this.#key = key
     this.#suffix = suffix

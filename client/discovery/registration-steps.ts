@@ -28,13 +28,13 @@ export interface OfferRequest extends SignedRequest {
   readonly allow?: readonly string[] | undefined
   /** `tcp`, `udp`, `http:PATH` or `none`. `script:COMMAND` runs in a shell of this machine. */
   readonly check?: string | undefined
-  /** The registration ends after this time unless it is renewed. */
+  /** Time after which the registration expires unless renewed. */
   readonly leaseMs?: number | undefined
-  /** The service gets no clients yet. */
+  /** Register the service without sending it clients yet. */
   readonly maintenance?: boolean
 }
 
-/** This limits the wait until every edge answers with a new service. It usually takes less than a second. */
+/** Timeout for a new service to propagate to every edge, which usually takes under a second. */
 const spreadMs = 10_000
 
 export interface Opened {

@@ -10,18 +10,18 @@ import { domainHash, tokenOf } from '../../registry-contract/names/domain-claims
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 
 export interface Parent {
-  /** It is false if no edge got an answer, or if the edges disagree. */
+  /** False if no edge got an answer, or the edges disagree. */
   readonly isClear: boolean
   /** No edge answered, so the other fields say nothing. */
   readonly isUnanswered?: boolean
   readonly hosts: readonly NameServer[]
-  /** These are the RDATA of the DS records. */
+  /** RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
   /** One of the hosts has the token of the owner. */
   readonly isDelegated: boolean
-  /** An edge answers for the domain, perhaps because of its TXT record. */
+  /** Whether an edge answers for the domain, possibly because of its TXT record. */
   readonly isServed: boolean
-  /** These addresses belong to the name servers of another provider. */
+  /** Addresses of another provider's name servers. */
   readonly otherServers: readonly string[]
 }
 

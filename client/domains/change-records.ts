@@ -16,7 +16,7 @@ import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
 
 export interface ChangeRequest extends DomainRequest {
-  /** The result shows the difference and the warnings, and nothing is changed. */
+  /** Return the diff and warnings without changing anything. */
   readonly dryRun?: boolean | undefined
   /** Receives the difference before it is signed. Throw an error to cancel. */
   readonly onDifference?: (difference: readonly string[]) => void
@@ -28,7 +28,7 @@ export interface RecordRequest extends ChangeRequest {
   readonly type: string
   /** The data as in a zone file. A list holds several addresses for A and AAAA, and else the words of one record. */
   readonly data: string | readonly string[]
-  /** The default is 300, or 30 with one of the next fields. */
+  /** Defaults to 300, or to 30 if one of the following fields is set. */
   readonly ttlS?: number | undefined
   /** The share of the answers that name this server. */
   readonly weight?: number | undefined
@@ -92,9 +92,9 @@ export async function removeRecord(
 }
 
 export interface UndoRequest extends ChangeRequest {
-  /** The id of a change, or its beginning. The default is the latest change that is not undone. */
+  /** Change id, or a prefix of it. Defaults to the latest change that has not been undone. */
   readonly change?: string | undefined
-  /** The domain may lose its last MX record. */
+  /** Allow removing the domain's last MX record. */
   readonly dropMx?: boolean | undefined
 }
 

@@ -9,13 +9,13 @@ import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 export interface RecordChange {
   readonly domain: string
-  /** The id of the change in the history. It is null after a dry run, and if no change was necessary. */
+  /** Id of the change in the history. Null after a dry run, or if nothing changed. */
   readonly change: string | null
   /** Lines of a zone file that begin with + or -. */
   readonly difference: readonly string[]
-  /** The edges at these addresses have stored the change. */
+  /** Addresses of the edges that stored the change. */
   readonly confirmed: readonly string[]
-  /** An edge that was down fetches the change when it is back. */
+  /** Edges that did not confirm. An edge that was down fetches the change when it is back. */
   readonly unconfirmed: readonly string[]
   readonly warnings: readonly string[]
 }

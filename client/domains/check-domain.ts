@@ -18,14 +18,14 @@ export interface DomainCheck {
   readonly claim: ClaimEntry
   /** The number of record sets that were compared. */
   readonly compared: number
-  /** The domain works at the edges only when there is none. */
+  /** Problems to fix before the domain works at the edges. */
   readonly problems: readonly string[]
   readonly notes: readonly string[]
   readonly certificates: readonly CheckedCertificate[]
   /** The name servers at the edges. The registrar has them already if `isDelegated`. */
   readonly servers: readonly NameServer[]
   readonly isDelegated: boolean
-  /** The parent zone has a DS record. */
+  /** Whether the parent zone has a DS record. */
   readonly hasDs: boolean
 }
 

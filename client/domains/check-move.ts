@@ -29,22 +29,22 @@ import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts
 export interface Move {
   readonly domain: string
   readonly parent: Parent
-  /** The edges have these record sets. */
+  /** Record sets at the edges. */
   readonly sets: readonly RecordSet[]
-  /** These DNSKEY records are the owner's. The list is empty for an unsigned zone. */
+  /** Owner's DNSKEY records; empty for an unsigned zone. */
   readonly ownKeys: readonly Uint8Array[]
   readonly oldServers: readonly ListenAddress[]
-  /** These edges are, or will be, the name servers. */
+  /** Edges that are, or will be, the name servers. */
   readonly newServers: readonly ListenAddress[]
   readonly isEdge: (address: string) => boolean
 }
 
 export interface MoveReport {
-  /** This many record sets were compared. */
+  /** Number of record sets compared. */
   readonly compared: number
-  /** Each problem would give resolvers a wrong answer, or none. */
+  /** Problems that would give resolvers a wrong answer, or none. */
   readonly problems: readonly string[]
-  /** These differences follow from what the owner has set up. */
+  /** Expected differences, caused by the owner's configuration. */
   readonly notes: readonly string[]
 }
 

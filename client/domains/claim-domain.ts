@@ -44,15 +44,15 @@ export interface DomainClaim {
   readonly claim: ClaimEntry
   readonly site: string
   readonly siteOwner: string
-  /** The owner enters these at the registrar. */
+  /** Name servers to enter at the registrar. */
   readonly servers: readonly NameServer[]
-  /** The name servers at these addresses do not answer this machine. */
+  /** Addresses of name servers that do not answer this machine. */
   readonly silent: readonly string[]
   /** With `cname`, the owner adds these at the provider. */
   readonly records: readonly HostRecord[] | undefined
   /** Somebody else claims the domain too. */
   readonly isContested: boolean
-  /** It is undefined if no change was necessary. */
+  /** Undefined if nothing had to change. */
   readonly transaction: string | undefined
 }
 
@@ -106,14 +106,14 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
 
 export interface ReleaseRequest extends SignedRequest {
   readonly domain: string
-  /** The domain is released even if its mail depends on the edges, or if no edge can say whether it does. */
+  /** Release the domain even if its mail depends on the edges, or no edge can determine that. */
   readonly dropMx?: boolean | undefined
 }
 
 export interface DomainRelease {
   readonly domain: string
   readonly payer: string
-  /** It is undefined if there was no claim. */
+  /** Undefined if there was no claim. */
   readonly transaction: string | undefined
   readonly isOfTeam: boolean
 }

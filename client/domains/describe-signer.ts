@@ -20,13 +20,13 @@ export interface Signer {
   readonly facts: {
     readonly by: 'edges' | 'file'
     readonly account?: string | undefined
-    /** The account that has the key-signing key was removed, or is a key that has ended. */
+    /** Whether the holder of the key-signing key was removed, or is a key that is no longer valid. */
     readonly hasLeft?: boolean
     readonly endsAtS: number
     readonly ds?: readonly string[]
     readonly parentDnskey?: readonly string[]
   }
-  /** These sentences explain the facts, and say what to do. */
+  /** Explanation and advice, as sentences. */
   readonly lines: readonly string[]
 }
 

@@ -28,11 +28,11 @@ export interface DnsKeyRequest extends DomainRequest {
 }
 
 export interface NewDnsKeyRequest extends DnsKeyRequest {
-  /** The key changes only records with these names. If omitted, it changes all. An empty list is refused. */
+  /** Record names that the key may change; all if omitted. An empty list is rejected. */
   readonly names?: readonly string[] | undefined
-  /** The key changes only records of these types. If omitted, it changes all. An empty list is refused. */
+  /** Record types that the key may change; all if omitted. An empty list is rejected. */
   readonly types?: readonly string[] | undefined
-  /** The key changes nothing, and serves for zone transfers. */
+  /** Create a read-only key, for zone transfers. */
   readonly isReadOnly?: boolean
   /** No edge learns the secret, so RFC 2136 needs a bridge. */
   readonly isLocal?: boolean
@@ -40,7 +40,7 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly edges?: string | undefined
   /** A TSIG key of another provider, in BIND's format, to use instead of a new secret. */
   readonly tsigFile?: string | undefined
-  /** The file must be new. The default is `NAME.DOMAIN.key` in the working folder. */
+  /** Output file, which must not exist. Defaults to `NAME.DOMAIN.key` in the working directory. */
   readonly file?: string | undefined
 }
 
@@ -50,9 +50,9 @@ export interface DescribedDnsKey {
   readonly names: readonly string[]
   readonly types: readonly string[]
   readonly isKnownToEdges: boolean
-  /** A list has this field and `isValid` if the chain answers. */
+  /** Creator of the key. Listed, like `isValid`, only if the chain answers. */
   readonly madeBy?: string
-  /** A key is valid while its maker may change the domain. */
+  /** True as long as the key's creator may change the domain. */
   readonly isValid?: boolean
 }
 

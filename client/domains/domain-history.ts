@@ -7,16 +7,16 @@ import { differenceLines } from '../../resolver/changes/draft.ts'
 export interface DnsChange {
   readonly domain: string
   readonly id: string
-  /** This is the clock of the author, in ms since the epoch. */
+  /** Time by the author's clock, in ms since the epoch. */
   readonly at: number
-  /** This is the account of a member or a key for programs, or the maker of the DNS key `keyName`. */
+  /** Account of a member or a key for programs, or the creator of the DNS key `keyName`. */
   readonly by: string
   readonly keyName?: string
   readonly note: string
   readonly difference: readonly string[]
 }
 
-/** The newest change comes first. */
+/** Returns the changes, newest first. */
 export function dnsChangesOf(log: ChangeLog, countMax = Number.POSITIVE_INFINITY): DnsChange[] {
   return log.changes
     .toReversed()

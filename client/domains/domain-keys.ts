@@ -10,10 +10,10 @@ import type { Draft } from '../../resolver/changes/draft.ts'
 
 export interface DnsKey extends Pick<Grant, 'name' | 'names' | 'types'> {
   readonly domain: string
-  /** This account made the key, or was the last to adopt it. */
+  /** Account that created or last adopted the key. */
   readonly maker: string
   readonly madeAt: number
-  /** It is false while no maker may change the domain. */
+  /** False while none of the key's makers may change the domain. */
   readonly isValid: boolean
   readonly isKnownToEdges: boolean
   /** Zone transfers with these addresses use the key. */
@@ -53,7 +53,7 @@ export function keyNamed({ keys, id }: ChangeLog, name: string): Grant {
   })
 }
 
-/** The changes that the key has made so far stay. Fault input/invalid. */
+/** Revokes a key, but keeps the changes it has made. Fault input/invalid. */
 export function revokeKey({ log, extras }: Draft, name: string): void {
   const { id } = keyNamed(log, name)
   extras.revoke = { id, kept: log.changes.flatMap(change => (change.by === id ? change.id : [])) }

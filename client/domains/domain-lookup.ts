@@ -97,7 +97,7 @@ export async function findParent(
 export interface DomainState {
   readonly claims: Awaited<ReturnType<typeof listClaims>>
   readonly edges: readonly RegisteredEdge[]
-  /** This is the answer of the parent zone. */
+  /** Answer of the parent zone. */
   readonly finding: LookupResult
   readonly result: ClaimResult<ClaimEntry>
 }

@@ -34,7 +34,7 @@ export interface DomainSession extends AsyncDisposable {
   readonly domain: string
   readonly network: Network
   readonly zone: RemoteZone
-  /** It is undefined unless the request has a key file. */
+  /** Set only if the request has a key file. */
   readonly key: TsigKey | undefined
   chain(): Promise<OpenChain>
   wallet(): Promise<Wallet>

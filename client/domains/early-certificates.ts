@@ -12,14 +12,14 @@ import { hostOf } from './guard-domain.ts'
 import { inParallel } from './scan-zone.ts'
 
 export interface EarlyCertificate {
-  /** It may be a wildcard. */
+  /** Host name or wildcard. */
   readonly host: string
   /** With this record at the present provider, an authority can validate the host. */
   readonly record: string
 }
 
 export interface CheckedCertificate extends EarlyCertificate {
-  /** The edges at these addresses do not have the certificate yet. */
+  /** Addresses of edges that do not have the certificate yet. */
   readonly missingAt: readonly string[]
 }
 
@@ -98,7 +98,7 @@ export async function checkCertificates(
 interface Circumstances {
   readonly suffix: string
   readonly isDelegated: boolean
-  /** The edges at these addresses have a local authority. */
+  /** Addresses of edges with a local certificate authority. */
   readonly local?: readonly string[]
 }
 

@@ -8,7 +8,7 @@ import { route53Text } from './route53-json.ts'
 
 const inPanel = 'Export the zone as a zone file (BIND format) at the provider'
 
-/** Each has a name, a pattern in its text, and the way to a zone file. The first that matches applies. */
+/** Name, detection pattern, and how to get a zone file instead. The first match wins. */
 const otherFormats: readonly (readonly [string, RegExp, string])[] = [
   ['a state of Terraform', /"terraform_version"\s*:/, inPanel],
   ['a configuration of Terraform', /^resource\s+"\w+"\s+"/m, inPanel],

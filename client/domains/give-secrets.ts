@@ -26,7 +26,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type Admission = NonNullable<ZoneSettings['edges']>
 
-/** The other admitted edges get the secret from these. */
+/** Maximum direct recipients. The other admitted edges get the secret from them. */
 const recipientsMax = 16
 
 export const admissionHint =
@@ -84,7 +84,7 @@ export interface SigningRequest {
   /** Only a zone-signing key has a secret here. Every other key stays with the owner. */
   readonly keys: readonly (KeyUse & { readonly secret: Uint8Array | undefined })[]
   readonly otherKeys: readonly string[]
-  /** The edges go on signing with these keys of an earlier key folder (replace-keys.ts). */
+  /** Keys from an earlier key folder that the edges keep signing with (replace-keys.ts). */
   readonly inherited: readonly Secret[]
   readonly recipients: readonly PeerId[]
   readonly ttlS: number

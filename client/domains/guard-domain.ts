@@ -49,11 +49,11 @@ export function dependsOnEdges({ isClear, isDelegated, isServed }: Parent): bool
 
 /** All keys are given as the RDATA of their DNSKEY records. */
 export interface KeyChange {
-  /** The edges serve these keys now. */
+  /** Keys that the edges currently serve. */
   readonly served: readonly Uint8Array[]
-  /** These keys will sign the DNSKEY set. */
+  /** Keys that will sign the DNSKEY set. */
   readonly entryKeys: readonly Uint8Array[]
-  /** These keys will sign all other records. */
+  /** Keys that will sign all other records. */
   readonly zoneKeys: readonly Uint8Array[]
 }
 

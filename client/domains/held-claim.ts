@@ -9,7 +9,7 @@ import { teamOf } from './open-zone.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
 
-/** The account may still lack the right to change these. Faults of the chain. */
+/** Returns the account's claims, which it may still lack the right to change. Faults of the chain. */
 export async function ownClaims<Claimed extends { readonly claim: ClaimEntry }>(
   chain: Chain,
   claims: readonly Claimed[],

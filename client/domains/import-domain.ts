@@ -52,18 +52,18 @@ export interface ImportRequest extends DomainRequest, SigningChoices {
   readonly from?: string | undefined
   /** The file of a TSIG key for a zone transfer. */
   readonly tsigFile?: string | undefined
-  /** These names are asked for beside the common ones. */
+  /** Names to query in addition to the common ones. */
   readonly names?: readonly string[]
-  /** These hosts show the site of the claim. */
+  /** Hosts that serve the claim's site. */
   readonly sites?: readonly string[]
   /** What becomes of the hosts behind the proxy of the provider. */
   readonly proxied?: ImportChoices['proxied']
-  /** The file of the authority that has signed the certificates of the origins. */
+  /** File of the CA that signed the origins' certificates. */
   readonly caFile?: string | undefined
-  /** The edges that get the signing key: addresses with commas, or `all`. */
+  /** Edges that get the signing key: comma-separated addresses, or `all`. */
   readonly edges?: string | undefined
   readonly unsigned?: boolean | undefined
-  /** The domain may lose its mail. */
+  /** Proceed even if the domain loses its mail. */
   readonly dropMx?: boolean | undefined
   readonly dryRun?: boolean | undefined
   /** Receives the plan before anything is changed or refused. `onWarning` receives the warnings after it. */
@@ -74,27 +74,27 @@ export interface ImportPlan {
   readonly domain: string
   /** Lines of a zone file that begin with + or -. */
   readonly difference: readonly string[]
-  /** These say where the edges will answer differently from the provider. */
+  /** Notes on where the edges will answer differently from the provider. */
   readonly changed: readonly string[]
   readonly warnings: readonly string[]
 }
 
 export interface StoredImport extends RecordChange {
   readonly claim: ClaimEntry
-  /** The owner enters these at the registrar, unless `isDelegated`. */
+  /** Name servers to enter at the registrar, unless `isDelegated`. */
   readonly servers: readonly NameServer[]
   readonly isDelegated: boolean
   /** With this TXT record at the provider, the edges answer before the move. They do already if `isServed`. */
   readonly confirmation: { readonly host: string; readonly text: string }
   readonly isServed: boolean
   readonly certificates: readonly EarlyCertificate[]
-  /** These name the risk of adding the records of `certificates`. */
+  /** Warnings about adding the challenge records of `certificates`. */
   readonly certificateWarnings: readonly string[]
   readonly signing: SigningRecords | undefined
 }
 
 export interface DomainImport extends ImportPlan {
-  /** It is undefined after a dry run. */
+  /** Undefined after a dry run. */
   readonly stored: StoredImport | undefined
 }
 

@@ -55,7 +55,7 @@ export async function revokeKeyInLog(
   return { ...result, servers }
 }
 
-/** The key is then valid while the wallet may change the domain. Faults as above. */
+/** Adopts a key, which is then valid as long as the wallet may change the domain. Faults as above. */
 export function adoptKeyInLog(
   chain: OpenChain,
   wallet: Wallet,

@@ -9,27 +9,27 @@ import { namesWithoutServer } from './provider-records.ts'
 
 export interface OriginSite {
   readonly label: string
-  /** These are URLs. Several take turns. */
+  /** Origin URLs, used round-robin. */
   readonly origins: readonly string[]
-  /** These names of the zone show the site. */
+  /** Names in the zone that serve the site. */
   readonly names: readonly string[]
   readonly files: ReadonlyMap<string, string>
 }
 
 export interface OriginPlan {
   readonly sites: readonly OriginSite[]
-  /** Each line names a host that keeps its records, and why. */
+  /** One line per host that keeps its records, with the reason. */
   readonly warnings: readonly string[]
 }
 
 export interface ProxiedZone {
   readonly domain: string
-  /** This is the token of the claim, so that each claimant has sites of its own. */
+  /** Claim token, which gives each claimant separate sites. */
   readonly token: string
   readonly sets: readonly RecordSet[]
-  /** These names get an origin. */
+  /** Names that get an origin. */
   readonly proxied: readonly string[]
-  /** These names will show another site, so they name no server any more. */
+  /** Names that will serve another site, and so no longer point to a server. */
   readonly shown?: readonly string[]
   readonly scheme: 'http' | 'https'
   /** The certificates to trust instead of the public authorities, as PEM. */
@@ -39,7 +39,7 @@ export interface ProxiedZone {
 }
 
 const aliasesMax = 8
-/** An origin has seven fallbacks at most. */
+/** One origin and up to seven fallbacks. */
 const serversMax = 8
 const webPorts = ['80', '443']
 

@@ -14,12 +14,12 @@ import type { ImportedZone } from './read-export.ts'
 
 export interface ImportChoices {
   readonly domain: string
-  /** The claim has this token, and names this site. */
+  /** Token of the claim. */
   readonly token: string
   readonly label: string | undefined
-  /** These names of the zone show the site of the claim. */
+  /** Names in the zone that serve the claim's site. */
   readonly sites: readonly string[]
-  /** This is what the hosts behind Cloudflare's proxy show. */
+  /** What to serve at the hosts behind Cloudflare's proxy. */
   readonly proxied: 'site' | 'direct' | 'origin' | 'origin-http' | undefined
   /** The certificates that origins are checked with instead of the public authorities, as PEM. */
   readonly ca: string | undefined
@@ -31,7 +31,7 @@ export interface ImportChoices {
 export interface ImportPlan {
   /** Makes the imported records the zone. */
   readonly edit: (draft: Draft) => void
-  /** These sites must exist before the edit. */
+  /** Sites that must exist before the edit. */
   readonly origins: readonly PlacedSite[]
   readonly changed: readonly string[]
   readonly warnings: readonly string[]

@@ -33,17 +33,17 @@ export interface SigningChoices {
   readonly algorithm?: string | undefined
   /** New keys replace those of a lost folder. */
   readonly newKey?: boolean | undefined
-  /** The signature of the keys is valid for so many days. */
+  /** Validity of the key set's signature, in days. */
   readonly days?: number | undefined
-  /** The zone also publishes the keys of the provider with this name server. */
+  /** Name server of another provider whose keys the zone should also publish. */
   readonly with?: string | undefined
-  /** The zone stops publishing the keys of another provider. */
+  /** Stop publishing another provider's keys. */
   readonly alone?: boolean | undefined
 }
 
 /** The data of the records that others must publish for a signed zone. */
 export interface SigningRecords {
-  /** The registrar takes these, or else `parentDnskey`. */
+  /** DS records for the registrar. Some registrars take `parentDnskey` instead. */
   readonly ds: readonly string[]
   readonly parentDnskey: readonly string[]
   /** Another provider must publish these while it serves the zone too. */

@@ -9,7 +9,7 @@ import { hostOf } from './guard-domain.ts'
 type Loss = 'mail' | 'host' | 'placeholder' | 'doubt'
 
 export interface ProviderRecord {
-  /** The name is relative to the domain. */
+  /** Relative to the domain. */
   readonly name: string
   readonly loss: Loss
   readonly text: string
@@ -17,9 +17,9 @@ export interface ProviderRecord {
 
 interface Service {
   readonly loss: Loss
-  /** It matches `NAME TYPE DATA`. */
+  /** Matched against `NAME TYPE DATA`. */
   readonly pattern: Pick<RegExp, 'test'>
-  /** It follows the host and the record. */
+  /** Text shown after the host and the record. */
   readonly what: string
 }
 

@@ -9,7 +9,7 @@ import type { SignedRequest } from '../signed-request.ts'
 import type { OriginSite } from './origin-sites.ts'
 
 export interface PlacedSite extends OriginSite {
-  /** An earlier import made it. It stays as it is, with the changes of its owner. */
+  /** True if an earlier import published the site. The site is then kept, with its owner's changes. */
   readonly isPublished: boolean
 }
 

@@ -12,10 +12,10 @@ import { readZoneFiles } from '../edges-of-site.ts'
 
 export interface PublishedFile {
   readonly root: string
-  /** It is the name of the zone without a final dot, or undefined if the file cannot be read. */
+  /** Zone name without the trailing dot; undefined if the file is unreadable. */
   readonly zone: string | undefined
   readonly sets: readonly RecordSet[]
-  /** The first signature expires at this time. It is undefined if none is known. */
+  /** Earliest signature expiry, if known. */
   readonly endsAtS?: number
 }
 
@@ -40,7 +40,7 @@ export async function readPublishedFile(
   }
 }
 
-/** The chain names a file for a site, or the log of a domain names it. */
+/** File referenced by the chain for a site, or by a domain's log. */
 export type NamedFile = { readonly root: string } & ({ readonly site: string } | { readonly domain: string })
 
 export interface ExpiringZone {

@@ -23,16 +23,16 @@ export interface DomainReport {
     readonly token: string
   }[]
   readonly verdict: Awaited<ReturnType<typeof domainState>>['result']['kind']
-  /** The verdict in words that follow the name of the domain. */
+  /** Verdict as a phrase to print after the domain name. */
   readonly says: string
-  /** The edges answer for the domain although it is not delegated to them. */
+  /** Whether the edges answer for the domain although it is not delegated to them. */
   readonly isConfirmedByText: boolean
   /** Whether a DS record of the parent matches a key of the served zone. */
   readonly security: Security | undefined
   readonly signer: Signer | undefined
   /** The name servers and DS records in the parent zone. */
   readonly parent: ReturnType<typeof delegationOf>
-  /** The only claim waits for these name servers at the registrar. */
+  /** The only claim, with the name servers still to be entered at the registrar. */
   readonly pending: { readonly claim: ClaimEntry; readonly servers: readonly NameServer[] } | undefined
 }
 

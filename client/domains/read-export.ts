@@ -30,14 +30,14 @@ import { convertedExport, otherFormat } from './export-formats.ts'
 import { type RoutedRecord, routedSets, wordIn } from './provider-routing.ts'
 
 export interface ImportedZone {
-  /** The sets lack the SOA and everything that edges make themselves. */
+  /** Record sets without the SOA and other records that edges generate. */
   readonly sets: readonly RecordSet[]
   readonly serial: number | undefined
-  /** The provider answers for these names with the addresses of its own proxy. */
+  /** Names that the provider resolves to its own proxy. */
   readonly proxied: readonly string[]
-  /** Each line names something that was changed. */
+  /** One line per change made. */
   readonly changed: readonly string[]
-  /** Each line names something that the owner must look at. */
+  /** One line per item that the owner must review. */
   readonly warnings: readonly string[]
 }
 
@@ -53,7 +53,7 @@ const automaticTtlS = 300
 const aliasTtlS = 60
 /** Older exports of Cloudflare have its name nowhere, but begin with this notice. */
 const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+informational/m
-/** These exports put the SOA at the root, and name the zone as its server. */
+/** Matches exports that put the SOA at the root and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
 /** Some of them end a record with this word, which is no part of it. */
 const strayWord = /\tArray(?=[ \t]*\r?$)/gm

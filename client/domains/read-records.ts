@@ -23,9 +23,9 @@ export interface RecordList {
   /** The name that was asked for, in the spelling of the records. */
   readonly name: string | undefined
   readonly records: readonly DnsRecord[]
-  /** These names show the site of the claim, because they have no address records. */
+  /** Names that serve the claim's site, because they have no address records. */
   readonly siteAt: readonly string[]
-  /** The CID of the published zone file from which the records are. */
+  /** CID of the published zone file that the records come from. */
   readonly zoneFile: string | undefined
 }
 
@@ -54,9 +54,9 @@ export async function listRecords(
 
 export interface ZoneExport {
   readonly domain: string
-  /** Each character stands for one byte, so write it as latin1. */
+  /** Zone file with one character per byte; write it as latin1. */
   readonly zoneFile: string
-  /** These name the records that another provider cannot serve. */
+  /** Warnings about records that another provider cannot serve. */
   readonly warnings: readonly string[]
 }
 

@@ -16,7 +16,7 @@ import { RemoteZone } from './remote-zone.ts'
 const id = { network: 'test', domain: 'example.com', owner: `0x${'11'.repeat(20)}` }
 const author: Author = { by: 'owner', sign: () => assert.fail('the edit changes nothing') }
 
-/** The edge has an empty log, and knows the claim after it has refused so many reads. */
+/** Starts an edge with an empty log, which learns of the claim after refusing `refusals` reads. */
 function edgeAt(t: TestContext, address: string, refusals: number): Promise<EdgeEndpoint> {
   return serve(t, address, (_, response) => {
     const isKnown = refusals-- <= 0

@@ -27,11 +27,11 @@ import { readPages } from '../../resolver/changes/read-pages.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 
 export interface ChangeResult {
-  /** It is undefined if the zone was as wanted already. Of a change in parts, it is the last part with all writes. */
+  /** Undefined if nothing had to change. For a multi-part change, the last part with all writes. */
   readonly change: Change | undefined
-  /** These edges have stored the change. */
+  /** Edges that stored the change. */
   readonly confirmed: readonly string[]
-  /** These are down or run an earlier version. An edge that was down fetches the change when it is back. */
+  /** Edges that are down or run an earlier release. An edge that was down fetches the change when it is back. */
   readonly unconfirmed: readonly string[]
 }
 
@@ -42,14 +42,14 @@ export interface ZoneOptions {
   readonly claimMs?: number
   /** With 1, any edge that answers is enough for a change. */
   readonly copies?: number | undefined
-  /** It is called when a change has an unknown signer. Without it, only the claimant counts. */
+  /** Called when a change has an unknown signer. If omitted, only the claimant counts. */
   readonly readOwners?: () => Promise<IsOwner>
 }
 
 /** A read of several pages. */
 interface Download {
   readonly edge: EdgeEndpoint
-  /** The edge says that it has these changes. */
+  /** Ids of the changes that the edge reports having. */
   readonly ids: readonly string[]
   readonly pages: readonly (readonly SignedChange[])[]
   readonly done: Promise<unknown>
@@ -75,17 +75,17 @@ export class RemoteZone {
   #log: ChangeLog
   #edges: readonly EdgeEndpoint[] = []
   #isOwner: IsOwner | undefined
-  /** These edges answered the last read, with the ids of their changes. */
+  /** Change ids of each edge that answered the last read. */
   #held = new Map<EdgeEndpoint, readonly string[]>()
-  /** These edges did not answer the last read, and no edge that did has heard from them since its own start. */
+  /** Edges that missed the last read, and that no answering edge has heard from since its own start. */
   #unheard: readonly string[] = []
   /** In the last read, an edge did not know the claim. */
   #isClaimMissing = false
-  /** This many edges are of a release that stores no changes. */
+  /** Number of edges whose release does not store changes. */
   #earlierCount = 0
   /** The lowest limit of the edges that state one. */
   #bytesMax = Number.POSITIVE_INFINITY
-  /** All edges answered the last read, and none is of release 0.3.0. */
+  /** Whether all edges answered the last read and none runs release 0.3.0. */
   #isInStep = false
   readonly #options: ZoneOptions
 
@@ -114,12 +114,12 @@ export class RemoteZone {
     return this.#log
   }
 
-  /** These edges answered the last read. */
+  /** Edges that answered the last read. */
   get answering(): EdgeEndpoint[] {
     return this.#edges.filter(edge => this.#held.has(edge))
   }
 
-  /** The next read asks these edges. */
+  /** Sets the edges for the next read. */
   useEdges(edges: readonly EdgeEndpoint[]): void {
     const known = (edge: EdgeEndpoint): EdgeEndpoint =>
       this.#edges.find(one =>
@@ -374,7 +374,7 @@ export class RemoteZone {
     )
   }
 
-  /** A complete change ends all earlier writes, so no edge may have one that is unknown here. */
+  /** A complete change supersedes all earlier writes, so no edge may have a write that is unknown here. */
   #isToCompact(draft: Draft): boolean {
     const { changes, bytes } = this.#log
     if (changes.length <= compactAbove.changes && bytes <= compactAbove.bytes) return false

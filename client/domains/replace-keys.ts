@@ -77,7 +77,7 @@ export function withKeysInUse(ring: Keyring, nowS: number): Keyring {
   return { ...ring, keys: ring.keys.map(({ dsSeenAtS: _, ...key }) => ({ ...key, sinceS: nowS })) }
 }
 
-/** The old zone-signing keys and the old DS record must stay until this time. */
+/** Returns the time until which the old zone-signing keys and DS record must stay. */
 export function inheritedUntilS({ keys, timing }: Keyring): number {
   const sinceS = Math.min(...keys.map(key => key.sinceS))
   return sinceS + Math.max(timing.zoneTtlMaxS, timing.dnskeyTtlS) + timing.propagationS

@@ -7,7 +7,7 @@ import { backupWarnings } from './provider-routing.ts'
 import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 export interface ZoneReview {
-  /** These records stand for a service of the old provider. */
+  /** Records that depend on a service of the old provider. */
   readonly bound: readonly ProviderRecord[]
   readonly warnings: readonly string[]
 }

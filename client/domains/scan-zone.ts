@@ -21,15 +21,15 @@ import { serverOf } from '../../resolver/zone/check-hosts.ts'
 
 export interface Scan {
   readonly records: readonly ResourceRecord[]
-  /** It is false if the names were guessed. */
+  /** False if the names were guessed. */
   readonly isComplete: boolean
 }
 
 export interface Answer {
-  /** These records have the name and type of the question, or are its CNAME. */
+  /** Records matching the question's name and type, or its CNAME. */
   readonly records: readonly ResourceRecord[]
   readonly isAbsent: boolean
-  /** The name lies at or below this delegation. */
+  /** Delegation at or above the name. */
   readonly referral: readonly ResourceRecord[]
 }
 

@@ -23,7 +23,7 @@ import { askServers } from './scan-zone.ts'
 
 export interface ServedRecords {
   readonly sets: readonly RecordSet[]
-  /** The edges serve this file, and not the record sets of the log. */
+  /** Zone file that the edges serve instead of the log's record sets. */
   readonly file: PublishedFile | undefined
 }
 

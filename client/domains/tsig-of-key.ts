@@ -16,14 +16,14 @@ export interface TsigRequest {
   readonly privateKey: string
   /** On an open network, this is the account of the team. */
   readonly team?: string | undefined
-  /** These edges get the secret, and so can change every domain of the key. A private network admits all. */
+  /** Edges that get the secret, and so can change every domain of the key. A private network admits all. */
   readonly edges?: Admission | undefined
 }
 
 export interface Tsig {
   readonly name: string
   readonly algorithm: string
-  /** It is in base64. */
+  /** In base64. */
   readonly secret: string
   /** BIND and `nsupdate -k` read this text. */
   readonly fileText: string
@@ -33,8 +33,8 @@ export interface Tsig {
 const claimMs = 30_000
 
 /**
- * The key must be on chain, with the scope dns. Calling it again changes nothing. Returns undefined if no edge is
- * admitted. Faults: those of `RemoteZone`, chain/*.
+ * Sets up TSIG for an on-chain key with the scope dns. Idempotent. Returns undefined if no edge is admitted. Faults:
+ * those of `RemoteZone`, chain/*.
  */
 export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise<Tsig | undefined> {
   const { rpc, addresses } = chain

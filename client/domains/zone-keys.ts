@@ -21,7 +21,7 @@ export type KeyPassphrases = Parameters<typeof openKeyFolder>[2]
 export interface ZoneKeys extends AsyncDisposable {
   readonly apex: Name
   readonly keys: KeyFolder
-  /** It is undefined if the zone has no keys yet. */
+  /** Undefined if the zone has no keys yet. */
   readonly ring: Keyring | undefined
   readonly nowS: number
 }

@@ -26,7 +26,7 @@ export interface NameServerRequest extends DomainRequest {
 export interface PrimaryRequest extends NameServerRequest {
   /** The file of a key that may change all records, or of a key that the primary's operator made. */
   readonly tsigFile: string
-  /** The zone of the primary may lack MX records that the domain has now. */
+  /** Allow the primary's zone to omit MX records that the domain has now. */
   readonly dropMx?: boolean
 }
 

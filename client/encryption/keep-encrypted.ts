@@ -26,13 +26,13 @@ import type { SiteKey } from './site-key.ts'
 
 export interface NextVersion {
   readonly name: string
-  /** It is a folder on this machine, or the root of a version that edges store. */
+  /** Local folder, or the root of a version stored on edges. */
   readonly version: Imported | CID
-  /** The owner has said that everybody may read the site from now on. */
+  /** Whether the owner has agreed to make the site public. */
   readonly makePublic: boolean | undefined
-  /** A dry run does not know the account that will publish. */
+  /** Publishing account; unknown in a dry run. */
   readonly publisher: string | undefined
-  /** The version is encrypted with this key, which must be that of the last version. */
+  /** Encryption key of this version, which must match that of the last version. */
   readonly sameKey?: SiteKey | undefined
 }
 

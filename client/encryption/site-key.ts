@@ -6,7 +6,7 @@ export interface SiteKey {
   readonly key: Uint8Array
   /** Browsers need the salt to compute the key from a passphrase. */
   readonly salt?: Uint8Array
-  /** The key is from a link. Commands do not print it, because build servers keep their output. */
+  /** Set if the key came from a link. Commands do not print such a key, because build servers keep their output. */
   readonly isFromLink?: true
   /** Only a key that was made just now has this. It is called when the publication has passed its checks. */
   readonly store?: () => Promise<void>

@@ -14,7 +14,7 @@ const formatVersion = 1
 
 export interface FileHash {
   readonly cid: string
-  /** This is the size of all blocks together. */
+  /** Total size of all blocks. */
   readonly totalBytes: number
   readonly blocks: readonly (readonly [cid: string, bytes: number])[]
 }
@@ -22,12 +22,12 @@ export interface FileHash {
 /** The content of the folder at its last publication. Edges that store it lack only the changes. */
 export interface EarlierVersion {
   readonly root: string
-  /** The set may lack some blocks of its files. */
+  /** Blocks of the version's files; possibly incomplete. */
   readonly blocks: ReadonlySet<string>
 }
 
 export interface HashCache {
-  /** It is undefined at the first publication. */
+  /** Undefined at the first publication. */
   readonly earlier: EarlierVersion | undefined
   /** Called before a file is read. */
   get(file: ScannedFile): FileHash | undefined

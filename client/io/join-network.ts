@@ -27,7 +27,7 @@ export interface Membership {
   /** A key that was a member before keeps its name. */
   readonly name: string
   readonly isNew: boolean
-  /** It is undefined unless the network is a team. */
+  /** Set only if the network is a team. */
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
   readonly ghost?: Ghost | undefined
 }
@@ -42,9 +42,9 @@ interface WantedName {
 export interface Ghost {
   readonly name: string
   readonly account: string
-  /** It is false if the sequencer runs release 0.3.0, or an earlier run was cut short. */
+  /** False if the sequencer runs release 0.3.0, or an earlier run was interrupted. */
   readonly isRemoved: boolean
-  /** The names of the keys that were made on that server, and have ended with it. */
+  /** Names of the keys created on that server and revoked with it. */
   readonly endedKeys: readonly string[]
 }
 
@@ -98,7 +98,7 @@ export class InvitingNetwork implements AsyncDisposable {
     )
   }
 
-  /** These are the URLs of the present edges. */
+  /** URLs of the current edges. */
   get urls(): string {
     return this.#rpc.url
   }

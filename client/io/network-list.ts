@@ -18,7 +18,7 @@ import {
   readNetwork,
 } from '../network-profile.ts'
 
-/** A domain publishes the profile of its network at this path (RFC 8615). */
+/** Path at which a domain publishes its network's profile (RFC 8615). */
 const wellKnownPath = '/.well-known/inxt-network.json'
 const fetchMs = 20_000
 /** The devnet in the folder `.inxt`, which needs no profile. */

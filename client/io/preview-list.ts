@@ -16,7 +16,7 @@ const knownPreview = v.object({
   name: v.string(),
   cid: v.string(),
   publishedAt: v.number(),
-  /** The build has had the values of this environment. */
+  /** Environment whose values the build used. */
   builtFor: v.optional(v.string()),
 })
 const previewList = v.object({ version: v.literal(formatVersion), previews: v.array(knownPreview) })
@@ -33,7 +33,7 @@ export async function listPreviews(): Promise<readonly KnownPreview[]> {
   return v.is(previewList, json) ? json.previews : []
 }
 
-/** A failed write is no reason to fail: the preview is published. */
+/** Ignores write errors, because the preview is already published. */
 export async function rememberPreview(preview: KnownPreview): Promise<void> {
   const others = (await listPreviews()).filter(
     ({ cid, name }) => cid !== preview.cid || name !== preview.name,

@@ -30,7 +30,7 @@ import { type Step, sendSteps } from '../wallet/send-steps.ts'
 
 export interface DeployKeyRequest extends SignedRequest {
   readonly site: string
-  /** The key is written to this file. An existing file is used again, so that a request can be repeated. */
+  /** Output file for the key. An existing file is reused, so that the request can be retried. */
   readonly file: string
   /** Returns the passphrase for a new file. Only an open network needs it. */
   readonly keyPassphrase?: () => Promise<string>
@@ -42,7 +42,7 @@ export interface DeployKeyRequest extends SignedRequest {
 
 export interface DeployKey {
   readonly address: string
-  /** Its balance for gas, as a decimal number. */
+  /** Balance for gas, as a decimal string. */
   readonly ethWei: string
   readonly scopes: readonly Scope[]
 }
@@ -53,9 +53,9 @@ type Change = Partial<AppliedChange> & Pick<AppliedChange, 'unconfirmedEdges'>
 export interface NewDeployKey extends Omit<DeployKey, 'ethWei'>, Change {}
 
 export interface RevokedDeployKey extends Change {
-  /** It is null if the site had no deploy key. */
+  /** Null if the site had no deploy key. */
   readonly revoked: string | null
-  /** The key published this version, which stays live and goes on reading the secrets. */
+  /** Version published by the key, which stays live and can still read the secrets. */
   readonly liveVersion?: string | undefined
 }
 

@@ -17,13 +17,13 @@ export interface KeysRequest extends SignedRequest {
 
 export interface KeyRequest extends KeysRequest {
   readonly name: string
-  /** The key covers these sites with their domains. */
+  /** Sites that the key covers, including their domains. */
   readonly sites: Sites
-  /** The scope `dns` covers these domains too. */
+  /** Additional domains for the scope `dns`. */
   readonly domains?: readonly string[]
-  /** These are the scopes of `inxt key new`, such as `publish` and `values`. */
+  /** Scopes as in `inxt key new`, such as `publish` and `values`. */
   readonly scopes: readonly string[]
-  /** The key is void from this time on, in ms since the epoch. */
+  /** Expiry time, in ms since the epoch. */
   readonly untilAt?: number | undefined
   /** On an open network, the key gets this for gas. The default is 0.01 ETH if it may publish. */
   readonly gasWei?: bigint | undefined

@@ -24,7 +24,7 @@ export interface KeySession {
   /** Replaces `wallet.send`, for example to ask for consent to the cost. `what` is the title of the call. */
   readonly send?: (what: string, call: Call) => Promise<Receipt>
   readonly onProgress?: OnProgress | undefined
-  /** It chooses between the teams of an open network, like `findTeam`. */
+  /** Team to use on an open network, as in `findTeam`. */
   readonly team?: string | undefined
 }
 

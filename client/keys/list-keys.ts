@@ -30,11 +30,11 @@ export interface ListedKey {
   readonly account: string | null
   readonly sites: Sites
   readonly domains: readonly string[]
-  /** A DNS key has the types and names of the records that it may change. */
+  /** For a DNS key, the record types and names that it may change. */
   readonly scopes: readonly string[]
   readonly state: 'valid' | 'expired' | 'revoked'
   readonly untilAt: number | null
-  /** This is the name of a member, or else an address. */
+  /** Member name, or else an address. */
   readonly madeBy: string | null
   readonly madeAt: number | null
   readonly usedAt: number | null
@@ -44,7 +44,7 @@ export interface KeyList {
   readonly keys: readonly ListedKey[]
   /** Purge keys and Redis passwords are signatures that nobody stores. The chain counts their revocations. */
   readonly revocations?: { readonly purge: number; readonly redis: number }
-  /** Each text names something that could not be read. */
+  /** One entry for each item that could not be read. */
   readonly warnings: readonly string[]
 }
 

@@ -18,22 +18,22 @@ import { type KeySession, type KeyTeam, requireKeyTeam, sendChange } from './key
 
 export interface KeyTerms {
   readonly name: string
-  /** The key covers these sites with their domains. */
+  /** Sites that the key covers, including their domains. */
   readonly sites: Sites
-  /** The scope dns covers these domains too. */
+  /** Additional domains for the scope `dns`. */
   readonly domains: readonly string[]
   readonly scopes: readonly KeyScope[]
-  /** The key is void from this time on, in ms since the epoch. */
+  /** Expiry time, in ms since the epoch. */
   readonly untilAt: number | null
 }
 
 export interface NewKey extends KeyTerms, AppliedChange {
   readonly account: string
-  /** It is stored nowhere. */
+  /** Secret token, which is not stored anywhere. */
   readonly token: string
   /** Only a key with the scope dns has it. */
   readonly tsig?: Awaited<ReturnType<typeof setUpTsig>>
-  /** Each text names something that the key cannot do yet. */
+  /** What the key cannot do yet. */
   readonly warnings: readonly string[]
 }
 

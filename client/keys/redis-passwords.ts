@@ -20,16 +20,16 @@ import { sendWithConsent } from '../wallet/cost-consent.ts'
 
 export interface RedisRequest extends SignedRequest {
   readonly site: string
-  /** The passwords are valid for 90 days by default, and for 365 at most. */
+  /** Validity of the passwords in days: 90 by default, 365 at most. */
   readonly days?: number
   /** Asks for encrypted addresses, which name the site instead of an edge. */
   readonly tls?: boolean
 }
 
 export interface RedisAccess {
-  /** Each address contains a password. One of them is enough. */
+  /** Connection URLs, each with a password. Any one is enough. */
   readonly urls: readonly string[]
-  /** The passwords expire then, in ms since the epoch. */
+  /** Expiry of the passwords, in ms since the epoch. */
   readonly untilAt: number
   /** The number of edges of the site. With two, its store stops while one of them is down. */
   readonly edgeCount: number

@@ -26,18 +26,18 @@ import { type KeySession, requireKeyTeam, sendChange } from './key-team.ts'
 /** Such a version goes on running with the secrets of its site. */
 export interface LeftVersion {
   readonly site: string
-  /** It is null if the site follows a source. */
+  /** Null if the site follows a source. */
   readonly cid: string | null
   readonly follows?: string
 }
 
 export interface RevokedKey extends Partial<AppliedChange> {
   readonly name: string
-  /** It is false if the key had ended before, so that nothing was sent. */
+  /** False if the key was already invalid, so nothing was sent. */
   readonly isChanged: boolean
-  /** The key has published these versions, or may have pinned them. */
+  /** Versions that the key published or may have pinned. */
   readonly liveVersions: readonly LeftVersion[]
-  /** It is unknown who published the live versions of these sites. */
+  /** Sites whose live version has an unknown publisher. */
   readonly unreadSites: readonly string[]
   /** Zone transfers with these addresses used the key. */
   readonly stoppedTransfers: readonly string[]

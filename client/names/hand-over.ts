@@ -16,15 +16,15 @@ import { requireAddress } from '../wallet/parse-address.ts'
 export interface HandOver {
   readonly name: string
   readonly to: string | null
-  /** The offer ends at this time, in ms since the epoch. */
+  /** Expiry of the offer, in ms since the epoch. */
   readonly untilAt: number
   /** The number of edges that were asked. */
   readonly edges: number
-  /** These edges get the offer from the others when they return. */
+  /** Edges that will get the offer from their peers when they are back. */
   readonly unconfirmed: readonly string[]
   /** Says why they did not confirm. */
   readonly report: readonly string[]
-  /** The network has teams, which also get the secrets that their own members have set. */
+  /** Whether the network has teams. A team also gets the secrets that its own members have set. */
   readonly hasTeams: boolean
 }
 

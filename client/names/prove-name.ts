@@ -18,7 +18,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 export interface ProvenName {
   readonly record: NameRecord
   readonly proof: 'verified' | 'failed' | 'unavailable'
-  /** It says why the proof failed or is not available. */
+  /** Why the proof failed or is unavailable. */
   readonly why: string
   readonly block: number | undefined
 }

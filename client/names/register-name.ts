@@ -13,9 +13,9 @@ import { hashOf } from './parse-contenthash.ts'
 import { requireServed } from './set-name.ts'
 
 export interface RegisterRequest extends SiteRequest {
-  /** The default is 1. Names of a private network never expire. */
+  /** Defaults to 1. Names of a private network never expire. */
   readonly years?: number
-  /** The name points to this CID from the start. */
+  /** Initial CID of the name. */
   readonly content?: string | undefined
   /** Does not check that an edge stores the content. */
   readonly force?: boolean

@@ -20,9 +20,9 @@ export interface SetNameRequest extends SiteRequest {
   readonly content?: string
   /** The CID of its zone file. */
   readonly zone?: string
-  /** This account may change the content. */
+  /** Account allowed to change the content. */
   readonly delegate?: string
-  /** This account may change the zone. */
+  /** Account allowed to change the zone. */
   readonly zoneDelegate?: string
   /** Does not check that an edge stores the content. */
   readonly force?: boolean

@@ -9,9 +9,9 @@ import { paidEdges } from './paid-edges.ts'
 
 /** Amounts are in 1e-18 INXT, and times in seconds since the epoch. */
 export interface AccountState extends Omit<OwnerAccount['state'], 'contracts'> {
-  /** It is undefined if the endpoint lists no events. */
+  /** Undefined if the endpoint does not list events. */
   readonly names: readonly { readonly name: string; readonly isAccepted: boolean }[] | undefined
-  /** These edges may bill up to `cap` in a period. */
+  /** Edges allowed to bill, each up to `cap` per period. */
   readonly edges: readonly { readonly entry: number; readonly cap: bigint; readonly address: string | null }[]
   readonly warnings: readonly string[]
 }

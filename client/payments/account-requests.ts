@@ -16,7 +16,7 @@ import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
 export interface RulesRequest extends AccountRequest {
   /** Edges take at most this much a day, in 1e-18 INXT. */
   readonly dailyMax?: bigint | undefined
-  /** These accounts sign bills, on a network that pays through its first contract. */
+  /** Accounts that sign bills, on a network that pays through its first contract. */
   readonly approvers?: readonly string[] | undefined
 }
 
@@ -25,12 +25,12 @@ type Allowance = Parameters<OwnerAccount['allow']>[0]
 export interface AllowRequest extends AccountRequest, Allowance {}
 
 export interface ChangedAccount extends AccountState {
-  /** It is undefined if nothing had to change. */
+  /** Undefined if nothing had to change. */
   readonly transaction: string | undefined
 }
 
 export interface ReviewRequest extends Omit<AccountRequest, 'team'> {
-  /** An edge stands out if it bills this many times as much as the others. */
+  /** Multiple of the other edges' bills at which an edge counts as an outlier. */
   readonly factor?: number
   /** Edges with problems may no longer bill the account. */
   readonly drop?: boolean

@@ -39,7 +39,7 @@ export function unpaidOnTerms(contracts: PaymentContracts, edge: EntryOnChain, a
   }
 }
 
-/** It is for a network that `takesVouchers`. Faults of the chain, and `net/unreachable` if no edge answers. */
+/** Requires a network that `takesVouchers`. Faults of the chain, and `net/unreachable` if no edge answers. */
 export async function unpaidByReports(
   chain: OpenChain,
   contracts: PaymentContracts,

@@ -33,11 +33,11 @@ import { batchSize, examine, inBatches, type PaidEdge, paidEdges } from './paid-
 /** One transaction. */
 export interface AccountChange {
   readonly title: string
-  /** The owner should read these sentences before consenting. */
+  /** Details to show the owner before asking for consent. */
   readonly details?: readonly string[]
   readonly spender: Spender
   readonly calls: readonly string[]
-  /** The wallet pays this into the account, in INXT wei. */
+  /** Amount that the wallet deposits, in INXT wei. */
   readonly inxt: bigint
 }
 
@@ -45,19 +45,19 @@ type Changes = AccountChange | AccountChange[]
 export type AccountPlan = (account: OwnerAccount) => Changes | Promise<Changes>
 
 export interface EdgeChoice extends Partial<EdgePolicy> {
-  /** These addresses or entries are added to the allowed edges. If omitted, the policy chooses all edges anew. */
+  /** Addresses or entries to add to the allowed edges. If omitted, the policy reselects all edges. */
   readonly named?: readonly string[] | undefined
-  /** The policy only fills free places. The allowed edges and the highest prices stay. */
+  /** Only fill free slots, keeping the allowed edges and the maximum prices. */
   readonly isKeeping?: boolean
-  /** Each edge may bill this many INXT wei for a period. */
+  /** Billing cap per edge and period, in INXT wei. */
   readonly cap?: bigint | undefined
-  /** An account of release 0.2.0 also pays what it has not paid under the former contract. That is the default. */
+  /** Whether an account of release 0.2.0 also pays its arrears from the former contract. Defaults to true. */
   readonly hasArrears?: boolean
 }
 
-/** A deposit lasts at least so long, unless the owner sets another maximum. */
+/** Minimum days that a deposit lasts, unless the owner sets another maximum. */
 const daysDefault = 30n
-/** A policy looks at this many of the oldest edges, or at ten for each edge that it wants. */
+/** Number of oldest edges that a policy examines, or ten per wanted edge if that is more. */
 const examinedMin = 200
 const approverCount = 3
 /** One transaction accepts at most this many names, so that its gas fits into a block. */
@@ -85,7 +85,7 @@ interface AccountState {
   readonly contracts: PaymentContracts
   readonly funds: Funds
   readonly terms: Terms | undefined
-  /** These sign for the contract of release 0.2.0, through which the account has paid `since` that second. */
+  /** Signers for the contract of release 0.2.0, through which the account has paid `since` that second. */
   readonly approvers: (Approvers & { readonly since: number }) | undefined
   readonly takesVouchers: boolean
   readonly now: number

@@ -20,7 +20,7 @@ export const batchSize = 20
 const timeoutMs = 5000
 /** One of three edges may lie about another one. */
 const witnessCount = 3
-/** An edge that nobody knows has this score. */
+/** Score of an unknown edge. */
 const neutralScore = 0.6
 
 export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {

@@ -22,26 +22,26 @@ import { recentBills, recompute } from './verify-bills.ts'
 
 export interface EdgeReview {
   readonly entry: number
-  /** It is undefined for an edge that is no longer registered. */
+  /** Undefined if the edge is no longer registered. */
   readonly address: string | undefined
-  /** It is 0 for an edge that was dropped. */
+  /** 0 for a dropped edge. */
   readonly cap: bigint
-  /** These include the running period. */
+  /** Charges, including the current period. */
   readonly charges: readonly Charge[]
-  /** The last week cost this much, and its traffic alone `traffic`. */
+  /** Total cost of the last week; `traffic` is the part for traffic. */
   readonly week: bigint
   readonly traffic: bigint
-  /** The edge has not collected this yet. */
+  /** Amount that the edge has not collected yet. */
   readonly due: bigint
-  /** This says why the figures are missing. An edge may be down for a moment, so it is no reason to drop the edge. */
+  /** Why the figures are missing. Not a reason to drop the edge, which may be down only briefly. */
   readonly failure: string | undefined
-  /** These are reasons to drop the edge. */
+  /** Reasons to drop the edge. */
   readonly problems: readonly string[]
 }
 
 export interface Review {
   readonly edges: readonly EdgeReview[]
-  /** The balance lasts until this second if the use of the last week continues. It is undefined without such use. */
+  /** When the balance runs out at last week's usage, in seconds. Undefined if there was no usage. */
   readonly expectedUntil: number | undefined
 }
 

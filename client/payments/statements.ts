@@ -22,7 +22,7 @@ import { inBatches, type PaidEdge } from './paid-edges.ts'
 /** What one edge says that one account used, and what the chain says about both. */
 export interface Statement {
   readonly payer: string
-  /** The oldest period is first. */
+  /** Oldest first. */
   readonly periods: readonly PeriodUse[]
   readonly standing: Standing
 }

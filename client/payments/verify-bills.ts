@@ -21,9 +21,9 @@ import { inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
 import { type Statement, Statements } from './statements.ts'
 
 export interface VerifiedBill extends SentBill {
-  /** It is undefined for an edge that is no longer registered. */
+  /** Undefined if the edge is no longer registered. */
   readonly edge: PaidEdge | undefined
-  /** A bill has either this amount or the reason why it is missing. */
+  /** Recomputed amount. If absent, the bill carries the reason. */
   readonly recomputed?: bigint
   readonly unchecked?: 'private' | 'the edge has left' | 'no statement' | 'no reports'
 }

@@ -6,7 +6,7 @@ import type { Framework } from './detect-framework.ts'
 /** Where the result of a build will be. The URLs have no final slash. */
 export interface Deployment extends Pick<VersionSource, 'branch' | 'commit'> {
   readonly siteUrl: string
-  /** It differs from `siteUrl` for a preview. */
+  /** Same as `siteUrl`, except for a preview. */
   readonly url: string
 }
 

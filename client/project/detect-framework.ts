@@ -6,15 +6,15 @@ import * as v from 'valibot'
 import { firstExisting, readConfig } from './config-files.ts'
 
 export interface Framework {
-  /** It is that of @netlify/build-info, such as `svelte-kit`. It is undefined for a project without a framework. */
+  /** Id from @netlify/build-info, such as `svelte-kit`; undefined without a framework. */
   readonly id: string | undefined
   readonly name: string | undefined
   readonly build: string | undefined
-  /** The framework writes this folder, unless an adapter chooses another one. */
+  /** Output folder, unless an adapter chooses another. */
   readonly folder: string | undefined
   readonly packageName: string | undefined
   readonly packages: ReadonlySet<string>
-  /** The author must do this before the project can be published. */
+  /** What the author must do before the project can be published. */
   readonly missingStep: string | undefined
 }
 

@@ -8,7 +8,7 @@ import { type Project, requireSupported } from './project.ts'
 
 export interface PreparedFolder
   extends Pick<FolderRequest, 'folder' | 'generated' | 'omitted' | 'bundled' | 'secretFolders'> {
-  /** The notes say what has changed, or has no effect, on the way from the project to the site. */
+  /** Notes on what was changed or ignored in converting the project to a site. */
   readonly notes: readonly string[]
 }
 

@@ -24,7 +24,7 @@ const adapters: Readonly<Record<string, string>> = {
   hono: 'Name the file that exports the application in wrangler.toml, such as main = "src/index.ts".',
   next: `${openNextStep}. For static pages only, set output: 'export' instead.`,
 }
-/** These route in the browser. */
+/** Frameworks with client-side routing. */
 const applications = new Set(
   'vite create-react-app angular vue svelte solid-js tanstack-router react-router parcel ember quasar expo'.split(
     ' ',

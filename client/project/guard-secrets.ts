@@ -9,7 +9,7 @@ import { withoutTypes } from '../../content/io/bundle-functions.ts'
 /** Code that matches may turn visitors away. */
 const checksVisitors =
   /\b40[134]\b|auth(?!or(?!i[sz]))|cookie|jwt|redirect|login|pass(word|wd|phrase|code)|[._]pass\b/i
-/** A default for such a name is no reason to run without it. */
+/** Names that suggest a credential, which is required even if the code has a default. */
 const credential = /(^|_)(PASS(WORD|WD|PHRASE|CODE)?|SECRET|TOKEN|KEY|PIN|AUTH)S?(_|$)/i
 const harmless = /^(ASSETS|KV|NODE_ENV|DEBUG|LOG_LEVEL)$/
 

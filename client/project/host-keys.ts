@@ -49,7 +49,7 @@ const netlifySite: KeyTable = {
 /** The contexts that apply are merged into the top before the keys are read. */
 export const netlifyKeys: KeyTable = { ...netlifySite, context: 'applied' }
 
-/** These are the keys of `config` in the code of a function. */
+/** Keys of `config` in a function's code. */
 export const netlifyCodeKeys: KeyTable = {
   ...keysWith('applied', 'path excludedPath method schedule preferStatic includedFiles'),
   ...keysWith(

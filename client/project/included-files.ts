@@ -7,14 +7,14 @@ import { workerName } from '../../edge/sites/function-routes.ts'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
 
 export interface IncludedFiles {
-  /** It names the setting. */
+  /** Name of the setting. */
   readonly source: string
-  /** The patterns are globs below this absolute path. One that begins with `!` leaves files out. */
+  /** Absolute base path of the globs. A glob that begins with `!` excludes files. */
   readonly base: string
   readonly patterns: readonly string[]
 }
 
-/** It is the working folder of functions with included files. */
+/** Working directory of functions with included files. */
 export const includedFolder = `${workerName}/files`
 
 /** Both leave room for the code within the limits of edges. */

@@ -9,7 +9,7 @@ export interface ModuleExports {
   readonly names: ReadonlySet<string>
   readonly imports: readonly string[]
   readonly isDefaultFunction: boolean
-  /** The default export has these members, as far as its text shows. */
+  /** Members of the default export that are visible in its source. */
   readonly defaultMembers: readonly string[]
   /** Returns the value of an export that is a literal. The parts that are computed are `computed`. */
   valueOf(name: string): unknown

@@ -5,7 +5,7 @@ import { Fault } from '../../base/fault.ts'
 type Table = Readonly<Record<string, unknown>>
 
 const builtIn = ['production', 'deploy-preview', 'branch-deploy', 'preview-server', 'dev']
-/** A context has these keys of `[build]` at its own top. */
+/** Keys of `[build]` that a context has at its top level. */
 const buildKeys = [
   'base',
   'command',
@@ -20,7 +20,7 @@ const buildKeys = [
 const isTable = (value: unknown): value is Table =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** The section of the branch precedes that of the context. Fault input/invalid for an unknown context. */
+/** The branch's section takes precedence over the context's. Fault input/invalid for an unknown context. */
 export function withContext(
   { context: all, ...top }: Table,
   context: string,
@@ -51,7 +51,7 @@ function asTop(section: Table): Table {
   return merged(Object.fromEntries(entries.filter(entry => !isOfBuild(entry))), { build })
 }
 
-/** A list replaces a list, except that plugins add up. */
+/** Merges tables. Lists are replaced, except plugins, which are appended. */
 function merged(first: Table, second: Table): Table {
   const changed = Object.entries(second).map(([key, value]) => {
     const before = Object.hasOwn(first, key) ? first[key] : undefined

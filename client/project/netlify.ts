@@ -74,9 +74,9 @@ const functionConfig = v.optional(
 
 export type Netlify = Infer<typeof schema> & {
   readonly context: string
-  /** These sections of `[context]` apply. */
+  /** Sections of `[context]` that apply. */
   readonly sections: readonly string[]
-  /** It has the keys that the schema lacks, too. */
+  /** Full configuration, including keys outside the schema. */
   readonly whole: object
 }
 

@@ -1,7 +1,7 @@
 // Switches on the modules of Node.js that a bundle imports, and that the runtime has only from a later date on.
 // Wrangler adds substitutes for them instead.
 
-/** Each has the flag `enable_nodejs_NAME_module`. */
+/** Modules with a flag `enable_nodejs_NAME_module`. */
 const laterModules = new Set(
   `child_process cluster console dgram domain fs http2 inspector os perf_hooks punycode readline repl sqlite
   trace_events tty v8 vm wasi worker_threads`.split(/\s+/),

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
 import { assetsFolderOf, type Wrangler } from './wrangler-config.ts'
 
-/** The cache of OpenNext that only reads static files expects this folder. */
+/** Folder expected by OpenNext's read-only static assets cache. */
 const pagesFolder = 'cdn-cgi/_next_cache'
 /** The Worker must run before these paths, which makes their files private. */
 export const pagesPattern = `/${pagesFolder}/*`

@@ -4,20 +4,20 @@ import { Fault } from '../../base/fault.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
 
 export interface ProjectFile {
-  /** The path is relative to the project file. Without it, the framework or the host of the project decides. */
+  /** Relative to the project file. By default determined by the project's framework or host. */
   readonly folder?: string
   readonly name?: string
-  /** A shell runs this command to create the folder. */
+  /** Shell command that creates the folder. */
   readonly build?: string
-  /** It is the default of --env. */
+  /** Default for --env. */
   readonly env?: string
-  /** The patterns have the syntax of .gitignore. */
+  /** Patterns in .gitignore syntax. */
   readonly ignore?: readonly string[]
-  /** The values with these names in `.env` may be in public files. */
+  /** Names in `.env` whose values may appear in public files. */
   readonly publicValues?: readonly string[]
   /** Every publication of the project is encrypted, as with --encrypt. */
   readonly encrypt?: boolean
-  /** It is the name of an added network, or the path of a profile. */
+  /** Name of an added network, or path of a profile. */
   readonly network?: string
   /** Suffix that the network must have, to prevent a publication to another one. */
   readonly suffix?: string

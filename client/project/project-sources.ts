@@ -10,7 +10,7 @@ import { pathWithin } from './site-draft.ts'
 export class ProjectSources {
   readonly #root: string
   readonly #ignored: readonly string[]
-  /** The first build wrote these files. */
+  /** Files written by the first build. */
   readonly #written = new Set<string>()
   #output: string[] = []
 

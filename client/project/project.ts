@@ -43,31 +43,31 @@ export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitt
 
 /** What a project is built for. */
 export interface BuildTarget {
-  /** It names an environment of Wrangler or Vercel, or a context of Netlify. */
+  /** Wrangler or Vercel environment, or Netlify context. */
   readonly env?: string | undefined
-  /** The live site has this environment. It is the default of `env`. */
+  /** Environment of the live site, and the default for `env`. */
   readonly liveEnv?: string | undefined
   readonly isPreview?: boolean | undefined
   /** Netlify has a context for each branch. The default is the branch of git. */
   readonly branch?: string | undefined
   /**
-   * The project that contains this real path may run the programs that it has installed. Another one may be the files
-   * of somebody else, such as the build of a pull request.
+   * Real path inside the project that may run its installed tools. Any other project may be untrusted, such as the
+   * build of a pull request.
    */
   readonly toolsOf?: string | undefined
 }
 
 export interface BuildStep {
-  /** A shell runs it in the root of the project. */
+  /** Shell command, run in the project root. */
   readonly command: string
-  /** The build runs with these variables, unless they are set already. */
+  /** Environment variables for the build, unless already set. */
   readonly variables: Readonly<Record<string, string>>
-  /** These folders have the programs of packages, the nearest first. */
+  /** Folders with package binaries, nearest first. */
   readonly toolFolders: readonly string[]
 }
 
 interface Hosts {
-  /** This script of `package.json` replaces `build`. */
+  /** `package.json` script to run instead of `build`. */
   readonly script?: string | undefined
   readonly wrangler?: Wrangler | undefined
   readonly netlify?: Netlify | undefined
@@ -77,7 +77,7 @@ interface Hosts {
 const hostFiles = [...wranglerFiles, redirectFile, netlifyFile, ...vercelFiles]
 const builtFolders = ['dist', 'build', 'out']
 const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
-/** A site in the project's own folder does not include these. */
+/** Files excluded from a site in the project's own folder. */
 const toolFiles = [
   projectFileName,
   'package.json',
@@ -155,7 +155,7 @@ export class Project {
       : undefined
   }
 
-  /** It names the framework and the host, and is undefined for finished pages. */
+  /** Description of the framework and host; undefined for prebuilt pages. */
   get kind(): string | undefined {
     const { wrangler, netlify, vercel } = this.#hosts
     const host = wrangler ? 'Cloudflare' : netlify ? 'Netlify' : vercel ? 'Vercel' : undefined
@@ -163,7 +163,7 @@ export class Project {
     return host === undefined ? name : `${name} for ${host}`
   }
 
-  /** The author must do this before the project can be published. */
+  /** What the author must do before the project can be published. */
   get missingStep(): string | undefined {
     return this.#framework.missingStep
   }
@@ -202,7 +202,7 @@ export class Project {
     return !hasInput && !isOutput(main) && !isOutput(assets?.directory)
   }
 
-  /** It is relative to the root, and undefined for the root itself. */
+  /** Relative to the root; undefined for the root itself. */
   get #workingFolder(): string | undefined {
     const { wrangler, netlify } = this.#hosts
     const folder = wrangler?.build?.command ? wrangler.build.cwd : netlify?.build.base?.replace(/^\//, '')

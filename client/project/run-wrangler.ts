@@ -18,7 +18,7 @@ import type { Wrangler } from './wrangler-config.ts'
 
 const metadataSchema = v.object({
   main_module: v.optional(v.string()),
-  /** A Worker with `addEventListener` has this instead of `main_module`. */
+  /** Replaces `main_module` in a Worker that uses `addEventListener`. */
   body_part: v.optional(v.string()),
   bindings: v.optional(
     v.array(v.object({ name: v.string(), type: v.string(), part: v.optional(v.string()) })),
@@ -30,7 +30,7 @@ const mapSchema = v.object({ sources: v.array(v.string()), mappings: v.string() 
 export interface Upload extends Infer<typeof metadataSchema> {
   /** `type` is a media type. */
   readonly parts: ReadonlyMap<string, { readonly type: string; readonly bytes: Uint8Array }>
-  /** The sources are absolute paths. */
+  /** Source maps, with absolute source paths. */
   readonly maps: ReadonlyMap<string, SourceMap>
 }
 
@@ -90,7 +90,7 @@ export async function runWrangler(program: string, root: string, config: Wrangle
   return readUpload(await readFile(outfile), config.no_bundle ? moduleFolderOf(config) : outdir)
 }
 
-/** The names of modules that are not bundled are relative to this folder. */
+/** Returns the base folder for the names of unbundled modules. */
 export const moduleFolderOf = ({ base, base_dir: folder, main }: Wrangler): string =>
   resolve(base, folder ?? dirname(main!))
 

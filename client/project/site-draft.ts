@@ -13,7 +13,7 @@ import { routesFile } from '../../edge/sites/routes-file.ts'
 
 export interface Unsupported {
   readonly what: string
-  /** It says what to do instead. */
+  /** What to do instead. */
   readonly advice: string
 }
 
@@ -28,7 +28,7 @@ export class SiteDraft {
   readonly root: string
   readonly folder: string | undefined
   readonly generated = new Map<string, Uint8Array>()
-  /** The patterns have the syntax of .gitignore. */
+  /** Patterns in .gitignore syntax. */
   readonly omitted: string[] = []
   readonly notes: string[] = []
   readonly unsupported: Unsupported[] = []

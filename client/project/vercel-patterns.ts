@@ -58,7 +58,7 @@ interface Parameter {
   readonly slash: string
   readonly group: string | undefined
   readonly modifier: string
-  /** These are the source before and after the parameter. */
+  /** Source text before the parameter. The next field is the text after it. */
   readonly start: string
   readonly rest: string
   readonly takesFolder: boolean

@@ -93,7 +93,7 @@ function addRewrites(draft: SiteDraft, routing: Routing, all: Rules['rewrites'],
   return rewrites
 }
 
-/** The exceptions of the last rewrite are not found, as no other rule follows. */
+/** Paths excluded from the last rewrite get a 404, as no other rule follows. */
 function linesOf(source: string, destination: string, isLast: boolean): string[] | undefined {
   const exceptions = isLast && /^\/[^:$]*$/.test(destination) ? exceptionsOf(source) : undefined
   if (exceptions !== undefined)

@@ -6,22 +6,22 @@ import { type IncludedFiles, includedFolder, readIncluded } from './included-fil
 import type { SiteDraft } from './site-draft.ts'
 
 export interface WebFunction {
-  /** The path is absolute. */
+  /** Absolute path. */
   readonly file: string
-  /** The patterns have the syntax of URLPattern. */
+  /** Patterns in URLPattern syntax. */
   readonly paths: readonly string[]
   readonly excludedPaths?: readonly string[]
   readonly methods?: readonly string[] | undefined
-  /** A file of the site precedes the function. */
+  /** Whether static files take precedence over the function. */
   readonly prefersFiles?: boolean
 }
 
 export interface FunctionRewrite {
-  /** It is a regular expression for the path. */
+  /** Regular expression for the path. */
   readonly source: string
-  /** It is a path or a URL, and `$1` stands for the first group. Without it, a rule of `_redirects` answers. */
+  /** Path or URL, with `$1` for the first group. If absent, a `_redirects` rule answers. */
   readonly to?: string
-  /** This rule of `_routes.json` covers the paths. Files precede a rewrite that covers the whole site. */
+  /** `_routes.json` rule that covers the paths. Files take precedence over a site-wide rewrite. */
   readonly prefix?: string
 }
 

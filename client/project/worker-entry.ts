@@ -4,11 +4,11 @@ import { navigationPrefersAssets } from './compatibility-flags.ts'
 import { type Wrangler, withSundayAsZero } from './wrangler-config.ts'
 
 export interface EntryOptions {
-  /** The Worker calls `addEventListener`, and finds its bindings in global variables. */
+  /** Whether the Worker calls `addEventListener` and reads its bindings from globals. */
   readonly isListener?: boolean
-  /** Each of these global variables is the default export of a module. */
+  /** Global variables, each set to a module's default export. */
   readonly globals?: readonly (readonly [name: string, module: string])[]
-  /** It defines `before(request, env)`, which may answer in the place of the Worker. */
+  /** Code defining `before(request, env)`, which may respond instead of the Worker. */
   readonly before?: string | undefined
 }
 

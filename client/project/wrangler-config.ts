@@ -12,7 +12,7 @@ import { databaseSchemas } from './wrangler-databases.ts'
 import { checkKeys } from './wrangler-keys.ts'
 import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
 
-/** The order is that of Wrangler. */
+/** In Wrangler's order of precedence. */
 export const wranglerFiles = ['wrangler.json', 'wrangler.jsonc', 'wrangler.toml']
 export const redirectFile = '.wrangler/deploy/config.json'
 
@@ -59,17 +59,17 @@ const schema = v.looseObject({
 })
 
 export type Wrangler = Infer<typeof schema> & {
-  /** The path is relative to the project. */
+  /** Relative to the project. */
   readonly file: string
   /** Paths in the file are relative to this folder. */
   readonly base: string
-  /** This section of `env` in the file applies. */
+  /** Section of `env` that applies. */
   readonly section: string | undefined
-  /** It has the keys that apply as they are written, also those that the schema drops. */
+  /** Applicable keys as written, including those that the schema drops. */
   readonly written: object
 }
 
-/** An environment has these keys of the top level, unless it sets them. Variables and bindings are not among them. */
+/** Top-level keys that an environment inherits. Variables and bindings are not inherited. */
 const inherited = new Set(
   `$schema account_id compatibility_date compatibility_flags main find_additional_modules preserve_file_names base_dir
   workers_dev preview_urls route routes tsconfig jsx_factory jsx_fragment migrations exports triggers limits rules build
@@ -151,7 +151,7 @@ export function assetsFolderOf({
   return folder === undefined ? undefined : resolve(base, folder)
 }
 
-/** It needs neither packages nor a build. */
+/** Checks the configuration without needing packages or a build. */
 export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   const { file, section } = config
   checkKeys(draft, file, config.written)

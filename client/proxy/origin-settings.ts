@@ -11,11 +11,11 @@ import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { requireOrigin } from './proxy-site.ts'
 
 export interface OriginSettings {
-  /** The rules of `_redirects` forward requests to these servers. */
+  /** Servers that `_redirects` rules forward requests to. */
   readonly origins: readonly string[]
-  /** This is the text of `_proxy.json`. It is empty if the site has none. */
+  /** Content of `_proxy.json`; empty if the site has none. */
   readonly rules: string
-  /** The site has nothing but files with rules. Any other site is changed in its project. */
+  /** Whether the site consists only of rule files. Any other site is edited in its project. */
   readonly isEditable: boolean
 }
 

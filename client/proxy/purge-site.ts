@@ -24,7 +24,7 @@ export interface PurgeRequest extends SiteRequest, Named {}
 
 export interface Purged extends PurgeResult {
   readonly name: string
-  /** The edges at these addresses catch up when they are back. */
+  /** Addresses of offline edges, which catch up when they are back. */
   readonly offline: readonly string[]
   readonly ms: number
 }
@@ -37,7 +37,7 @@ export interface PurgeKey {
   readonly untilAt: number
 }
 
-/** The clocks of the caller and of an edge may differ by this. */
+/** Allowance for clock skew between the caller and an edge. */
 const ownKeyMs = 600_000
 export const purgeKeyDaysMax = 3650
 

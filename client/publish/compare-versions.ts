@@ -11,14 +11,14 @@ import type { GetBlock } from '../../content/dag/resolve-path.ts'
 export interface FileChange {
   readonly path: string
   readonly change: 'added' | 'changed' | 'removed'
-  /** It is 0 for a removed file. */
+  /** 0 for a removed file. */
   readonly bytes: number
-  /** It is 0 for an added file. */
+  /** 0 for an added file. */
   readonly bytesBefore: number
 }
 
 export interface SiteTree {
-  /** It is undefined for a site without files. */
+  /** Undefined for a site without files. */
   readonly root: CID | undefined
   /** Called for folders, and for files of several blocks whose size is unknown. */
   readonly get: GetBlock
@@ -34,7 +34,7 @@ interface Link {
 /** A file has a size, a folder has entries. */
 type Entry = { readonly sizeBytes: number } | { readonly entries: ReadonlyMap<string, Link> }
 
-/** A few folders can contain each other so often that their paths have no end in practice. */
+/** A few folders that link to each other repeatedly can expand to a practically unlimited number of paths. */
 const entriesMax = 1_000_000
 
 async function read(

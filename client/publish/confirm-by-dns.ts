@@ -13,7 +13,7 @@ import type { Delivery } from './store-copies.ts'
 
 export interface Resolution {
   readonly address: string
-  /** It counts from the confirmed transaction to the first answer of this edge with the new root. */
+  /** Time from the confirmed transaction to this edge's first answer with the new root. */
   readonly resolvedMs: number
 }
 

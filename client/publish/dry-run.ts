@@ -25,14 +25,14 @@ import { localTree } from './read-local-folder.ts'
 export interface PublicationPlan extends FolderSummary {
   /** `unknown` if there is no wallet whose address can be read without its passphrase. */
   readonly ownership: 'free' | 'yours' | 'taken' | 'unknown'
-  /** It says why the team does not let the wallet publish. */
+  /** Why the team does not allow the wallet to publish. */
   readonly refusal?: string
-  /** The folder is compared with the live version. */
+  /** Differences between the folder and the live version. */
   readonly changes: readonly FileChange[]
   readonly expenses: readonly Expense[]
-  /** The estimate uses the current gas price, and includes the fee for layer 1. */
+  /** Estimate at the current gas price, including the layer 1 fee. */
   readonly gasWei: bigint
-  /** The unit is 1e-18 INXT. */
+  /** In 1e-18 INXT. */
   readonly rentWei: bigint
 }
 

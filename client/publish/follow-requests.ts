@@ -24,10 +24,10 @@ import { versionWarnings } from './version-warnings.ts'
 export interface SourceRequest extends SiteRequest, SessionOptions {}
 
 export interface SourceState {
-  /** It is null if the site follows nothing. */
+  /** Null if the site follows no source. */
   readonly source: string | null
   readonly edges: readonly EdgeState[]
-  /** They concern the files of the present version. */
+  /** Warnings about the files of the current version. */
   readonly warnings: readonly string[]
 }
 

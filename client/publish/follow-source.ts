@@ -22,7 +22,7 @@ import { openSession, type Session, type SessionOptions } from './publication-se
 import { signGrant, whenRegistered } from './upload-missing-blocks.ts'
 
 export interface FollowRequest extends SessionOptions {
-  /** The name has no suffix. */
+  /** Name without the suffix. */
   readonly name: string
 }
 
@@ -32,7 +32,7 @@ export interface EdgeState extends FollowingState {
 
 export interface Followed {
   readonly source: string
-  /** It is null if a site with a pinning key has no version yet. */
+  /** Null if a site with a pinning key has no version yet. */
   readonly root: string | null
   readonly transaction: string | undefined
   readonly edges: readonly EdgeState[]

@@ -26,17 +26,17 @@ import type { VersionSource } from './version-notes.ts'
 export interface FolderRequest extends SessionOptions, SelectionOptions, PrivateValueOptions {
   readonly folder: string
   readonly name: string
-  /** This site exists as blocks already, and is published in place of the folder. */
+  /** Site already imported as blocks, published instead of the folder. */
   readonly imported?: ImportedSite | undefined
-  /** The folder will not exist at the next publication. */
+  /** Whether the folder will be gone by the next publication. */
   readonly isTemporary?: boolean
-  /** This account has sent the folder from another machine. Its code is encrypted with a secret of its own. */
+  /** Account that sent the folder from another machine. Each sender's code is encrypted with its own secret. */
   readonly sender?: string | undefined
-  /** The folder is encrypted with this key. */
+  /** Key to encrypt the folder with. */
   readonly siteKey?: SiteKey
-  /** An encrypted site gets another key, so that its present links do not open this version. */
+  /** Rotate the key of an encrypted site, so that existing links do not open this version. */
   readonly newKey?: boolean | undefined
-  /** The code of functions and the files that they guard are not encrypted. */
+  /** Leave function code and the files it guards unencrypted. */
   readonly publicCode?: boolean | undefined
   /** `inxt history` shows it. */
   readonly source?: VersionSource | undefined
@@ -53,12 +53,12 @@ export interface FolderSummary
 }
 
 export interface StoredCode {
-  /** It is missing if the site has no functions. */
+  /** Absent if the site has no functions. */
   readonly serverCode?: {
-    /** The operators of these edges can read the code and the guarded files. */
+    /** Who can read the code and the guarded files; for edges, their operators. */
     readonly readers: 'everybody' | 'all edges' | 'admitted edges'
     readonly guardedFiles: number
-    /** This is the path in the URL of one guarded file. */
+    /** URL path of one guarded file. */
     readonly guardedPath?: string | undefined
   }
 }
@@ -67,7 +67,7 @@ export interface StoredFolder {
   readonly session: Session
   readonly owned: OwnedName
   readonly imported: ImportedSite
-  /** This is the value of the Authorization header. */
+  /** Value of the Authorization header. */
   readonly grant: string
   readonly summary: FolderSummary & StoredSite & StoredCode
 }

@@ -39,26 +39,26 @@ export interface Imported {
   readonly root: CID
   readonly files: number
   readonly bytes: number
-  /** The keys are the paths of the files. */
+  /** Sizes by file path. */
   readonly sizes: ReadonlyMap<string, { readonly sizeBytes: number }>
   readonly skipped: readonly SkippedEntry[]
   /** Folders with pages but without index.html; '/' is the site itself. */
   readonly foldersWithoutIndex: readonly string[]
-  /** The notes name rules of the site that have no effect. */
+  /** Notes on site rules that have no effect. */
   readonly ruleNotes: readonly string[]
-  /** The keys are CIDs, in the order of the first pass. */
+  /** Blocks by CID, in the order of the first pass. */
   readonly blocks: ReadonlyMap<string, BlockSource>
   /** The earlier version of the same folder; undefined if it is unknown. */
   readonly earlier?: EarlierVersion | undefined
 }
 
-/** An upload needs no more than this. */
+/** The subset that an upload needs. */
 export type SiteBlocks = Pick<Imported, 'root' | 'blocks' | 'earlier'>
 
 export interface ImportedSite extends Imported {
   readonly hasFunctions: boolean
   readonly hasOrigins: boolean
-  /** It is undefined if all files are public. */
+  /** Undefined if all files are public. */
   readonly sealed: PrivateFiles | undefined
 }
 

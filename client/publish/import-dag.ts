@@ -23,13 +23,13 @@ import { type BlockSource, findFoldersWithoutIndex, type ImportedSite } from './
 import { readAccess } from './version-access.ts'
 
 export interface DagImportOptions {
-  /** These paths may be published although their names suggest secrets. `all` is for content that is public anyway. */
+  /** Paths to publish although their names suggest secrets. `all` is for content that is public anyway. */
   readonly include: readonly string[] | 'all'
   /** Errors in the rule files become notes. */
   readonly skipUnsupported: boolean
 }
 
-/** A few folders can contain each other so often that their paths have no end in practice. */
+/** A few folders that link to each other repeatedly can expand to a practically unlimited number of paths. */
 const entriesMax = 500_000
 const blocksMax = 4_000_000
 const shownMax = 10
@@ -72,7 +72,7 @@ export async function importDag(
 
 interface Dag {
   readonly blocks: ReadonlyMap<string, BlockSource>
-  /** The keys are the CIDs of files and of their parts. */
+  /** Sizes by CID, for files and their parts. */
   readonly fileSizes: ReadonlyMap<string, number>
   /** Reads folders from memory. */
   readonly get: GetBlock

@@ -44,7 +44,7 @@ export function registrationExpense(name: string, commitGas: number, inxt: bigin
   return { what: `register ${name} for a year`, gas: commit + register, isGuess: true, inxt }
 }
 
-/** This is a guess, for a call that cannot be estimated before the name is registered or cleared. */
+/** Guesses the cost of a call that cannot be estimated before the name is registered or cleared. */
 export function pointingExpense(name: string, commitGas: number): Expense {
   return {
     what: `point ${name} to the new content`,
@@ -54,7 +54,7 @@ export function pointingExpense(name: string, commitGas: number): Expense {
   }
 }
 
-/** A text is a contenthash already. */
+/** Encodes a CID. A string is already a contenthash. */
 export function contenthashOf(root: CID | string): string {
   return typeof root === 'string' ? root : `0x${toHex(encodeContenthash(root))}`
 }
@@ -86,9 +86,9 @@ export function cidOf(contenthash: string): string | undefined {
 export interface OwnedName {
   readonly label: string
   readonly contenthash: string
-  /** The present version is taken offline by a transaction of its own, so that no edge falls back to it. */
+  /** Whether a separate transaction first takes the current version offline, so that no edge falls back to it. */
   readonly isClearedFirst: boolean
-  /** This publication registered the name, which nobody had before. */
+  /** Whether this publication registered the name, which had no previous owner. */
   readonly isNew?: boolean
 }
 
@@ -175,10 +175,10 @@ export async function ownName(
 }
 
 interface NameChange {
-  /** It is given for a name that has to be registered. */
+  /** Set if the name has to be registered. */
   readonly price: bigint | undefined
   readonly isClearedFirst: boolean
-  /** It is the new content hash, if there is one. */
+  /** New content hash, if any. */
   readonly next: string | undefined
 }
 
@@ -204,10 +204,10 @@ async function expensesOf(
 export interface PointedName {
   readonly nameExpiresAt: number
   readonly sequence: number
-  /** It is undefined if the name pointed to this root already. */
+  /** Undefined if the name already pointed to this root. */
   readonly transaction: string | undefined
   readonly blockNumber: number
-  /** The owner has published a zone for the name. */
+  /** Whether the owner has published a zone for the name. */
   readonly hasZone: boolean
 }
 

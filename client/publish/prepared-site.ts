@@ -12,7 +12,7 @@ import { type Publication, type PublishRequest, publishFolder } from './publish.
 export interface SiteChoices {
   /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
   readonly encrypt?: boolean
-  /** The key of an encrypted site follows from the passphrase in this file. */
+  /** File with the passphrase from which an encrypted site's key is derived. */
   readonly readerPassphraseFile?: string | undefined
 }
 
@@ -20,7 +20,7 @@ export interface PreparedSite extends PublishRequest, SiteChoices {
   readonly onNote: (note: string) => void
   /** Set it if the transaction is only printed, because the version may never go live. */
   readonly skipsMigrations?: boolean
-  /** The build of a preview has had the values of this environment. */
+  /** Environment whose values the preview's build used. */
   readonly builtFor?: string | undefined
 }
 

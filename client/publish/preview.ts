@@ -11,18 +11,18 @@ import type { StoredSite } from './store-copies.ts'
 import { branchHost, readNotes, sendNote, versionHost } from './version-notes.ts'
 
 export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, StoredCode {
-  /** It uses HTTPS if the edges listen at the usual port, and HTTP otherwise. */
+  /** HTTPS URL if the edges listen on the standard port, otherwise HTTP. */
   readonly url: string
   readonly cid: string
-  /** The host is `<cid>.ipfs.<suffix>` for files alone. With functions, origins or a team, it names the site. */
+  /** URLs at `<cid>.ipfs.<suffix>` for static files. With functions, origins or a team, the host names the site. */
   readonly urls: readonly string[]
-  /** These URLs always show the newest preview of the same git branch. */
+  /** URLs that always serve the newest preview of the same git branch. */
   readonly branchUrls: readonly string[]
-  /** A team shows the preview only to those who have one of the URLs, which contain a token. */
+  /** Whether the preview opens only through its URLs, which contain a token, as in a team. */
   readonly isPrivate: boolean
   /** Edges serve the preview until this time, in ms since the epoch. */
   readonly expiresAt: number
-  /** The edges at these addresses serve the preview. */
+  /** Addresses of the edges that serve the preview. */
   readonly edges: readonly string[]
 }
 

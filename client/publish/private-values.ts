@@ -10,9 +10,9 @@ import { parseSecretFile } from '../../base/text/secret-file.ts'
 import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
 
 export interface PrivateValueOptions {
-  /** The files with secrets in these folders are read. */
+  /** Folders to search for files with secrets. */
   readonly secretFolders?: readonly string[]
-  /** The values with these names may be published. */
+  /** Names of values that may be published. */
   readonly publicValues?: readonly string[]
 }
 

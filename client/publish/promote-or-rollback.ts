@@ -23,9 +23,9 @@ import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
 export interface SwitchRequest extends SessionOptions, SelectionOptions {
-  /** The name has no suffix. */
+  /** Name without the suffix. */
   readonly name: string
-  /** The version is named by its CID. */
+  /** CID of the version. */
   readonly root: string
   /** If no edge stores the version any more, it is uploaded again from this folder. */
   readonly folder?: string | undefined
@@ -36,7 +36,7 @@ export interface SwitchedVersion extends LiveVersion, StoredSite {
   readonly root: string
 }
 
-/** This many edges look for the version before it counts as lost. */
+/** Number of edges that search for the version before it counts as lost. */
 const edgesAsked = 3
 const fetchTimeoutMs = 600_000
 

@@ -32,7 +32,7 @@ import { keepVersions, type NextLiveVersion, versionHost } from './version-notes
 
 export interface SessionOptions extends TrialOptions {
   readonly network: Network
-  /** The limit applies to each wait: for the copies, and for the confirmation. */
+  /** Timeout for each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number
   /** The number of edges that must store a version before the name changes. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
@@ -48,31 +48,31 @@ export interface SessionOptions extends TrialOptions {
   readonly confirm?: ConfirmCost
   /** Called before a change that cannot be undone, or that weakens protection. Without it, the answer is no. */
   readonly ask?: Ask<ConsentQuestion>
-  /** A version that everybody can read may replace an encrypted site. */
+  /** Allow a public version to replace an encrypted site. */
   readonly makePublic?: boolean | undefined
-  /** The earlier versions of the site lose their addresses. */
+  /** Disable the URLs of the site's earlier versions. */
   readonly dropEarlier?: boolean | undefined
-  /** A version goes live although edges of an earlier release ignore its access rules. */
+  /** Go live even if edges of an earlier release ignore the version's access rules. */
   readonly allowEarlierEdges?: boolean | undefined
 }
 
 export interface LiveVersion extends Receipts {
-  /** The term of the name ends then, in ms since the epoch. */
+  /** Expiry of the name, in ms since the epoch. */
   readonly nameExpiresAt: number
   readonly sequence: number
-  /** It is undefined if the name pointed to this root already. */
+  /** Undefined if the name already pointed to this root. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
-  /** The edges at these addresses failed during the publication. */
+  /** Addresses of the edges that failed during the publication. */
   readonly failedEdges: readonly string[]
   /** Addresses of the edges that know the version, but that DNS does not name for the site. */
   readonly unnamedEdges: readonly string[]
   readonly urls: readonly string[]
-  /** These URLs show this version for as long as the site keeps it. */
+  /** URLs that serve this version for as long as the site retains it. */
   readonly versionUrls: readonly string[]
-  /** The earlier versions have lost their addresses: on request, or because they lack a guard of this one. */
+  /** Whether the URLs of earlier versions were disabled: on request, or because they lack a guard of this one. */
   readonly droppedEarlier: boolean
-  /** The edges at these addresses run an earlier release, and ignore the `_proxy.json` of this version. */
+  /** Addresses of edges that run an earlier release and ignore this version's `_proxy.json`. */
   readonly edgesWithoutRules: readonly string[]
 }
 
@@ -106,7 +106,7 @@ export async function openSession(options: SessionOptions, edges: readonly Netwo
 
 export class Session implements Delivery, AsyncDisposable {
   readonly account: Account
-  /** These edges were live at the start. */
+  /** Edges that were live at the start. */
   readonly edges: readonly NetworkEdge[]
   readonly monitor: EdgeMonitor
   readonly steps: Steps

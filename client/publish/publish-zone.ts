@@ -30,7 +30,7 @@ import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 /** The signed files beside the owner's master file. */
 export interface ZoneFiles {
   readonly zone: string
-  /** This file has the presigned addresses, if there are any. */
+  /** File with the presigned addresses, if any. */
   readonly places: string | undefined
 }
 
@@ -42,7 +42,7 @@ export interface ZonePublication {
   readonly bytes: number
   readonly uploadedTo: string
   readonly holders: readonly string[]
-  /** It is undefined if the chain did not have to change. */
+  /** Undefined if the chain did not have to change. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
 }

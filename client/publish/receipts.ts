@@ -19,9 +19,9 @@ import { siteHistory } from './version-history.ts'
 
 export interface Receipts {
   readonly receipts: readonly Receipt[]
-  /** The edges at these addresses signed no receipt: they are unreachable, late, refusing, or of the first release. */
+  /** Addresses of edges that signed no receipt: unreachable, late, refusing, or running the first release. */
   readonly withoutReceipt: readonly string[]
-  /** The operators of the edges at these addresses refuse the site. */
+  /** Addresses of edges whose operators refuse the site. */
   readonly refusedBy: readonly string[]
 }
 
@@ -63,7 +63,7 @@ export function isSigned(receipt: Receipt): boolean {
 
 export interface CheckedReceipt {
   readonly receipt: Receipt
-  /** It is undefined if the receipt is valid. */
+  /** Undefined if the receipt is valid. */
   readonly problem: string | undefined
 }
 

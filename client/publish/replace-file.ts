@@ -13,11 +13,11 @@ import { type LiveVersion, openSession, type SessionOptions } from './publicatio
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface ReplaceRequest extends SessionOptions {
-  /** The name has no suffix. */
+  /** Name without the suffix. */
   readonly name: string
-  /** This is the CID of the current version. */
+  /** CID of the current version. */
   readonly root: string
-  /** The file lies directly in the root folder. */
+  /** Name of a file directly in the root folder. */
   readonly file: string
   readonly bytes: Uint8Array
 }

@@ -7,7 +7,7 @@ import { requestStartPage, type StartPage } from './start-page.ts'
 
 export interface RequestedPages {
   readonly startPage?: StartPage
-  /** A visitor without credentials gets this answer for one of the guarded files. */
+  /** Response to an unauthenticated request for one of the guarded files. */
   readonly guardedPage?: StartPage & { readonly path: string }
 }
 

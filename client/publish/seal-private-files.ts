@@ -40,7 +40,7 @@ export interface PrivateFiles {
   readonly key: Uint8Array
   readonly codeFiles: number
   readonly guardedFiles: number
-  /** This is the path in the URL of one guarded file, if possible of a page. */
+  /** URL path of one guarded file, preferably a page. */
   readonly guardedPath: string | undefined
 }
 

@@ -27,10 +27,10 @@ import { withSizes } from './version-sizes.ts'
 type Sized<Version> = Version & { readonly bytes: number | null }
 
 export interface SiteHistory {
-  /** The live version is the first. */
+  /** Live version first. */
   readonly versions: readonly Sized<DescribedVersion>[]
   readonly previews: readonly Sized<SitePreview>[]
-  /** The previews open only with a link. */
+  /** Whether previews open only with a link. */
   readonly isPrivate: boolean
 }
 

@@ -7,11 +7,11 @@ import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface StartPage {
-  /** It is null if the edge did not answer. */
+  /** Null if the edge did not answer. */
   readonly status: number | null
-  /** This is the title of a page, the target of a redirect, the cause of an error, or the media type. */
+  /** Page title, redirect target, cause of an error, or media type. */
   readonly about: string
-  /** The status 503 comes from a maintenance rule, and is no failure. */
+  /** Set if status 503 comes from a maintenance rule, and so is not a failure. */
   readonly isMaintenance?: true
 }
 

@@ -16,16 +16,16 @@ import type { Steps } from '../progress.ts'
 export interface Delivery {
   readonly monitor: EdgeMonitor
   readonly steps: Steps
-  /** This many edges must store a version. */
+  /** Number of edges that must store a version. */
   readonly copies: number
-  /** Each wait ends after this time without progress. */
+  /** Timeout for each wait, reset by progress. */
   readonly deadlineMs: number
 }
 
 export interface StoredSite {
   readonly uploadedTo: string
   readonly uploadedBlocks: number
-  /** The edges at these addresses store all of the version. */
+  /** Addresses of the edges that store the complete version. */
   readonly holders: readonly string[]
 }
 
@@ -91,7 +91,7 @@ export async function storeCopies(
 const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')
 
 class Copies {
-  /** These edges did not accept the version. The keys are their addresses. */
+  /** Errors of the edges that did not accept the version, by address. */
   readonly failures = new Map<string, Fault>()
   readonly #delivery: Delivery
   readonly #root: string

@@ -12,7 +12,7 @@ import type { Delivery } from './store-copies.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
 export interface TrialOptions {
-  /** A version with functions goes live without a trial of its start page. */
+  /** Go live without testing the start page of a version with functions. */
   readonly skipTrial?: boolean | undefined
 }
 
@@ -20,13 +20,13 @@ interface NextVersion {
   readonly name: OwnedName
   readonly root: string
   readonly hasFunctions: boolean
-  /** The edges at these addresses store the version. */
+  /** Addresses of the edges that store the version. */
   readonly holders: readonly string[]
 }
 
 type TrialSession = Delivery & { readonly account: Account }
 
-/** A version is refused after this many failures, because an edge may be busy. */
+/** Failures before a version is rejected. More than one, because an edge may be busy. */
 const failuresMax = 2
 const edgesAsked = 8
 const timeoutMs = 120_000

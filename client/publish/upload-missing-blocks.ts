@@ -23,7 +23,7 @@ const streamBytes = 4 * 1024 * 1024
 /** One stream travels while the edge stores the end of the other, and its response returns. */
 const streamsMax = 2
 const uploadTimeoutMs = 600_000
-/** An edge has this time to read the block with a new registration. */
+/** Time allowed for an edge to read the block with a new registration. */
 const registrationDelayMaxMs = 60_000
 
 /** `grant` is the value of the Authorization header. Throws the Faults of `storeCopies`. */

@@ -12,9 +12,9 @@ import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 
 export interface VersionAccess {
   readonly hasFunctions: boolean
-  /** It is undefined if the version has no private files. */
+  /** Undefined if the version has no private files. */
   readonly keyId: string | undefined
-  /** Each text stands for something that may keep visitors out. */
+  /** One entry for each mechanism that may deny visitors access. */
   readonly guards: ReadonlySet<string>
 }
 

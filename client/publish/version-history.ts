@@ -12,14 +12,14 @@ import { bestUrl, siteUrls } from './site-urls.ts'
 import { branchHost, readNotes, type VersionSource, versionHost } from './version-notes.ts'
 
 export interface SiteVersion {
-  /** It is null if the name had no content from then on, or content that edges do not serve. */
+  /** Null if the name was set to no content, or to content that edges do not serve. */
   readonly cid: string | null
-  /** It says which source the name followed from then on. */
+  /** Source that the name followed from then on. */
   readonly follows?: string
-  /** The time of the block is in ms since the epoch. */
+  /** Block time, in ms since the epoch. */
   readonly at: number
   readonly block: number
-  /** This account published the version. */
+  /** Account that published the version. */
   readonly by: string
 }
 
@@ -45,11 +45,11 @@ export async function siteHistory(
 }
 
 export interface DescribedVersion extends SiteVersion, VersionSource {
-  /** It is the name of the member or key that published the version, and else the address. */
+  /** Name of the member or key that published the version, or else its address. */
   readonly byName: string
-  /** The name has returned to a version that it had before. */
+  /** Whether the name returned to an earlier version. */
   readonly isRollback: boolean
-  /** It is null if the site does not keep the version. */
+  /** Null if the site does not retain the version. */
   readonly url: string | null
 }
 
@@ -61,7 +61,7 @@ export interface SitePreview extends VersionSource {
   readonly branchUrl: string | null
 }
 
-/** A rollback is recognised among this many versions. */
+/** Number of versions searched to detect a rollback. */
 export const versionsRead = 100
 
 /** Returns the history with what the edges know of each version, and the previews. Faults: chain/*. */
@@ -117,7 +117,7 @@ export function previousPosition(versions: readonly SiteVersion[]): number {
   })
 }
 
-/** The version so many steps before the live one. Fault input/invalid. */
+/** Returns the version `steps` before the live one. Fault input/invalid. */
 export function earlierVersion(versions: readonly SiteVersion[], steps: number): string {
   const cid = versions[steps]?.cid
   if (steps > 0 && cid) return cid

@@ -45,9 +45,9 @@ export function withSubjects(
 }
 
 export interface SentNote {
-  /** These edges serve the note's versions from now on. */
+  /** Edges that now serve the note's versions. */
   readonly edges: readonly NetworkEdge[]
-  /** The last edge that refused the note gave this reason. */
+  /** Error from the last edge that rejected the note. */
   readonly refusal: Fault | undefined
   /** Only a preview expires. */
   readonly expiresAt: number | undefined

@@ -14,9 +14,9 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 export interface ListedAddress {
   readonly ipv4?: string
   readonly ipv6?: string
-  /** It is absent if the edge serves no HTTPS. */
+  /** Absent if the edge does not serve HTTPS. */
   readonly httpsPort?: number
-  /** These are indices into the list, with the nearest edge first. */
+  /** Indices into the list, nearest edge first. */
   readonly near?: readonly number[]
 }
 

@@ -22,7 +22,7 @@ export interface AssignedSite {
   readonly heir: ListedMember
   /** In a team, nobody loses a right. */
   readonly isTeam: boolean
-  /** It is undefined if the member had the site already. */
+  /** Undefined if the member already had the site. */
   readonly applied: AppliedChange | undefined
 }
 

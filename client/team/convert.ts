@@ -23,9 +23,9 @@ const earlier = {
 }
 
 export interface Conversion {
-  /** It is undefined if the network is a team already. */
+  /** Undefined if the network is already a team. */
   readonly change: TeamChange | undefined
-  /** The members have these roles and sites afterwards. */
+  /** Members with their roles and sites after the conversion. */
   readonly members: readonly ListedMember[]
 }
 
@@ -58,7 +58,7 @@ export interface ConvertRequest extends SignedRequest {
 }
 
 export interface ConvertedNetwork extends Pick<Conversion, 'members'> {
-  /** It is undefined if the network was a team already. */
+  /** Undefined if the network was already a team. */
   readonly applied: AppliedChange | undefined
 }
 

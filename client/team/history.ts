@@ -21,7 +21,7 @@ import { signedGrant } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface HistoryEntry {
-  /** The unit is ms since the epoch. Records and secrets have the time of their author's clock. */
+  /** In ms since the epoch. For records and secrets, by the author's clock. */
   readonly at: number
   readonly account: string | undefined
   /** `by` is the name of the member or key, and `what` continues the sentence. */
@@ -29,19 +29,19 @@ export interface HistoryEntry {
   readonly what: string
   /** Changes on the chain have it. */
   readonly block?: number
-  /** A change of records has these lines, which begin with + or -. */
+  /** Diff of a record change; lines begin with + or -. */
   readonly difference?: readonly string[]
 }
 
 export interface History {
-  /** The newest comes first. */
+  /** Newest first. */
   readonly changes: readonly HistoryEntry[]
-  /** Each sentence names changes that could not be read. */
+  /** Descriptions of changes that could not be read. */
   readonly gaps: readonly string[]
 }
 
 export interface HistoryRequest {
-  /** It names a site, a domain, a member or a key. If it names several, all of them count. */
+  /** Site, domain, member or key. An ambiguous name matches all of them. */
   readonly subject?: string | undefined
   readonly limit: number
   /** Whether to include what needs the signature of the chain's wallet: activity, and a site's secrets and rules. */

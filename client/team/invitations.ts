@@ -30,7 +30,7 @@ export interface InvitationRequest {
   readonly role: MemberRole
   /** If omitted, the role is for all sites. An empty list is refused. */
   readonly sites?: readonly string[] | undefined
-  /** The invitation is valid for 24 hours by default. */
+  /** Validity of the invitation in hours. Defaults to 24. */
   readonly hours?: number | undefined
   /** The number of guests. The default is 20, and 1 for an administrator. */
   readonly uses?: number | undefined
@@ -39,13 +39,13 @@ export interface InvitationRequest {
 }
 
 export interface MadeInvitation {
-  /** This is the secret word for the guest. */
+  /** Secret token for the guest. */
   readonly invitation: string
   /** Opens the invitation in the team's dashboard. Only one for a single person has it. */
   readonly link?: string
   readonly id: string
   readonly role: MemberRole
-  /** It is undefined unless the network is a team. */
+  /** Set only if the network is a team. */
   readonly sites: Sites | undefined
   readonly expiresAt: number
   readonly uses: number

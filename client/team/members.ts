@@ -17,26 +17,26 @@ export interface ListedMember {
   readonly account: string
   readonly name: string
   readonly role: MemberRole
-  /** Both are undefined unless the network is a team. `domains` are those beside the domains of the sites. */
+  /** Set only in a team, like `domains`, which lists domains in addition to those of the sites. */
   readonly sites: Sites | undefined
   readonly domains: readonly string[] | undefined
-  /** Both are undefined until the member has registered an edge. */
+  /** Undefined, like the next field, until the member has registered an edge. */
   readonly peerKey: string | undefined
   readonly address: string | undefined
-  /** It is in ms since the epoch, and undefined for the founder or unless the network is a team. */
+  /** In ms since the epoch. Undefined for the founder, or if the network is not a team. */
   readonly joinedAt: number | undefined
 }
 
 export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
   readonly id: string
   readonly role: MemberRole
-  /** Both are undefined unless the network is a team. `by` is the name of the member who made it. */
+  /** Set only in a team, like `by`, the name of the inviting member. */
   readonly sites: Sites | undefined
   readonly by: string | undefined
 }
 
 export interface MemberList {
-  /** A network of release 0.3.0 is no team until it converts. */
+  /** False for a network of release 0.3.0 until it is converted. */
   readonly isTeam: boolean
   readonly sequencer: string
   readonly members: readonly ListedMember[]

@@ -11,7 +11,7 @@ import type { TeamRequest } from './open-team-requests.ts'
 import { findTeam } from './open-teams.ts'
 import { type MovePlan, planMove } from './plan-move.ts'
 
-/** A call needs at most this much more gas after the transfer: for new storage, and for the check of rights. */
+/** Maximum extra gas for a call after the transfer: for new storage and the rights check. */
 const laterGas = 80_000
 
 function consequences(label: string, team: string, { domains, ended, hasDelegates }: MovePlan): string[] {
@@ -37,7 +37,7 @@ export interface MoveRequest extends TeamRequest {
 export interface MovedSite {
   readonly name: string
   readonly team: string
-  /** It is null if the team had the site already. */
+  /** Null if the team already had the site. */
   readonly transaction: string | null
   readonly applied?: AppliedChange
 }

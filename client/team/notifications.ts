@@ -19,7 +19,7 @@ import { type Signer, signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-/** A grant lasts longer than clocks differ. */
+/** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
 /** An edge waits for two trials, and then for the other edges. */
 const timeoutMs = 40_000
@@ -38,11 +38,11 @@ export function formatOf(url: string): WebhookFormat {
 }
 
 export interface NotificationRequest extends SignedRequest {
-  /** This URL gets a message about each problem. Null removes it, and undefined keeps it. */
+  /** URL notified of each problem. Null removes it; undefined keeps it. */
   readonly webhook?: string | null | undefined
   /** By default, the format follows from the URL of the webhook. */
   readonly format?: WebhookFormat | undefined
-  /** This URL is requested once a minute. Null removes it, and undefined keeps it. */
+  /** URL requested once a minute. Null removes it; undefined keeps it. */
   readonly heartbeat?: string | null | undefined
 }
 

@@ -8,7 +8,7 @@ import { createSteps } from '../progress.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-/** This server's edge is called at `own`, and must answer. Faults: content/missing, net/unreachable, chain/*. */
+/** Calls this server's edge at `own`, which must answer. Faults: content/missing, net/unreachable, chain/*. */
 export async function requireOtherCopies(
   { rpc, addresses }: OpenChain,
   { peerKey, own }: { readonly peerKey?: string | undefined; readonly own?: EdgeEndpoint },

@@ -13,7 +13,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 type Chain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
 
 export interface OpenTeam {
-  /** This account owns the team's names. */
+  /** Account that owns the team's names. */
   readonly address: string
   readonly roster: Roster
   readonly rights: Team

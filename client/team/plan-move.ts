@@ -23,13 +23,13 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import type { OpenTeam } from './open-teams.ts'
 
 export interface MovePlan {
-  /** An earlier run has transferred the name. */
+  /** Whether an earlier run transferred the name. */
   readonly isMoved: boolean
-  /** The wallet claims these domains again. */
+  /** Domains that the wallet claims again. */
   readonly domains: readonly string[]
-  /** These calls follow the transfer. `repair` says what to do if one is not sent. */
+  /** Calls to send after the transfer. `repair` says what to do if one is not sent. */
   readonly after: readonly { readonly what: string; readonly call: Call; readonly repair: string }[]
-  /** These claims of other accounts end. */
+  /** Other accounts' claims that the move invalidates. */
   readonly ended: readonly ClaimEntry[]
   readonly hasDelegates: boolean
 }

@@ -29,13 +29,13 @@ import * as team from './remove-member.ts'
 export interface RemovalRequest extends SignedRequest {
   /** The name or the account of a member, or the address of an edge. */
   readonly member: string
-  /** This member gets the sites. */
+  /** Member who inherits the sites. */
   readonly heir?: string | undefined
-  /** The keys that the member made go on working, as those of the signer. */
+  /** Keep the keys that the member created, reassigned to the signer. */
   readonly keepsKeys?: boolean | undefined
-  /** The removal goes on although zone transfers use a key that ends. */
+  /** Proceed even if zone transfers use a key that will be revoked. */
   readonly stopsTransfers?: boolean | undefined
-  /** An edge is removed although no other one stores some versions of sites. */
+  /** Remove an edge even if it stores the only copy of some site versions. */
   readonly discardsCopies?: boolean | undefined
   /** Receives what ends, before anything changes. Without it, a removal that ends keys or services is declined. */
   readonly approve?: (removal: Removal) => Promise<boolean>
@@ -63,13 +63,13 @@ export type Removal = TeamRemoval | OwnerRemoval
 
 export interface RemovedMember extends AppliedChange {
   readonly removal: Removal
-  /** The heir got these sites. */
+  /** Sites that passed to the heir. */
   readonly names: readonly string[]
-  /** These invitations are still open. The member may know some of them. */
+  /** Invitations that are still open. The member may know some of them. */
   readonly invitations: readonly string[]
-  /** The member made these keys after `removal` was read. They have ended, also with `keepsKeys`. */
+  /** Keys that the member created after `removal` was read. Revoked even with `keepsKeys`. */
   readonly lateKeys: EndingKeys
-  /** They name the late keys, and what is lost with an edge that did not answer. `onWarning` gets the same texts. */
+  /** Warnings about late keys, and about what is lost with an unreachable edge. Also passed to `onWarning`. */
   readonly warnings: readonly string[]
 }
 

@@ -58,7 +58,7 @@ export function teamWarnings(
   ]
 }
 
-/** These apply in a network that is no team. The heir gets `names`. */
+/** Returns the warnings for a network that is not a team. The heir gets `names`. */
 export function inheritanceWarnings(
   plan: InheritancePlan,
   { leaver, names }: { readonly leaver: string; readonly names: readonly string[] },

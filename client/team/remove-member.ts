@@ -27,23 +27,23 @@ import { grantSites, requirePublisher } from './roles.ts'
 export interface RemovalPlan
   extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains' | 'expiringZones'> {
   readonly member: ListedMember
-  /** These keys of `inxt key new` end, unless they are kept. So do the deploy keys and the keys of domains. */
+  /** Keys from `inxt key new` that are revoked unless kept, as are deploy keys and domain keys. */
   readonly keys: readonly { readonly name: string; readonly account: string }[]
   readonly deployKeys: readonly { readonly site: string; readonly account: string }[]
-  /** The member's role limits these keys, so they would gain rights if they were kept. `revokeKey` takes the names. */
+  /** Keys limited by the member's role, which would gain rights if kept. Names as for `revokeKey`. */
   readonly limitedKeys: readonly string[]
-  /** The member or one of its keys published these versions, which stay live. */
+  /** Versions published by the member or its keys, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string; readonly by: string }[]
-  /** The member or one of its keys made these sites follow a key, such as a pinning key. */
+  /** Sites that the member or its keys set to follow a key, such as a pinning key. */
   readonly followedKeys: readonly string[]
-  /** An heir gets these: the named sites of the member, or else those that it has registered. */
+  /** Sites that an heir gets: the member's named sites, or else those it registered. */
   readonly sites: readonly string[]
-  /** The member may change these sites now. */
+  /** Sites that the member may currently change. */
   readonly writableSites: readonly string[]
 }
 
 export interface RemovalChoices {
-  /** The keys go on working, with the remover as their sponsor. */
+  /** Keep the keys valid, with the remover as their sponsor. */
   readonly keepsKeys?: boolean | undefined
   readonly heir?: ListedMember | undefined
 }
@@ -102,7 +102,7 @@ function exceedsSponsor(team: Team, { sponsor, sites, domains, scopes }: TeamKey
   )
 }
 
-/** A key of a domain ends unless another member has made or adopted it too. */
+/** A domain key is revoked unless another member has also created or adopted it. */
 async function readDomains(chain: OpenChain, team: Team, leavers: readonly string[], authors: string[]) {
   const [signedDomains, servedByLog]: [string[], string[]] = [[], []]
   const files: NamedFile[] = (await liveZoneFiles(chain, authors)).map(({ node, root }) => ({

@@ -18,13 +18,13 @@ import {
 export interface RoleChange {
   readonly before: ListedMember
   readonly after: ListedMember
-  /** These invitations of a former administrator have ended. */
+  /** Revoked invitations of a former administrator. */
   readonly endedInvitations: readonly string[]
-  /** It is undefined if the member had the role already. */
+  /** Undefined if the member already had the role. */
   readonly block: number | undefined
 }
 
-/** This many of the longest domains fit one transaction. */
+/** Number of maximum-length domains that fit in one transaction. */
 const domainsAtOnce = 25
 
 /** Returns all sites for an empty list. Fault input/invalid. */

@@ -24,14 +24,14 @@ export interface RoleRequest extends SignedRequest {
 }
 
 export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
-  /** It is false if the member had the role already. */
+  /** False if the member already had the role. */
   readonly isChanged: boolean
 }
 
 export interface ChangesRequest extends SignedRequest {
   /** A site, a domain, a member or a key. A site also lists the changes of its secrets. */
   readonly subject?: string | undefined
-  /** It is 30 by default, and 1000 at most. */
+  /** 30 by default, 1000 at most. */
   readonly limit?: number
 }
 

@@ -30,14 +30,14 @@ export interface ChainOptions {
   /** Endpoints are separated by commas. The first one is used, and all of them confirm block headers. */
   readonly rpc: string
   readonly addresses: Addresses
-  /** These edges are asked if the endpoint cannot list the events of the registry. */
+  /** Edges to query if the endpoint cannot list registry events. */
   readonly edges?: readonly EdgeEndpoint[]
   readonly walletFile: string
   /** Replaces the wallet in the file: one whose key is elsewhere. */
   readonly openWallet?: OpenWallet | undefined
   /** Called once for an encrypted wallet, when something must be signed. */
   readonly passphrase: (walletFile: string) => Promise<string>
-  /** It is called for a transaction that an earlier run has sent. */
+  /** Called for a transaction sent by an earlier run. */
   readonly onEarlier?: WalletOptions['onEarlier']
 }
 

@@ -101,7 +101,7 @@ export async function noConsent(): Promise<void> {
   throw new Fault('wallet/refused', 'Nothing was sent: there is no `confirm` function to accept the cost.')
 }
 
-/** The wallet then spends no more on gas than the payer was shown. Faults: wallet/refused, and those of `confirm`. */
+/** Asks for consent, and caps gas spending at the amount shown. Faults: wallet/refused, and those of `confirm`. */
 export async function consentToCost(
   { confirm = noConsent }: Payer,
   wallet: Pick<Wallet, 'limitGasCost' | 'print'>,

@@ -10,9 +10,9 @@ import {
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 
 export interface WalletFileRequest {
-  /** The file must be new. The default is the wallet that commands use. */
+  /** Output file, which must not exist. Defaults to the wallet that commands use. */
   readonly file?: string | undefined
-  /** A private key, or its 12 to 24 words. If omitted, a new key is made. */
+  /** Private key, or mnemonic of 12 to 24 words. If omitted, a new key is generated. */
   readonly secret?: string | undefined
   /** Is called after the check of `secret`. */
   readonly passphrase: () => Promise<string>

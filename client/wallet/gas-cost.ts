@@ -5,20 +5,20 @@ import type { GasPrice, Wallet } from '../../registry-contract/io/wallet/wallet.
 export interface Expense {
   readonly what: string
   readonly gas: number
-  /** The call cannot be estimated before the consent, so `gas` may be too low. */
+  /** True if the call cannot be estimated before consent, so `gas` may be too low. */
   readonly isGuess?: boolean
-  /** This is the length of the call's data. Only a long call needs to give it. */
+  /** Calldata length. Needed only for long calls. */
   readonly bytes?: number
-  /** The unit is 1e-18 INXT. */
+  /** In 1e-18 INXT. */
   readonly inxt: bigint
 }
 
 export interface CostSummary {
   readonly expenses: readonly Expense[]
   readonly gasPrice: GasPrice
-  /** This is the balance of the payer, in wei. */
+  /** Payer's balance, in wei. */
   readonly eth: bigint
-  /** This is the balance of the payer, in 1e-18 INXT. It is undefined if the transactions cost no INXT. */
+  /** Payer's balance, in 1e-18 INXT. Undefined if the transactions cost no INXT. */
   readonly inxt?: bigint
   readonly payer: string
 }
@@ -39,7 +39,7 @@ export function guessedPriceMax({ expenses, gasPrice }: Gas): bigint | undefined
   return expenses.some(({ isGuess }) => isGuess) ? (gasPrice.max * 5n) / 4n : undefined
 }
 
-/** The wallet then spends no more on gas than the payer was shown. */
+/** Caps the wallet's gas spending at the amount shown to the payer. */
 export function limitToShown(wallet: Pick<Wallet, 'limitGasCost'>, cost: Gas): void {
   wallet.limitGasCost(gasCostMax(cost), guessedPriceMax(cost))
 }

@@ -6,7 +6,7 @@ import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { requireAddress } from './parse-address.ts'
 
 export interface AddressRequest extends SignedRequest {
-  /** The default is the address of the signer. */
+  /** Defaults to the signer's address. */
   readonly address?: string | undefined
 }
 

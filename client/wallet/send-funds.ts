@@ -18,7 +18,7 @@ export interface FundsRequest extends SignedRequest {
   readonly to: string
   readonly currency: 'inxt' | 'eth'
   readonly amountWei: bigint
-  /** This team pays instead of the signer. */
+  /** Team that pays instead of the signer. */
   readonly team?: string | undefined
 }
 

@@ -7,11 +7,11 @@ import type { SignedRequest } from '../signed-request.ts'
 import { consentToExpenses } from './cost-consent.ts'
 
 export interface Step {
-  /** The table of costs shows this title, and so does the progress unless there is `done`. */
+  /** Title in the cost table, and in the progress display unless `done` is set. */
   readonly what: string
   readonly done?: string
   readonly call: Call
-  /** The unit is INXT wei. */
+  /** In INXT wei. */
   readonly inxt?: bigint
   readonly attempt?: Attempt
 }

@@ -43,7 +43,7 @@ export function ringOf({ ring, apex, keys }: ZoneKeys): Keyring {
 }
 
 export interface ParentRecords {
-  /** Each key has one with SHA-256 and one with SHA-384. */
+  /** Two DS records per key: SHA-256 and SHA-384. */
   readonly ds: readonly string[]
   readonly parentDnskey: readonly string[]
 }

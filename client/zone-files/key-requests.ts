@@ -26,7 +26,7 @@ export interface ZoneKeysRequest extends ZoneKeyRequest {
   readonly make?: boolean
   /** Makes one key for the key set and one for the zone. */
   readonly split?: boolean
-  /** The default is p256. */
+  /** Defaults to p256. */
   readonly algorithm?: string
   /** Moves keys that are due to their next state. */
   readonly advance?: boolean

@@ -42,13 +42,13 @@ export interface AddressOptions {
    * indices.
    */
   readonly edges?: string
-  /** These names show the site. They are relative to the zone, and `@` is the zone itself. */
+  /** Names that serve the site, relative to the zone; `@` is the apex. */
   readonly hosts?: readonly string[]
   /** The file for the signed addresses. The default is `FILE.places`. */
   readonly bundle?: string
   /** Whether the site gets an HTTPS record if all edges serve TLS at one port. The default is true. */
   readonly https?: boolean
-  /** The zone gets a DNSLink record only with this CID. */
+  /** CID for the DNSLink record. If omitted, the zone gets none. */
   readonly content?: string
 }
 
@@ -56,9 +56,9 @@ export interface AdmittedAddresses {
   readonly owners: readonly Name[]
   readonly edges: readonly AdmittedEdge[]
   readonly sets: readonly (readonly number[])[]
-  /** Each owner name without an HTTPS record in the file gets these. There is one at most. */
+  /** HTTPS record (at most one) for each owner name that has none in the file. */
   readonly https: readonly RecordData[]
-  /** Each owner name without a DNSLink record in the file gets these. There is one at most. */
+  /** DNSLink record (at most one) for each owner name that has none in the file. */
   readonly link: readonly RecordData[]
 }
 

@@ -54,7 +54,7 @@ export interface TargetSite {
 
 interface Claimed {
   readonly claim: ClaimEntry
-  /** It is undefined if the edges are of an earlier version. */
+  /** Undefined if the edges run an earlier release. */
   readonly zone: RemoteZone | undefined
 }
 
@@ -64,11 +64,11 @@ export class PublicationTarget {
   readonly apex: Name
   #claimed: Claimed | undefined
   #onChain: PublishedFile | undefined
-  /** The zone file on the chain belongs to this other domain of the site. */
+  /** Another domain of the site, to which the on-chain zone file belongs. */
   #displaced: Claimed | undefined
   #served: ServedRecords = { sets: [], file: undefined }
   #parent: Parent | undefined
-  /** The edges serve these DNSKEY records. They are undefined if no edge answers for the zone. */
+  /** DNSKEY records that the edges serve; undefined if no edge answers for the zone. */
   #keys: readonly Uint8Array[] | undefined
 
   private constructor(site: TargetSite, apex: Name) {

@@ -58,7 +58,7 @@ export interface ZoneFileRequest
   extends SiteRequest,
     Omit<SignZoneRequest, 'zone' | 'write' | 'content'>,
     Pick<SessionOptions, 'copies' | 'deadlineMs'> {
-  /** The default is `SITE.SUFFIX`. */
+  /** Defaults to `SITE.SUFFIX`. */
   readonly zone?: string
   /** Whether to presign the addresses of the site. The default is true. */
   readonly places?: boolean
@@ -68,14 +68,14 @@ export interface ZoneFileRequest
   readonly dropMx?: boolean
   /** New keys replace those of a lost folder. */
   readonly newKey?: boolean
-  /** The file replaces the records that `addRecord` and others have stored. */
+  /** Replace the records stored by `addRecord` and similar calls. */
   readonly replaceRecords?: boolean
   /** Receives the changed records before the upload, as lines that begin with + or -. */
   readonly onDifference?: (lines: readonly string[]) => void
 }
 
 export interface PublishedZone extends ZonePublication {
-  /** It is undefined if the file needed no new signatures. */
+  /** Undefined if the file needed no new signatures. */
   readonly signed: SignedZone | undefined
 }
 

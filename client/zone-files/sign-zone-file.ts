@@ -47,13 +47,13 @@ export interface SignZoneRequest extends ZoneKeyRequest, AddressOptions {
   readonly file: string
   /** Uses NSEC3 (RFC 5155) instead of NSEC. */
   readonly nsec3?: boolean
-  /** The first keys are one for the key set and one for the zone. */
+  /** Start with separate key-signing and zone-signing keys. */
   readonly split?: boolean
   /** Whether the zone gets a ZONEMD record (RFC 8976). The default is true. */
   readonly digest?: boolean
   /** The algorithm of the first keys. The default is p256. */
   readonly algorithm?: string
-  /** The signatures are valid for so many days. The default is 14. */
+  /** Signature validity in days. Defaults to 14. */
   readonly days?: number
   /** The signed file. The default is `FILE.signed`. */
   readonly out?: string
@@ -65,7 +65,7 @@ export interface SignZoneRequest extends ZoneKeyRequest, AddressOptions {
 
 /** What a publication knows of the version that is served. */
 export interface ServedVersion {
-  /** The key folder must have one of these DNSKEY records. */
+  /** DNSKEY records, one of which must be in the key folder. */
   readonly keys: readonly Uint8Array[]
   readonly serial: number | undefined
   readonly withNameServers: (records: readonly ResourceRecord[]) => readonly ResourceRecord[]

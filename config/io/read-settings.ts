@@ -10,9 +10,9 @@ import { presets } from '../presets.ts'
 
 export interface SettingsSources {
   readonly preset?: string
-  /** This is the path of a JSON file. */
+  /** Path of a JSON file. */
   readonly config?: string
-  /** Each entry has the form `name=value`. */
+  /** Settings as `name=value`. */
   readonly set: readonly string[]
 }
 

@@ -9,17 +9,17 @@ export interface WalletRequest {
   readonly params: readonly unknown[]
 }
 
-/** The page sends this back after its wallet has answered. */
+/** The page's reply once its wallet has answered. */
 export interface WalletAnswer {
   readonly id: string
   readonly result?: unknown
   readonly error?: { readonly code: number; readonly message: string }
 }
 
-/** The page answers this method itself, with true or false. Its parameter is a `Question`. */
+/** Method that the page answers itself, with true or false. Takes a `Question`. */
 export const consentMethod = 'inxt_consent'
 
-/** The page signs the parameter, a digest, with the member's key. */
+/** Method by which the page signs a digest with the member's key. */
 export const signMethod = 'inxt_signDigest'
 
 /** An object travels in base64, within one request or event. */

@@ -10,9 +10,9 @@ export interface EdgeOverview {
   readonly address: string
   readonly httpPort: number
   readonly httpsPort: number
-  /** It is undefined if the edge does not answer. */
+  /** Undefined if the edge does not answer. */
   readonly report: EdgeFigures | undefined
-  /** A page of a site cannot query every edge: then `seen` is all that is known. */
+  /** True if a page hosted as a site cannot query this edge, so only `seen` is known. */
   readonly isUnread?: boolean
   /** Number of other edges that think that this one is alive, and of those that answer. */
   readonly seen: { readonly alive: number; readonly by: number }
@@ -25,21 +25,21 @@ export interface EdgeFigures {
   readonly content: Pick<EdgeStatus['content'], 'blocks' | 'bytes' | 'bytesMax'>
   readonly chain: Pick<EdgeStatus['chain'], 'height' | 'healthy' | 'behindMs'>
   readonly checks: readonly CheckResult[]
-  /** These are the numbers of stored versions, of certificates, and of sites that the operator refuses. */
+  /** Number of stored versions. */
   readonly sites: number
   readonly certificates: number
   readonly deniedSites: number
   /** The names of the refused sites. There are fewer than `deniedSites` if the edge did not list them all. */
   readonly deniedLabels: readonly string[]
-  /** These sites keep answering with server errors. Only the edges of a private network watch for that. */
+  /** Sites that keep returning server errors. Monitored only in private networks. */
   readonly brokenSites: readonly string[]
   readonly closedPorts: readonly string[]
   /** Other edges received wrong data from it, so DNS does not name it. */
   readonly isExcluded: boolean
-  /** The edge counts them from its start. */
+  /** Total since the edge started. */
   readonly requests: number
   readonly queries: number
-  /** The round trips to other edges are in ms, and the keys are their addresses. */
+  /** Round-trip times to other edges, by address. */
   readonly rttMs: Readonly<Record<string, number>>
 }
 
@@ -57,7 +57,7 @@ export function isUp({ report, isUnread = false, seen }: EdgeOverview): boolean 
 
 interface EdgeReport {
   readonly edge: Pick<NetworkEdge, 'number' | 'address' | 'httpPort' | 'httpsPort'>
-  /** It is undefined if the edge did not answer. */
+  /** Undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
   readonly deniedLabels?: readonly string[] | undefined
 }

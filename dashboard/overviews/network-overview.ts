@@ -13,7 +13,7 @@ import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import type { AccountSite } from './site-pages.ts'
 
 export interface ListedSite extends AccountSite {
-  /** A browser of this machine can open it. */
+  /** URL that works in a browser on this machine. */
   readonly url: string | null
 }
 
@@ -22,35 +22,35 @@ type Sized<Version> = Version & { readonly bytes: number | null }
 
 export interface SiteOverview {
   readonly name: string
-  /** The newest version is first. */
+  /** Newest first. */
   readonly versions: readonly Sized<DescribedVersion>[]
-  /** These were never live. The newest is first. */
+  /** Versions that were never live, newest first. */
   readonly previews: readonly Sized<SitePreview & { readonly publishedAt: number }>[]
-  /** The edges at these addresses store all of the live version. */
+  /** Addresses of the edges that store the complete live version. */
   readonly holders: readonly string[]
 }
 
 export interface DomainOverview {
   readonly domain: string
-  /** The domain is delegated to the name servers of the account that asks. */
+  /** Whether the domain is delegated to the requesting account's name servers. */
   readonly isServed: boolean
   /** Continues the sentence that begins with the domain. */
   readonly state: string
-  /** The owner enters these at the registrar of the domain. */
+  /** Name servers to enter at the registrar. */
   readonly nameServers: readonly { readonly host: string; readonly addresses: readonly string[] }[]
   /** With these records instead, the domain stays at its DNS provider. */
   readonly records: readonly { readonly name: string; readonly type: string; readonly data: string }[]
-  /** The edges answer for the domain, because such records confirm the claim. */
+  /** Whether the edges answer for the domain because TXT records confirm the claim. */
   readonly isConfirmedByText: boolean
-  /** It says what is wrong with DNSSEC, and continues the same sentence. */
+  /** DNSSEC problem, phrased to continue the same sentence. */
   readonly securityProblem: string | null
 }
 
 /** The wallet file of the machine that serves the dashboard. */
 export interface LocalWallet {
-  /** The address is in lower case. */
+  /** In lower case. */
   readonly address: string
-  /** The keys of devnets and private networks are not encrypted. */
+  /** False for devnets and private networks. */
   readonly isEncrypted: boolean
 }
 
@@ -58,27 +58,27 @@ export interface LocalWallet {
 export interface TeamRights {
   readonly role: TeamRole
   readonly sites: Sites
-  /** The member can revoke the keys with these accounts, whatever its role. */
+  /** Accounts of the keys that the member can revoke regardless of role. */
   readonly keys: readonly string[]
 }
 
 /** The account that has signed in to the dashboard. */
 export interface VisitorOverview {
-  /** The address is in lower case. */
+  /** In lower case. */
   readonly address: string
   readonly ethWei: string
   readonly inxtWei: string
-  /** The account owns or runs the edges at these addresses. */
+  /** Addresses of the edges that the account owns or runs. */
   readonly edges: readonly string[]
-  /** The visitor may check and change the edges at these addresses, which run on the machine of the dashboard. */
+  /** Addresses of the edges on the dashboard's machine that the visitor may check and change. */
   readonly servers: readonly string[]
-  /** The visitor has signed in with the wallet file of that machine. */
+  /** Whether the visitor signed in with that machine's wallet file. */
   readonly isLocal: boolean
-  /** A private network has names for the accounts of its members. */
+  /** Member names of a private network, by account. */
   readonly members: Readonly<Record<string, string>>
-  /** It also has the names of former members and of keys. */
+  /** Like `members`, plus former members and keys. */
   readonly names: Readonly<Record<string, string>>
-  /** It is null unless the account is a member of a private network that is a team. */
+  /** Null unless the account is a member of a private network that is a team. */
   readonly rights: TeamRights | null
 }
 

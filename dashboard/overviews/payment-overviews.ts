@@ -37,7 +37,7 @@ export interface PaymentSources {
   vouchers?(contracts: PaymentContracts): Promise<VoucherContract>
 }
 
-/** It names a row of `spending` by the account `payer`, or one of `days` by the address of its `edge`. */
+/** Selects a row of `spending` by `payer`, or a row of `days` by `edge` address. */
 export interface ReceiptRequest extends Pick<UseOfDay, 'day' | 'site' | 'service'> {
   readonly payer: string | undefined
   readonly edge: string | undefined

@@ -10,13 +10,13 @@ import type { SentBill } from '../../registry-contract/payments/io/read-payments
 
 /** The use that one edge counted for one site, service and unit on a day, with its cost. */
 export interface Receipt {
-  /** The edge is named by its IP address. */
+  /** IP address of the edge. */
   readonly edge: string
   readonly payer: string
   readonly unit: string
   readonly amount: number
   readonly wei: string
-  /** The reports of other edges support the amount. */
+  /** Whether other edges' reports support the amount. */
   readonly isConfirmed: boolean
 }
 
@@ -33,22 +33,22 @@ export interface AccountOverview {
   readonly address: string
   readonly balanceWei: string
   readonly dailyMaxWei: string
-  /** The balance lasts so long even if edges take all they may. It is null if they may take nothing. */
+  /** When the balance runs out if edges bill their maximum. Null if they may bill nothing. */
   readonly fundedUntil: number | null
-  /** A week before `fundedUntil`, it is time to deposit more. */
+  /** When to prompt for a deposit: a week before `fundedUntil`. */
   readonly warnsFrom: number | null
   readonly isLow: boolean
   readonly withdrawal: { readonly wei: string; readonly at: number } | null
-  /** The newest day is first. */
+  /** Newest day first. */
   readonly spending: readonly UseOfDay[]
-  /** This says why `spending` has only the bills on the chain. */
+  /** Why `spending` has only the on-chain bills. */
   readonly withheld?: string
 }
 
 export interface AccountDetails {
   readonly spending: readonly UseOfDay[]
   readonly expectedUntil: number | null
-  /** The account does not pay for these names of its owner. */
+  /** Owner's names that the account does not pay for. */
   readonly unaccepted: readonly string[]
   readonly edges: readonly {
     readonly entry: number
@@ -63,14 +63,14 @@ export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'mo
   readonly peerKey: string
   readonly address: string
   readonly paidWei: string
-  /** These are null where the use is private. */
+  /** Null, like the other usage-based amounts, if usage is private. */
   readonly dueWei: string | null
   readonly lostWei: string | null
   /** Reports of others list the edge in so many periods of the last week. Both are 0 without public reports. */
   readonly seen: { readonly periods: number; readonly of: number }
   /** So many of the other edges have reported correct data from it. Both are 0 without public reports. */
   readonly verified: { readonly by: number; readonly of: number }
-  /** This says why `days` and `monthWei` follow only from the bills on the chain. */
+  /** Why `days` and `monthWei` are based only on the on-chain bills. */
   readonly withheld?: string
   readonly payments: readonly { readonly start: number; readonly end: number; readonly wei: string }[]
 }
@@ -80,14 +80,14 @@ export interface EarningsDetails {
   readonly dueWei: string
   /** No terms of an owner cover this use. */
   readonly lostWei: string
-  /** The oldest use that an account could pay now began at this time. */
+  /** Start of the oldest usage that an account could pay for now. */
   readonly dueSince: number | null
   /** What owners have agreed to pay in the shown days is projected to 30 days, before the burned share. */
   readonly monthWei: string
   readonly days: readonly UseOfDay[]
 }
 
-/** The use of so many seconds is shown. */
+/** Time span of the usage shown. */
 export const shownS = 30 * 86_400
 const dayS = 86_400
 /** A bill on the chain does not name the sites. */
@@ -100,7 +100,7 @@ export interface EdgeCharges {
   readonly charges: readonly Charge[]
 }
 
-/** The newest day is first, and within a day the largest amount. `now` is in seconds. */
+/** Sorts by newest day, then by largest amount. `now` is in seconds. */
 export function useByDay(edges: readonly EdgeCharges[], now: number): UseOfDay[] {
   const parts = edges.flatMap(({ address: edge = '', charges }) =>
     charges
@@ -172,7 +172,7 @@ export function monthOf(
 export interface Earned {
   readonly dues: readonly Pick<Due, 'amount' | 'payable' | 'bills'>[]
   readonly uncovered: bigint
-  /** These are the charges of all periods, paid or not. */
+  /** Charges of all periods, paid or not. */
   readonly charges: readonly Charge[]
 }
 

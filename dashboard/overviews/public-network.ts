@@ -21,7 +21,7 @@ export interface PublicSources {
   readonly addresses: Addresses
   /** Sends a GET request to any edge that answers. */
   readonly askAny: (target: string) => Promise<PageResponse>
-  /** It is undefined if this page cannot reach other edges. */
+  /** Undefined if this page cannot reach other edges. */
   readonly askEdge?: ((edge: RegisteredEdge, target: string) => Promise<PageResponse>) | undefined
   readonly rpc: PaymentSources['rpc']
 }

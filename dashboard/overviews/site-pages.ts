@@ -17,27 +17,27 @@ import { type Action, actions, may, nameOf, type Target } from '../../registry-c
 import { holderOf, Team } from '../../registry-contract/names/team.ts'
 
 export interface AccountSite extends OwnSite {
-  /** The account may do these now. With `dns`, it may change the records of all listed domains. */
+  /** Actions that the account may perform now. `dns` covers the records of all listed domains. */
   readonly actions: readonly Action[]
-  /** These are the names of the people who may publish. Only the sites of a team have them. */
+  /** Names of the people who may publish; only for a team's sites. */
   readonly publishers?: readonly string[]
 }
 
 export interface SitePage<Site = AccountSite> {
   readonly sites: readonly Site[]
-  /** It counts the matches on all pages. It may be too high, because no event tells a delegate of its replacement. */
+  /** Matches across all pages. May be too high, because no event notifies a delegate of its replacement. */
   readonly count: number
-  /** The next page begins at this position. It is null on the last page. */
+  /** Offset of the next page; null on the last page. */
   readonly next: number | null
 }
 
-/** It maps the node of a site to its domains. */
+/** Domains by site node. */
 type Claimed = Map<string, Set<string>>
 
 /** The account itself, or one of its teams. A private network is one team, whose names have many nominal owners. */
 interface Holder {
   readonly team: Team
-  /** It is undefined for the team of a private network. */
+  /** Undefined for the team of a private network. */
   readonly address: string | undefined
   readonly claimed: Claimed
 }

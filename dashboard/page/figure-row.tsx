@@ -20,7 +20,7 @@ export function Figures({ rows }: FiguresProps) {
   )
 }
 
-/** The currency of an amount is smaller than its number. */
+/** Renders an amount with its currency in smaller type. */
 function Value({ text }: { readonly text: string }) {
   const [, amount, currency] = /^(.*) (INXT|ETH)$/.exec(text) ?? []
   if (currency === undefined) return <>{text}</>

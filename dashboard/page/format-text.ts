@@ -63,7 +63,7 @@ export function shortNumberText(value: number): string {
   return value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 3 })
 }
 
-/** A small share is never shown as none, and a large one never as all. */
+/** Formats a share without rounding a small one to none or a large one to all. */
 export function shareText(part: number, whole: number): string {
   if (whole === 0) return '–'
   const percent = Math.round((100 * part) / whole)
@@ -74,7 +74,7 @@ export function shareText(part: number, whole: number): string {
 /** `0x5aae…eaed`. */
 export const accountText = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`
 
-/** These characters are also in the address of a version. */
+/** Returns the end of the CID, which also appears in the version's URL. */
 export const versionText = (cid: string): string => cid.slice(-8)
 
 /** Returns a URL without its scheme and its last slash. */

@@ -1,17 +1,14 @@
 // The state of a request that is repeated while a page is open, and what the page shows of it.
 
 export interface ShownAnswer<Answer> {
-  /** The question is the path and the query of the URL. */
+  /** Path and query of the URL. */
   readonly question: string
   readonly answer: Answer | undefined
-  /** This says why the last attempt failed, or is empty. */
+  /** Why the last attempt failed, or empty. */
   readonly problem: string
 }
 
-/**
- * The last answer to the same question stays: what it shows may contain a form that the visitor fills in, or an action
- * that runs.
- */
+/** Keeps the last answer to the same question, whose view may contain a half-filled form or a running action. */
 export function afterFailure<Answer>(
   before: ShownAnswer<Answer>,
   question: string,

@@ -12,7 +12,7 @@ import type { ActionEvent, WalletAnswer } from '../overviews/action-events.ts'
 
 /** An action reports to the page that started it, and asks the wallet there. */
 export interface Page {
-  /** It aborts when the page has left, or its visitor has signed out. */
+  /** Aborted when the page disconnects or its visitor signs out. */
   readonly signal: AbortSignal
   readonly emit: (event: ActionEvent) => void
   readonly onProgress: (event: ProgressEvent) => void
@@ -33,7 +33,7 @@ const stopped = (): Fault => new Fault('net/limited', 'The page has stopped read
 
 /** One account gets at most three quarters of these. */
 const runningMax = 48
-/** A page that leaves this many events unread has left. */
+/** Number of unread events at which a page counts as disconnected. */
 const unreadMax = 20_000
 
 export class PageRequests {

@@ -19,7 +19,7 @@ import type { DashboardOptions } from './dashboard-options.ts'
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()
 
 export interface UnlockedWallet {
-  /** The address is in lower case. */
+  /** In lower case. */
   readonly address: string
   readonly openWallet: OpenWallet
 }

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { Fault } from '../../base/fault.ts'
 import { bytesResponse, type Field, type IngressResponse } from '../../edge/semantics/message.ts'
 
-/** The keys are the paths of URLs. */
+/** Files by URL path. */
 export type PageFiles = ReadonlyMap<string, Uint8Array>
 
 /** `npm install` builds the page; an installed package contains it. */

@@ -18,7 +18,7 @@ import { type CallView, isSignedBy } from '../../registry-contract/signed/contra
 import type { TeamRights } from '../overviews/network-overview.ts'
 import type { Membership } from './membership.ts'
 
-/** A visitor has this long to confirm the request in the wallet. */
+/** Time that a visitor has to confirm the request in the wallet. */
 const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
 /** Strangers can ask for prompts, and each new one displaces the oldest. One takes about 1 kB. */
@@ -29,32 +29,32 @@ const accountSignInsMax = 20
 const invitationHint = 'Ask an administrator for an invitation.'
 /** Requests that come often, such as those of an upload, share the list of members for this long. */
 export const sharedMs = 1000
-/** A request that runs is checked this often. With `sharedMs`, it ends within 5 s of a removal. */
+/** How often a running request is rechecked. With `sharedMs`, it is aborted within 5 s of a removal. */
 const watchMs = 2000
 
 export interface Visitor {
-  /** The address is in lower case. */
+  /** In lower case. */
   readonly address: string
   /** All times in this file are in ms since the epoch. */
   readonly expiresAt: number
   /** Opens the key that the visitor has unlocked; undefined for a wallet in the browser. */
   readonly openWallet?: OpenWallet | undefined
-  /** The key is the wallet file of this machine. */
+  /** Whether the key is this machine's wallet file. */
   readonly isLocal?: boolean | undefined
-  /** The page has the member's key, and signs without a prompt. */
+  /** Whether the page holds the member's key and signs without a prompt. */
   readonly hasPageKey?: boolean | undefined
-  /** It aborts when the sign-in ends, and ends the logs that the visitor follows. */
+  /** Aborted at the end of the session, which closes the visitor's log streams. */
   readonly signedOut: AbortController
 }
 
 interface Admission extends Pick<Visitor, 'address' | 'expiresAt'> {
   readonly token: string
-  /** The guest's key was a member once, and may have been removed because it leaked. */
+  /** Whether the guest's key is a former member, which may have been removed because it leaked. */
   readonly isRemoved?: boolean
 }
 
 interface Prompt extends Pick<Visitor, 'address' | 'expiresAt'> {
-  /** These are the host and port of the page that asked. */
+  /** Host and port of the requesting page. */
   readonly host: string
   readonly text: string
 }
@@ -78,11 +78,11 @@ export interface SignInAnswer {
   readonly now: number
 }
 
-/** It is undefined for an open network. */
+/** Undefined for an open network. */
 type Members = Membership | undefined
 
 export interface Watch extends Disposable {
-  /** Its reason is a Fault. */
+  /** Aborted with a Fault as its reason. */
   readonly signal: AbortSignal
 }
 
@@ -90,7 +90,7 @@ export class SignIn {
   readonly #readMembers: () => Promise<Members>
   #known: { readonly at: number; readonly members: Members } | undefined
   readonly #prompts = new LRUCache<string, Prompt>(entriesUpTo(promptsMax))
-  /** The key that a visitor has unlocked leaves the memory when the sign-in expires. */
+  /** A visitor's unlocked key is dropped from memory when the session expires. */
   readonly #visitors = new LRUCache<string, Visitor>({
     max: visitorsMax,
     ttl: sessionMs,
@@ -240,7 +240,7 @@ export class SignIn {
     this.#visitors.delete(tokenIn(authorization))
   }
 
-  /** A list that is younger than `ageMaxMs` can admit, but only a new one refuses. */
+  /** Admits from a cached list younger than `ageMaxMs`, but refuses only after a fresh read. */
   async #isMember(address: string, now: number, ageMaxMs: number): Promise<boolean> {
     const isIn = (found: Members): boolean => found?.members.includes(address) ?? true
     return isIn(await this.#members(now, ageMaxMs)) || (ageMaxMs > 0 && isIn(await this.#members(now, 0)))

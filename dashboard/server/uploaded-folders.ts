@@ -22,18 +22,18 @@ const defaults: FolderLimits = { filesMax: 20_000, bytesMax: 4e9 }
 /** Anybody can make further accounts, so the oldest folder is deleted beyond this number. */
 const foldersMax = 8
 const pathMax = 1000
-/** Both of these separate folders or disks on Windows only. */
+/** Backslash and colon are path and drive separators on Windows only. */
 const unsafe = process.platform === 'win32' ? /[\\\0:]/ : /\0/
 
 /** The page of release 0.2.0 sends no id. */
 export interface FolderKey {
   readonly account: string
   readonly id?: unknown
-  /** The account is that of this machine, and shares the secret of its commands. */
+  /** Whether this is the machine's own account, which shares the secret of its commands. */
   readonly isLocal?: boolean | undefined
 }
 
-/** These fields belong into every request that reads the folder. */
+/** Fields to include in every request that reads the folder. */
 export interface SentFolder {
   readonly folder: string
   readonly isTemporary: true
@@ -45,12 +45,12 @@ interface Folder {
   readonly path: string
   files: number
   bytes: number
-  /** The folder is deleted when this is 0. Its account is one user, and each running request another. */
+  /** Reference count: one for the account, and one per running request. The folder is deleted at 0. */
   users: number
 }
 
 export class ReceivedFolders implements AsyncDisposable {
-  /** The keys are the addresses of accounts. */
+  /** Folders by account address. */
   readonly #folders = new Map<string, Folder>()
   readonly #limits: FolderLimits
 

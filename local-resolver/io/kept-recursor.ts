@@ -9,13 +9,13 @@ import { NetworkRecursor, type Surroundings } from '../../resolver/recursive/io/
 import type { TrustAnchor } from '../../resolver/recursive/trust-chain.ts'
 import { domainOf, forwardedDomains, forwardRules, type ResolverSettings } from '../resolver-settings.ts'
 
-/** These values stay for as long as the process runs. */
+/** Values that are fixed for the life of the process. */
 export interface RecursionBase {
   readonly roots: readonly string[]
   readonly serverPort: number
   readonly anchors: readonly TrustAnchor[]
   readonly folder: string
-  /** The file keeps the cache over a restart. */
+  /** File that persists the cache across restarts. */
   readonly cacheFile: string | undefined
 }
 

@@ -18,7 +18,7 @@ export interface GatewaySites {
   readonly handler: Handler
   /** Whether a name below the suffix gets a certificate. */
   readonly serves: (name: string) => boolean
-  /** This folder keeps the certificate authority. */
+  /** Folder of the certificate authority. */
   readonly authorityFolder: string
 }
 

@@ -46,7 +46,7 @@ import { systemNetwork } from './system-network.ts'
 
 /** `folder` also keeps the zones of owners, lists from the web, and the log. */
 export interface LocalResolverOptions extends RecursionBase {
-  /** These settings come from the command line. */
+  /** Settings from the command line. */
   readonly given: GivenSettings
   /** The file need not exist. */
   readonly configurationFile: string
@@ -57,14 +57,14 @@ export interface LocalResolverOptions extends RecursionBase {
    */
   readonly gateway: (GatewayOptions & { readonly settings: Settings }) | undefined
   readonly pageOf: (resolver: LocalResolver) => Handler
-  /** The default is the network of this machine. */
+  /** Defaults to this machine's network. */
   readonly system?: NetworkSource
   readonly log: Log
 }
 
-/** This many encoded answers are cached. Each takes about 500 bytes. */
+/** Cache capacity for encoded answers, at about 500 bytes each. */
 const encodedMax = 32_768
-/** The size must be a power of two. */
+/** Must be a power of two. */
 const repeatedMax = 16_384
 const upstreamsShown = 12
 const checkedEveryMs = 5000
@@ -72,9 +72,9 @@ const noFilter: Filter = { own: [], lists: [] }
 const savedDays = v.object({ version: v.literal(1), days: v.array(dayCounts) })
 
 export class LocalResolver implements AsyncDisposable {
-  /** These settings are in force. */
+  /** Effective settings. */
   settings!: ResolverSettings
-  /** These are the settings of the configuration file, as they are written there. */
+  /** Settings as written in the configuration file. */
   fileSettings: GivenSettings = {}
   hasFile = false
   policy!: NamePolicy

@@ -16,19 +16,17 @@ export interface MeasuredEdge {
 
 export interface EdgeTime {
   readonly edge: MeasuredEdge
-  /** The time is undefined if the edge did not accept the last connection. */
+  /** Undefined if the edge did not accept the last connection. */
   readonly rttMs: number | undefined
 }
 
 /** Kept from one round to the next; the others are drawn anew. */
 const nearestKept = 12
 const sampleMax = 32
-/** A dead edge leaves the answers within this time, as it does at the edges themselves. */
+/** A dead edge is dropped from answers within this time, as it is by the edges themselves. */
 const roundMs = 4_000
 const timeoutMs = 1_500
-/**
- * An answer names this many edges. The nearest ones respond first, so the first answers need not wait for the others.
- */
+/** Edges per answer. The nearest respond first, so the first answers need not wait for the others. */
 const enough = 4
 
 export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Random) {

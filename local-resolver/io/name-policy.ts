@@ -23,7 +23,7 @@ export class NamePolicy implements Disposable {
   readonly lists: BlockLists
   hosts: BlockedNames['hosts'] = new Map()
   records: ReadonlyMap<Name, readonly Rrset[]> = new Map()
-  /** It exists if a client has a hardware address. */
+  /** Set only if a client has a hardware address. */
   readonly neighbours: Neighbours | undefined
   readonly #clientsByHardware = new Map<string | undefined, Client>()
   readonly #settings: ResolverSettings

@@ -19,7 +19,7 @@ export function hardwareAddressIn(text: string): string | undefined {
 
 export class Neighbours {
   #table = new Map<string, string>()
-  /** These addresses are being looked for, or were not found, as happens for every machine behind a router. */
+  /** Addresses being looked up or not found, as happens for every machine behind a router. */
   readonly #strangers = new Map<string, Promise<void> | undefined>()
   #reading: Promise<void> | undefined
 
@@ -32,7 +32,7 @@ export class Neighbours {
     return [...this.#table].flatMap(([address, other]) => (other === hardware ? address : []))
   }
 
-  /** A device that was too slow for `discover` is found here. Fault tool/missing. */
+  /** Rereads the table, which catches devices too slow for `discover`. Fault tool/missing. */
   async refresh(): Promise<void> {
     this.#table = await readTable()
     const isFull = this.#strangers.size >= strangersMax

@@ -33,14 +33,14 @@ import { openSavedNames } from './saved-names.ts'
 import type { SiteGatewayOptions } from './site-gateway.ts'
 import { WithheldNames } from './withheld-names.ts'
 
-/** The resolver must know this much of a network to answer for its names. */
+/** What the resolver needs to answer for a network's names. */
 export interface ResolverNetwork {
   readonly addresses: Addresses
   readonly endpoints: readonly Rpc[]
   readonly headers: HeaderSource
-  /** The URLs of the beacon nodes are separated by commas. */
+  /** Comma-separated beacon node URLs. */
   readonly beacons?: string | undefined
-  /** This is true if `headers` have the latest block, not the last final one. */
+  /** Whether `headers` follow the latest block rather than the last finalised one. */
   readonly hasLatest: boolean
   /** Absent for a private network, whose edges are the endpoints. */
   readonly witnesses?: WitnessReader | undefined
@@ -49,7 +49,7 @@ export interface ResolverNetwork {
   readonly edges: () => readonly MeasuredEdge[]
 }
 
-/** The gateway serves sites at these addresses, within these limits. */
+/** Addresses and limits of the site gateway. */
 export type GatewayOptions = GatewayAddresses & Pick<SiteGatewayOptions, 'share' | 'folder' | 'bytesMax'>
 
 export interface NetworkNames extends RegistryAnswers {
@@ -60,7 +60,7 @@ export interface NetworkNames extends RegistryAnswers {
 const namesShown = 20
 const edgesShown = 12
 const recordsMs = 2000
-/** This many edges are asked for the services of a site, one after the other. */
+/** Number of edges tried in sequence for a site's services. */
 const edgesAsked = 3
 const zonesBytesMax = 64 * 1024 * 1024
 
@@ -97,7 +97,7 @@ async function readRegistrations(edges: readonly EdgeTime[], site: string): Prom
 export async function openNetworkNames(
   network: ResolverNetwork,
   gatewayOptions: (GatewayOptions & { readonly httpsPort: () => number }) | undefined,
-  /** The zones of owners and the proved names are stored here. */
+  /** Storage for owners' zones and proven names. */
   folder: string,
   { meter, log, stack }: { readonly meter: Meter; readonly log: Log; readonly stack: AsyncDisposableStack },
 ): Promise<NetworkNames> {

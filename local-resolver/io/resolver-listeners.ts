@@ -43,7 +43,7 @@ export class ResolverListeners implements AsyncDisposable {
     this.#page = page
   }
 
-  /** An address has the form `127.0.0.1:5300`, `tls://…` or `https://…`. */
+  /** Addresses in the form `127.0.0.1:5300`, `tls://…` or `https://…`. */
   get addresses(): string[] {
     return [...this.#opened.values()].filter(({ kind }) => kind !== 'page').map(({ text }) => text)
   }

@@ -22,7 +22,7 @@ const schema = `
 const bytesMax = 256 * 1024 * 1024
 /** A query takes about 100 bytes. A household makes some 50,000 a day. */
 const rowsMax = 1_000_000
-/** A flood of queries beyond this number in a second is counted, but not logged. */
+/** Maximum queries logged per second. Any excess is only counted. */
 const batchMax = 2000
 const namesPerDayMax = 10_000
 const rowsPerSlice = 5000
@@ -32,7 +32,7 @@ const dayMs = 86_400_000
 const prunedEveryMs = 60_000
 
 export interface QuerySearch {
-  /** The text is a part of a name or of a client's address. */
+  /** Substring of a name or a client address. */
   readonly search: string
   /** Queries of these addresses match too. */
   readonly clients: readonly string[]

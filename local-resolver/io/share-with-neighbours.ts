@@ -17,7 +17,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { type Discovery, discoverServices } from '../../resolver/io/multicast-dns.ts'
 
 export interface NeighboursOptions {
-  /** This is the IPv4 address of this machine in the local network. */
+  /** IPv4 address of this machine on the local network. */
   readonly share: ListenAddress
   readonly multicastPort?: number
   readonly meter: Meter

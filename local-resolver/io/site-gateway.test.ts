@@ -39,7 +39,7 @@ const store = await openDiskStore({ folder: join(folder, 'edge'), bytesMax: 1 <<
 const { cid } = await importFolder({ scan: await scanFolder(welcome), sink: store.put })
 const root = formatCid(cid)
 
-/** These functions answer as those of an edge, without a sandbox. */
+/** Stand-in for an edge's functions, without a sandbox. */
 const functions: SiteFunctions = {
   connect() {},
   find: () => ({ answersRest: false, match: () => ({ route: '' }) }),

@@ -33,7 +33,7 @@ import { openRemoteFunctions } from './remote-functions.ts'
 import { type Neighbours, openNeighbours } from './share-with-neighbours.ts'
 
 export interface ContentOptions {
-  /** The folder keeps blocks, and the certificate authority of a gateway. */
+  /** Folder for blocks and a gateway's certificate authority. */
   readonly folder: string
   readonly bytesMax: number
   /** Returns the live edges, the nearest first. */

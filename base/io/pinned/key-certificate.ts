@@ -36,7 +36,7 @@ export function keyCertificate(key: KeyObject): Certificate {
   return { chain: `${new X509Certificate(whole)}`, key: `${key.export({ type: 'pkcs8', format: 'pem' })}` }
 }
 
-/** The options of both sides. No authority is asked: `remoteKeyOf` tells who the other side is. */
+/** Returns TLS options for both sides. No CA is involved: `remoteKeyOf` identifies the peer. */
 export function pinnedOptions(key: KeyObject) {
   if (!contexts.has(key))
     contexts.set(

@@ -49,14 +49,14 @@ interface CallOptions {
   readonly transfer?: readonly Transferable[]
 }
 
-/** The id 0 asks for no answer. */
+/** Id 0 means that no answer is expected. */
 type Asked = readonly [kind: 'ask', id: number, topic: string, question: unknown]
 type Message =
   | Asked
   | readonly [kind: 'answer', id: number, answer: unknown]
   | readonly [kind: 'fail' | 'abort', id: number, error: SentError]
 
-/** A full batch leaves at once, so that both threads work at the same time. */
+/** A full batch is sent immediately, so that both threads work in parallel. */
 const batchMax = 32
 
 export class Link {

@@ -74,7 +74,7 @@ export class SharedTable {
     return high * 2 ** 32 + (seededHash(name, seeds[1] ^ parent) >>> 0) || keySpace
   }
 
-  /** An exception undoes the changes. A nested call is part of the outer transaction. */
+  /** Runs `action`, and rolls back if it throws. A nested call joins the outer transaction. */
   transact<Result>(action: () => Result): Result {
     if (!this.begin()) return action()
     try {
@@ -162,7 +162,7 @@ export class SharedTable {
     return row
   }
 
-  /** The row keeps its values, but no key finds it any more. */
+  /** Hides the row from key lookups, but keeps its values. */
   hide(row: number): void {
     const key = this.get(row + keyColumn)
     if (key === 0) return

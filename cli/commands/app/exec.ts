@@ -15,7 +15,7 @@ interface ExecOptions extends AccountOptions {
   tty: boolean
 }
 
-/** The exit code is that of the command. */
+/** Exits with the command's exit code. */
 export async function appExec(name: string, command: readonly string[], options: ExecOptions): Promise<void> {
   const { service, machine, tty: hasTerminal } = options
   const { stdin, stdout, stderr } = process

@@ -13,7 +13,7 @@ import type { Terminal } from '../../terminal.ts'
 export interface WatchedDomain {
   readonly chain: OpenChain
   readonly claim: ClaimEntry
-  /** The owner enters these name servers at the registrar. There are none if a TXT record confirms the claim. */
+  /** Name servers to enter at the registrar. Empty if a TXT record confirms the claim. */
   readonly servers: readonly NameServer[]
   readonly edges: readonly RegisteredEdge[]
   readonly roots: readonly string[]

@@ -46,11 +46,11 @@ import { registerGas } from './register.ts'
 export interface CheckedEdge {
   readonly settings: Settings
   readonly folder: string
-  /** It is the Fault if the chain could not be opened. */
+  /** Open chain, or the Fault from opening it. */
   readonly chain: OpenChain | Fault
-  /** This is the address of the operator's wallet, if there is one. */
+  /** Address of the operator's wallet, if any. */
   readonly operator: string | undefined
-  /** The edge has no key before its first start. */
+  /** Undefined before the edge's first start. */
   readonly peerKey: string | undefined
   /** Any of these edges can check ports. */
   readonly others: readonly EdgeEndpoint[]

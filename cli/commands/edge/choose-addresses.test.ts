@@ -7,11 +7,11 @@ const [one, two, inside, otherInside] = ['203.0.113.1', '203.0.113.2', '10.0.0.1
 const [six, otherSix] = ['2001:db8::1', '2001:db8::2']
 
 interface Run {
-  /** These are the addresses of the machine. */
+  /** Addresses of the machine. */
   readonly has: string[]
   readonly seen?: string
   readonly given?: Partial<EdgeAddresses>
-  /** The operator wrote these into the file before the run. */
+  /** Operator's edits to the file before the run. */
   readonly edits?: Partial<EdgeAddresses>
 }
 

@@ -18,11 +18,11 @@ export const lastChoice = v.record(v.string(), v.object({ value: v.string(), isF
 export type LastChoice = Infer<typeof lastChoice>
 
 export interface AddressSources {
-  /** These come from the options of the command. */
+  /** From the command line. */
   readonly given: Partial<EdgeAddresses>
-  /** These are in the settings file. */
+  /** From the settings file. */
   readonly written: Partial<EdgeAddresses>
-  /** It is undefined before the first set-up, and empty after one of release 0.3.0. */
+  /** Undefined before the first set-up; empty after a set-up by release 0.3.0. */
   readonly last: LastChoice | undefined
 }
 

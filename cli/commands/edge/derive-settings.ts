@@ -44,7 +44,7 @@ export interface SettingOptions {
 /** What the network tells an edge. */
 export interface Surroundings {
   readonly suffix: string
-  /** The list is empty for the first edge, and without an invitation. */
+  /** Empty for the first edge, or without an invitation. */
   readonly edges: readonly ChainPeer[]
   readonly authority?: string | undefined
   readonly contact?: string | undefined
@@ -53,18 +53,18 @@ export interface Surroundings {
 
 export interface ServerState {
   readonly data: string
-  /** It names the settings file in errors. */
+  /** Path of the settings file, for error messages. */
   readonly config: string
-  /** This is the content of the settings file. */
+  /** Content of the settings file. */
   readonly text: string
-  /** It is undefined until the server has joined. */
+  /** Undefined until the server has joined. */
   readonly member: { readonly peerKey: string; readonly last: LastChoice } | undefined
 }
 
 export interface DerivedSettings {
   readonly text: string
   readonly settings: Settings
-  /** These addresses differ from those that a member had before. */
+  /** Addresses that differ from the member's previous ones. */
   readonly changes: Readonly<Record<string, string>>
   readonly last: LastChoice
   readonly warnings: readonly string[]
@@ -182,7 +182,7 @@ function usualSettings(data: string, given: Partial<Settings>, network: Surround
   }
 }
 
-/** The copy of a disk, or a backup that is tried out, must not take the place of the edge that still runs. */
+/** Prevents a cloned disk or a test restore from replacing an edge that is still running. */
 async function requireGone(old: ChainPeer, settings: Settings): Promise<void> {
   const limits = { timeoutMs: twinMs, signal: AbortSignal.timeout(twinMs) }
   if ((await askEdge(old, 'eth_chainId', [], limits).catch(withoutFault)) === undefined) return

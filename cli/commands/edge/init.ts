@@ -127,7 +127,7 @@ async function changesFor(
   return Object.fromEntries(values.filter(([, value]) => value !== undefined))
 }
 
-/** A passphrase that the operator has provided is used. */
+/** Uses the operator's passphrase, if one was provided. */
 async function createWallet(settings: Settings): Promise<void> {
   const file = settings['chain.passphraseFile']
   if (file !== '' && !existsSync(file))
@@ -147,7 +147,7 @@ function authorityFor(httpsPort: number, isPublic: boolean): string {
   return isPublic ? usualAuthority : 'local'
 }
 
-/** The first address of the machine that is not a loopback address is suggested. */
+/** Suggests the machine's first non-loopback address. */
 async function askAddress(): Promise<string> {
   const suggested = ownAddresses().find(address => isIPv4(address) && !address.startsWith('127.'))
   if (!process.stdin.isTTY) {

@@ -21,7 +21,7 @@ import { printWarning } from '../../terminal.ts'
  * image, because Valkey cannot load the snapshots of Redis 7.4 or later.
  */
 const engines = ['redis-tools', 'valkey-tools']
-/** The first path is that of a checkout, and the second that of the built program. */
+/** Candidate paths: from a checkout, then from the built program. */
 const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../deploy/apparmor/inxt-edge']
 
 const run = (program: string, ...words: string[]) =>

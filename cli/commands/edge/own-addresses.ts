@@ -9,17 +9,17 @@ import { addressTowards } from '../../../base/io/source-address.ts'
 import { addressText, isPrivateAddress, parseIpv4 } from '../../../base/ip-address.ts'
 
 export interface Machine {
-  /** These are the addresses of all interfaces. */
+  /** Addresses of all interfaces. */
   readonly addresses: readonly string[]
   /** Requests over IPv4 leave from this address. */
   readonly source: string | undefined
-  /** These IPv6 addresses are public, lasting and have a route. The preferred one is first. */
+  /** Public, stable, routable IPv6 addresses, preferred one first. */
   readonly ipv6: readonly string[]
   /** Returns the address that another edge sees, which is the public one even behind address translation. */
   seenAddress(): Promise<string | undefined>
 }
 
-/** The kernel chooses the default route for these addresses of RFC 5737 and RFC 3849. No packet is sent. */
+/** Documentation addresses (RFC 5737, RFC 3849), for which the kernel picks the default route. No packet is sent. */
 const [farIpv4, farIpv6] = ['192.0.2.1', '2001:db8:ffff::1']
 const askedMax = 5
 const answerMs = 5000

@@ -40,7 +40,7 @@ const port = v.pipe(wholeNumber, v.maxValue(65_535))
 /** `authorize` prints this, and `register` reads it. */
 const authorizationFile = v.object({
   owner: accountAddress,
-  /** The server of the edge uses this account. */
+  /** Account used by the edge's server. */
   operatorKey: accountAddress,
   place: v.object({
     peerKey: hex(32),
@@ -76,7 +76,7 @@ interface RegisterOptions extends AccountOptions, SpendingOptions {
   stake?: number
 }
 
-/** A registration usually takes this gas. It cannot be estimated before its permit is signed. */
+/** Typical gas for a registration, which cannot be estimated before its permit is signed. */
 export const registerGas = 260_000
 
 export async function edgeRegister(file: string, options: RegisterOptions): Promise<void> {
@@ -104,7 +104,7 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
 
 interface Step {
   readonly expense: Expense
-  /** The step has this title when it has finished. */
+  /** Title once the step has finished. */
   readonly done: string
   send(): Promise<Receipt>
 }

@@ -63,19 +63,19 @@ interface Restored {
   readonly data: string
   readonly config: string
   readonly createdAt: string
-  /** These settings differ from those in the backup. */
+  /** Settings that differ from those in the backup. */
   readonly changes: Readonly<Record<string, string>>
-  /** The volumes of these applications are back. */
+  /** Applications whose volumes were restored. */
   readonly volumes: readonly string[]
-  /** The private network had other edges at these addresses. */
+  /** Addresses of the other edges that the private network had. */
   readonly otherEdges: readonly string[]
   /** Names what the backup did not contain. */
   readonly without: readonly string[]
-  /** These files change the unit of systemd, as on the old server. */
+  /** systemd drop-ins carried over from the old server. */
   readonly dropIns: readonly string[]
-  /** The server should have had these entries of `without`. */
+  /** Entries of `without` that the server should have had. */
   readonly lost: readonly string[]
-  /** The old server had a schedule of backups. If that is off, this command installs it again. */
+  /** Command that reinstalls the old server's backup schedule, if that is off. */
   readonly scheduleCommand: string | undefined
 }
 

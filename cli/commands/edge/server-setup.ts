@@ -61,7 +61,7 @@ export interface PreparedServer extends DerivedSettings {
 export class ServerSetup {
   readonly data: string
   readonly terminal: Terminal
-  /** The folder belongs to this network already. */
+  /** Network that the folder already belongs to. */
   readonly joined: Addresses | undefined
   readonly #options: SetupOptions
   readonly #paths: ServicePaths
@@ -107,7 +107,7 @@ export class ServerSetup {
     return keyFileIn(this.data)
   }
 
-  /** The settings name these edges. */
+  /** Edges listed in the settings. */
   get knownEdges(): ChainPeer[] {
     return knownEdges(this.#before.settings)
   }

@@ -12,7 +12,7 @@ import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'
-/** The first path is that of a checkout, and the second that of the built program. */
+/** Candidate paths: from a checkout, then from the built program. */
 const shippedFolders = ['../../../deploy/systemd/', '../../../../deploy/systemd/']
 /** The link that an upgrade switches. */
 export const releaseLink = '/opt/inxt/current'

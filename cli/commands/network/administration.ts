@@ -16,7 +16,7 @@ export type AdministrationOptions = OwnEdgeOptions & AccountOptions
 export interface Administration {
   readonly chain: OpenChain
   readonly wallet: Wallet
-  /** These are the settings of the edge, if it signs. */
+  /** Settings of the edge, if it is the signer. */
   readonly settings: Settings | undefined
 }
 

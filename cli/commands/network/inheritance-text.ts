@@ -10,7 +10,7 @@ import { timeText } from '../publication-options.ts'
 export interface Parties {
   readonly leaver: string
   readonly heir: string | undefined
-  /** The heir gets these names. */
+  /** Names that pass to the heir. */
   readonly names: readonly string[]
 }
 

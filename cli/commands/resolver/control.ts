@@ -14,13 +14,13 @@ import { createTerminal, printJson } from '../../terminal.ts'
 import { listText } from './list-text.ts'
 
 export interface ControlOptions {
-  /** The page of the resolver listens at this address and port. */
+  /** Address and port of the resolver's page. */
   readonly page: string
   readonly json: boolean
 }
 
 interface ClientOptions extends ControlOptions {
-  /** This is the name or the address of a client. */
+  /** Client name or address. */
   readonly client?: string
 }
 

@@ -18,11 +18,11 @@ import { parse } from '../../../base/schema.ts'
 
 export interface Desktop {
   readonly platform: 'darwin' | 'win32'
-  /** The folder of the system is `/` except in tests. */
+  /** File system root: `/` except in tests. */
   readonly root: string
-  /** The service keeps its configuration and its cache here. */
+  /** Folder for the service's configuration and cache. */
   readonly folder: string
-  /** These words start `inxt`. */
+  /** Command line that starts `inxt`. */
   readonly program: readonly string[]
   /** Returns the output. Throws Fault `tool/missing`. */
   run(program: string, ...words: string[]): Promise<string>
@@ -60,7 +60,7 @@ const savedState = v.object({
   version: v.literal(1),
   address: v.string(),
   hasService: v.boolean(),
-  /** Each network service of macOS had these servers. None means those from DHCP. */
+  /** Previous DNS servers of each macOS network service. An empty list means DHCP. */
   services: v.array(v.object({ name: v.string(), servers: v.array(v.string()) })),
 })
 

@@ -15,7 +15,7 @@ import { desktopSystem, installOnDesktop, uninstallOnDesktop } from './desktop-d
 import { installDns, type SystemChange, uninstallDns } from './system-dns.ts'
 
 export interface InstallOptions {
-  /** The resolver answers at this address. */
+  /** Address of the resolver. */
   readonly server?: string
   /** Folder of the system whose files are changed. */
   readonly root: string
@@ -24,7 +24,7 @@ export interface InstallOptions {
 
 const usualServer = '127.0.0.1:5300'
 
-/** A service needs this long at most for its first start. */
+/** Timeout for the service's first start. */
 const serviceStartMs = 30_000
 
 export async function resolverInstall({ server, root, service }: InstallOptions): Promise<void> {

@@ -17,10 +17,10 @@ const rateWaitMsMax = 1200
 
 /** Headers by the signatures of validators, in place of a majority of the endpoints. */
 export interface BeaconOptions {
-  /** The URLs of the beacon nodes are separated by commas. */
+  /** Comma-separated beacon node URLs. */
   readonly beacon: string
   readonly checkpoint: string
-  /** It has the format of `chain.forks`. */
+  /** Same format as `chain.forks`. */
   readonly forks: string
   /** Keeps the newest block that was verified. */
   readonly folder: string

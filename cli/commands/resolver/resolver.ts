@@ -39,7 +39,7 @@ export interface ResolverOptions extends NetworkOptions {
   readonly trustAnchor?: string
   readonly serverPort: number
   readonly cacheFile?: string
-  /** It is true without an address. */
+  /** Gateway address; true if the flag has no value. */
   readonly gateway?: string | true
   readonly set: readonly string[]
   readonly gatewayHttps?: string

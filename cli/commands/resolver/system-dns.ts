@@ -35,7 +35,7 @@ export type Manager = 'systemd-resolved' | 'NetworkManager' | 'resolv.conf'
 export interface SystemChange {
   readonly manager: Manager
   readonly files: readonly string[]
-  /** These programs make the system read its configuration again. */
+  /** Commands that make the system reload its configuration. */
   readonly commands: readonly (readonly string[])[]
 }
 

@@ -53,7 +53,7 @@ export async function zonePublish(file: string, name: string, options: PublishOp
 }
 
 interface KeepOptions extends PublishOptions {
-  /** The interval is in minutes. Without it, the command checks once. */
+  /** Interval in minutes. If omitted, the command checks once. */
   readonly every?: number
 }
 

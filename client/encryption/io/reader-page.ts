@@ -2,7 +2,7 @@
 // worker that decrypts the site.
 
 interface Settings {
-  /** The salt is in base64. A site without a passphrase has none. */
+  /** In base64; absent for a site without a passphrase. */
   readonly salt?: string
   readonly iterations: number
 }
@@ -11,7 +11,7 @@ const settings = JSON.parse(document.querySelector('#settings')!.textContent) as
 const form = document.querySelector('form')!
 const field = document.querySelector('input')!
 const message = document.querySelector('#message')!
-/** A browser that opens the page without its worker would load it again and again. */
+/** Guards against a reload loop in a browser that opens the page without its worker. */
 const reloadedAt = 'inxt-reloaded-at'
 const reloadPauseMs = 5000
 

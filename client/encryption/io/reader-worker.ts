@@ -4,7 +4,7 @@
 // browsers stop workers at any time. Without a key, the network answers with the page that requests one.
 
 interface SiteIndex {
-  /** The keys of the object are paths. */
+  /** Files by path. */
   readonly files: Readonly<Record<string, readonly [key: string, sizeBytes: number, mediaType: string]>>
 }
 

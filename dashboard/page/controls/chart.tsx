@@ -9,15 +9,15 @@ import { Table } from './layout.tsx'
 export interface Series {
   readonly label: string
   readonly values: readonly number[]
-  /** This is the name of a colour of the style sheet. */
+  /** Colour name from the style sheet. */
   readonly colour: 'accent' | 'bad' | 'good'
 }
 
 interface ChartProps {
   readonly label: string
-  /** The times are in ms since the epoch. */
+  /** In ms since the epoch. */
   readonly times: readonly number[]
-  /** Each value counts a day in UTC or an hour, and is drawn as a bar. Without it, the values are rates on a line. */
+  /** Period of each bar: a UTC day or an hour. If omitted, the values are rates drawn as a line. */
   readonly step?: 'day' | 'hour'
   /** Later series are drawn over earlier ones. */
   readonly series: readonly Series[]

@@ -1,12 +1,12 @@
 // The command line that does the same as a dialog. The page only shows it.
 
 export interface CommandRequest {
-  /** It has the words after `inxt`, such as `dns add`. */
+  /** Words after `inxt`, such as `dns add`. */
   readonly command: string
   readonly arguments?: readonly string[]
   /** A list repeats its option. */
   readonly options?: Readonly<Record<string, string | boolean | readonly string[] | undefined>> | undefined
-  /** The command is about the edge at this address, which runs on the machine of the dashboard. */
+  /** Address of the edge that the command applies to, on the dashboard's machine. */
   readonly server?: string
 }
 

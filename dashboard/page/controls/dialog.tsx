@@ -27,7 +27,7 @@ interface PlainDialogProps extends Omit<DialogProps, 'children'> {
   readonly children: ComponentChildren
 }
 
-/** This dialog runs no command, so it has only the button that closes it. */
+/** Renders a dialog that runs no command and has only a close button. */
 export function PlainDialog({ children, closeLabel = 'Close', ...props }: PlainDialogProps) {
   return (
     <Dialog {...props}>

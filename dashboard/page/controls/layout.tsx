@@ -7,10 +7,10 @@ import { Empty } from './states.tsx'
 
 interface HeadingProps {
   readonly title: string
-  /** It names the page above this one. */
+  /** Link to the parent page. */
   readonly above?: readonly [title: string, href: string]
   readonly note?: ComponentChildren
-  /** The tab of the browser shows it before the title. */
+  /** Prefix for the title in the browser tab. */
   readonly part?: string
   readonly children?: ComponentChildren
 }
@@ -57,10 +57,10 @@ export function Card({ title, note, tools, children, class: kind }: CardProps) {
 }
 
 interface TableProps {
-  /** A head may name its class after a colon. The column of buttons has the head `Actions`. */
+  /** Column headers, each with an optional class after a colon. The button column is headed `Actions`. */
   readonly heads: readonly string[]
   readonly class?: string
-  /** It takes the place of a table without rows. A text becomes the title of an `Empty`. */
+  /** Placeholder for a table without rows. A string becomes the title of an `Empty`. */
   readonly empty?: string | VNode
   readonly children: readonly ComponentChildren[]
 }
@@ -133,7 +133,7 @@ export function Choice<Value>({ label, choices, value, choose }: ChoiceProps<Val
 }
 
 interface PagerProps<Start> {
-  /** These are the starts of the pages after the first one, up to the present page. */
+  /** Start of each page from the second to the current one. */
   readonly starts: readonly Start[]
   readonly next: Start | null | undefined
   readonly turn: (starts: readonly Start[]) => void

@@ -19,20 +19,20 @@ interface ButtonProps<Result> {
   readonly label: string
   readonly class?: string
   readonly title: string
-  /** This is the label of the button that confirms. */
+  /** Label of the confirm button. */
   readonly confirm?: string
   readonly isDangerous?: boolean
-  /** The button is not shown unless the visitor may do this with the site. */
+  /** Permission on the site without which the button is hidden. */
   readonly needs?: SiteAction
-  /** The dialog cannot be confirmed yet. */
+  /** True while the dialog cannot be confirmed. */
   readonly isWaiting?: boolean
-  /** The visitor must type this text to confirm. */
+  /** Text that the visitor must type to confirm. */
   readonly typed?: string
-  /** The commands that do the same in a terminal. They are only shown. */
+  /** Equivalent terminal commands, for display only. */
   readonly command: (values: FormValues) => CommandRequest | readonly CommandRequest[]
   /** Warnings keep the dialog open. */
   readonly warningsOf?: (result: Result) => readonly string[]
-  /** A text is shown briefly. Anything else stays in the dialog until the visitor closes it. */
+  /** Success message. A string is shown briefly; anything else stays in the dialog until it is closed. */
   readonly done: string | ((result: Result) => ComponentChildren)
   readonly children: ComponentChildren
 }
@@ -47,9 +47,9 @@ interface OperationButtonProps<Name extends OperationName> extends ButtonProps<R
   readonly operation: Name
   /** Several inputs run in order, until one fails. `shown` is the digest of the review. */
   readonly input: (values: FormValues, shown: string) => InputOf<Name> | InputOf<Name>[]
-  /** The visitor sees this difference before anything is saved. */
+  /** Returns the diff to show before anything is saved. */
   readonly review?: (values: FormValues, perform: Perform) => Review | Promise<Review | undefined>
-  /** The operation may have failed because the dialog is out of date, so this reads its content again. */
+  /** Called on failure to reload the dialog, whose stale content may be the cause. */
   readonly onFailure?: () => void
 }
 

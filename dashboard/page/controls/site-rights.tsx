@@ -6,7 +6,7 @@ import type { AccountSite } from '../../overviews/site-pages.ts'
 
 export type SiteAction = AccountSite['actions'][number]
 
-/** It is undefined outside the page of a site. */
+/** Undefined outside a site's page. */
 export const SiteRights = createContext<readonly SiteAction[] | undefined>(undefined)
 
 export function useMay(action: SiteAction | undefined): boolean {

@@ -6,7 +6,7 @@ import { type EdgeOverview, isUp } from '../../overviews/edge-summaries.ts'
 
 export type Reputation = WhyResponse['candidates'][number]['reputation']
 
-/** The score of an edge that nobody knows. Edges with a lower score get fewer requests. */
+/** Score of an unknown edge. Edges with a lower score get fewer requests. */
 const neutralScore = 0.6
 
 export function checksOf(

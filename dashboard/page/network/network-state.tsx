@@ -7,7 +7,7 @@ import { useAnswer } from '../use-polling.tsx'
 import { type Rates, ratesBetween, type Sample } from './request-rates.ts'
 
 export interface NetworkState extends NetworkOverview {
-  /** The oldest rates are first. The times are in ms since the epoch. */
+  /** Oldest first; `at` is in ms since the epoch. */
   readonly history: readonly { readonly at: number; readonly rates: Rates }[]
 }
 

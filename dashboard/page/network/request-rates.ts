@@ -2,11 +2,11 @@
 
 import type { NetworkOverview } from '../../overviews/edge-summaries.ts'
 
-/** The keys are addresses. An edge is absent until it has reported twice since its start. */
+/** Rates by edge address. An edge is absent until it has reported twice since its start. */
 export type Rates = Readonly<Record<string, { readonly requests: number; readonly queries: number }>>
 
 export interface Sample {
-  /** The time is in ms of a steady clock. */
+  /** Monotonic time in ms. */
   readonly at: number
   readonly overview: NetworkOverview
 }

@@ -9,7 +9,7 @@ import { type ActionState, ActionSteps, useAction } from '../wallet/action.tsx'
 
 interface AccountFormsProps {
   readonly account: AccountOverview
-  /** This is the balance of the wallet. */
+  /** Wallet balance. */
   readonly inxtWei: string
   readonly onChange: () => void
 }
@@ -53,7 +53,7 @@ function withdrawalText(withdrawal: AccountOverview['withdrawal']): string {
 }
 
 interface AmountFormProps {
-  /** This names the server's action that the form runs. */
+  /** Name of the server action that the form runs. */
   readonly name: string
   readonly label: string
   readonly button: string

@@ -2,9 +2,9 @@
 
 export interface ChartBar {
   readonly title: string
-  /** The highest bar has height 1. */
+  /** Relative to the highest bar, which is 1. */
   readonly height: number
-  /** This much of the height has another colour. */
+  /** Part of the height drawn in another colour. */
   readonly marked?: number
 }
 

@@ -152,7 +152,7 @@ function Top({ title, rows = [], wasBlocked }: TopProps) {
 }
 
 interface TableProps {
-  /** A head that begins with # is that of numbers. */
+  /** Column headers. A leading # marks a numeric column. */
   readonly heads: readonly string[]
   readonly none: string | false
   readonly children: ComponentChildren

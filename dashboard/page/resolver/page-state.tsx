@@ -10,7 +10,7 @@ export type Status = { readonly [Key in keyof ResolverStatus]-?: Exclude<Resolve
 
 interface PageState {
   readonly status: Status
-  /** The number grows with each change, after which everything is requested again. */
+  /** Counter incremented by each change, which triggers a refetch of everything. */
   readonly round: number
   readonly refresh: () => void
 }

@@ -5,7 +5,7 @@ import { hostText, Problem, useChange } from './page-state.tsx'
 
 interface RuleButtonProps {
   readonly name: string
-  /** The name was blocked when it was asked for. */
+  /** Whether the name was blocked at query time. */
   readonly wasBlocked: boolean
   readonly client?: string
 }

@@ -3,9 +3,9 @@
 import type { FileChange } from '../../../client/publish/compare-versions.ts'
 import { bytesText } from '../format-text.ts'
 
-/** These paths say nothing to people (content/private-files.ts). */
+/** Opaque paths of encrypted files (content/private-files.ts). */
 const encryptedPath = /^_private\/(?:index|[0-9a-f]{2}\/[0-9a-f]{30})$/
-/** A publication generates this file from the functions of a site (edge/sites/function-routes.ts). */
+/** File generated from a site's functions at publication (edge/sites/function-routes.ts). */
 const codeFile = '_functions.json'
 const signs = { added: '+', changed: '~', removed: '-' } as const
 
@@ -15,7 +15,7 @@ function lineOf({ path, change, bytes, bytesBefore }: FileChange): string {
   return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
 }
 
-/** The encrypted files become one line, which is the first. */
+/** Collapses the encrypted files into a single first line. */
 export function changeLines(changes: readonly FileChange[]): string[] {
   const lines = changes.filter(({ path }) => !encryptedPath.test(path)).map(lineOf)
   if (lines.length === changes.length) return lines

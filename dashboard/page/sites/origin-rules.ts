@@ -4,7 +4,7 @@ import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 
 export interface OriginFields {
   readonly host: string
-  /** The URLs are separated by spaces. */
+  /** Space-separated URLs. */
   readonly fallbacks: string
   readonly healthPath: string
   readonly http2: boolean
@@ -21,7 +21,7 @@ function rulesIn(text: string): Rules {
   return parseJsonText(text.replace(/^\ufeff/, '').trim() || '{}') as Rules
 }
 
-/** The file may spell the origin with a last slash, or with capitals. */
+/** The file may spell the origin with a trailing slash or in upper case. */
 function keyOf({ origins = {} }: Rules, origin: string): string {
   return Object.keys(origins).find(key => URL.parse(key)?.origin === origin) ?? origin
 }

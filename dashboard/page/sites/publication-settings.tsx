@@ -7,10 +7,10 @@ export interface SiteSettings {
   readonly isEncrypted: boolean
   readonly makePublic: boolean
   readonly skipTrial: boolean
-  /** The two-letter codes are separated by spaces. */
+  /** Space-separated two-letter codes. */
   readonly countries: string
   readonly preferred: string
-  /** The price is in INXT for 10⁹ bytes. */
+  /** In INXT per 10⁹ bytes. */
   readonly priceMax: string
 }
 

@@ -166,7 +166,7 @@ const owners = {
 
 interface PlanProps {
   readonly plan: PlanOverview
-  /** The action gets these. */
+  /** Input for the action. */
   readonly fields: object
 }
 

@@ -115,7 +115,7 @@ function Row({ name, listed }: { readonly name: string; readonly listed: ListedR
   )
 }
 
-/** An open page must not go on showing protection that has ended. */
+/** Re-renders on expiry, so that an open page never shows expired protection. */
 function Expiry({ at }: { readonly at: number }) {
   const [round, redraw] = useRound()
   const leftMs = at - Date.now()

@@ -3,7 +3,7 @@
 import { request, send } from '../api.ts'
 
 export interface SiteFile {
-  /** The path is relative to the folder, and separated by '/'. */
+  /** Relative to the folder, separated by '/'. */
   readonly path: string
   readonly file: File
 }

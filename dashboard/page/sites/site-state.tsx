@@ -10,9 +10,9 @@ import { type Serving, servingOf } from './serving-state.ts'
 
 export interface SiteProps {
   readonly site: ListedSite
-  /** These are the parts of the route after the name of the part. */
+  /** Route segments after the name of the part. */
   readonly below: readonly string[]
-  /** It grows with each change. */
+  /** Counter incremented by each change. */
   readonly round: number
 }
 

@@ -50,7 +50,7 @@ const parts = {
 } as const
 type PartName = keyof typeof parts
 
-/** A part is shown if the visitor may do this. All others show public data. */
+/** Permission needed to see each part. Unlisted parts show public data. */
 const partNeeds: Partial<Record<PartName, SiteAction>> = {
   traffic: 'statistics',
   logs: 'logs',

@@ -113,7 +113,7 @@ export function VersionSource({ version }: { readonly version: Version }) {
 
 interface RowProps {
   readonly version: Version
-  /** The changes of the version are those to this one. */
+  /** Version to diff against. */
   readonly before: string | undefined
   readonly isLive?: boolean
   readonly children: ComponentChildren

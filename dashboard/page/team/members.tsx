@@ -17,7 +17,7 @@ import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.ts
 
 interface Powers {
   readonly canChange: boolean
-  /** It is undefined unless the key of the sequencer signs. */
+  /** Set only if the sequencer's key signs. */
   readonly server: string | undefined
 }
 

@@ -66,7 +66,7 @@ export function SiteFields({
 interface RoleFieldsProps {
   readonly roles: readonly MemberRole[]
   readonly present?: ListedMember
-  /** A network of release 0.3.0 has no rights to single sites. */
+  /** False for a network of release 0.3.0, which has no per-site rights. */
   readonly hasSites: boolean
 }
 

@@ -4,9 +4,9 @@ export interface BrowserWallet {
   readonly info: {
     readonly uuid: string
     readonly name: string
-    /** The icon is a data URI. */
+    /** Data URI. */
     readonly icon: string
-    /** It stays the same when the page is loaded again, unlike `uuid`. */
+    /** Stable across page loads, unlike `uuid`. */
     readonly rdns: string
   }
   readonly provider: {

@@ -5,7 +5,7 @@ import { accountText } from '../format-text.ts'
 
 export interface OpenQuestion {
   readonly asked: Question
-  /** The operation has given these warnings before it asked. */
+  /** Warnings that the operation issued before asking. */
   readonly warnings: readonly string[]
   readonly answer: (isYes: boolean) => void
 }

@@ -16,7 +16,7 @@ export interface Reading<Result> {
   readonly result: Result | undefined
   readonly error: ActionError | undefined
   readonly warnings: readonly string[]
-  /** The operation waits for the visitor's consent to sign. */
+  /** True while the operation waits for the visitor's consent to sign. */
   readonly isLocked: boolean
   readonly reload: () => void
 }
@@ -32,7 +32,7 @@ const results = new Map<string, unknown>()
 
 interface ReadOptions {
   readonly signs?: boolean
-  /** A result that a form edits must not be kept, because the form would begin with an earlier one. */
+  /** Whether to cache the result. Not for one that a form edits, because the form would start with stale data. */
   readonly isKept?: boolean
 }
 
@@ -85,7 +85,7 @@ export function Locked({ what, unlock }: { readonly what: string; readonly unloc
 
 interface ReadProps<Result> {
   readonly of: Reading<Result>
-  /** It names the result, in lower case. */
+  /** Name of the result, in lower case. */
   readonly what: string
   readonly children: (result: Result) => ComponentChildren
 }

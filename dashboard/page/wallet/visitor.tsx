@@ -24,7 +24,7 @@ export const signedInWith = (): string | null => readSession().source ?? null
 /** Whether the visitor signed in with a wallet that asks about each signature. */
 export const hasBrowserWallet = (): boolean => !['local', 'member', 'file', null].includes(signedInWith())
 
-/** The code leaves the address bar, so that a copied link to a site does not contain it. */
+/** The code is removed from the address bar, so that a copied link to a site does not contain it. */
 const newCode = isTeamAddress ? null : new URLSearchParams(location.search).get('code')
 if (newCode !== null) {
   sessionStorage.setItem(codeItem, newCode)
