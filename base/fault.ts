@@ -10,7 +10,7 @@ import { printableLines } from './text/printable-text.ts'
 /** Every code with its meaning and a hint, in words that fit each occurrence. */
 export const faultCodes = {
   'bytes/malformed': [
-    'The data does not follow its format.',
+    'The data is malformed.',
     'Check the sender: the data was rejected and nothing was changed.',
   ],
   'bytes/too-large': ['The input exceeds its size limit.', 'Send less, or raise the setting named above.'],
@@ -27,7 +27,7 @@ export const faultCodes = {
     'Stop that program, or choose another port with the option named above.',
   ],
   'net/unreachable': [
-    'The other side refused the connection, closed it, or stayed silent.',
+    'The other side refused the connection, closed it, or did not respond.',
     'Check that it is running and that the address is correct.',
   ],
   'net/limited': [
@@ -40,7 +40,7 @@ export const faultCodes = {
   ],
   'edge/not-upgraded': [
     'The new release was not installed.',
-    'Remove the cause, and run the same command again.',
+    'Fix the cause, and run the same command again.',
   ],
   'state/broken': ['A file that an earlier run saved is damaged.', 'Move the file away to start without it.'],
   'state/unwritten': [
@@ -74,13 +74,16 @@ export const faultCodes = {
   ],
   'function/failed': [
     'The function of the site has an error.',
-    'Its owner must correct it. `inxt dev` shows the same error.',
+    'Its owner must fix it. `inxt dev` shows the same error.',
   ],
   'function/limited': [
     'The functions of the site have used up their share of the edge.',
     'Try again in a few seconds. docs/publishing/functions.md lists the limits.',
   ],
-  'function/unavailable': ['This edge runs no functions.', 'Read the reason above, or use another edge.'],
+  'function/unavailable': [
+    'This edge does not run functions.',
+    'Read the reason above, or use another edge.',
+  ],
   'app/failed': [
     'The application cannot run on this machine.',
     'Read the reason above. `inxt app logs NAME` shows what the application printed.',
@@ -95,7 +98,7 @@ export const faultCodes = {
   ],
   'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
   'chain/disputed': [
-    'A removed server may still run, and pass itself off as the network. Nothing was changed.',
+    'A removed server may still be running and impersonating the network. Nothing was changed.',
     'Ask an administrator which server is right, and run `inxt network add` with its edge:// URL. ' +
       'Remove the other one from the parent zone. A build server needs a new key.',
   ],
@@ -109,10 +112,10 @@ export const faultCodes = {
   ],
   'dns/conflict': [
     'Somebody else changed the same records at the same time.',
-    'Look at them with `inxt domain dns list`, and run the command again.',
+    'Review them with `inxt domain dns list`, and run the command again.',
   ],
   'dns/too-few-copies': [
-    'The change is served, but would be lost with one disk.',
+    'The change is served, but would be lost if one disk failed.',
     'Start the missing edges, free their disks, or remove them from the network. They then fetch the change.',
   ],
   'dns/drops-mail': [
@@ -121,7 +124,7 @@ export const faultCodes = {
   ],
   'dns/bogus': [
     'Resolvers that validate DNSSEC would reject the domain, so nothing was changed.',
-    'Use --keys to name the folder with its keys, or remove its DS record at the registrar and wait a day.',
+    'Use --keys to select the folder with its keys, or remove its DS record at the registrar and wait a day.',
   ],
   'name/invalid': [
     'The name is not a valid label.',
@@ -145,7 +148,7 @@ export const faultCodes = {
   ],
   'wallet/replaced': [
     'Another wallet with the same key cancelled or replaced the transaction.',
-    'Look at the last transactions of the account. If this one is still missing, run the same command again.',
+    'Check the recent transactions of the account. If this one is still missing, run the same command again.',
   ],
   'input/invalid': ['The command line contains an error.', 'Add --help to the command to see its options.'],
   'input/declined': ['The action was not confirmed.', 'Answer y, or run the command with --yes.'],
@@ -155,18 +158,18 @@ export const faultCodes = {
   ],
   'payment/refused': [
     'An edge or the payment contract refused the request.',
-    'Read the reason above. `inxt earnings show` and `inxt account show` list the present state.',
+    'Read the reason above. `inxt earnings show` and `inxt account show` list the current state.',
   ],
   'rule/weakens': [
     'The site would be less protected, so nothing was changed.',
     'Keep these rules in _proxy.json, or accept that with --weaken-protection. Those of `inxt rule add` always stay.',
   ],
   'rule/unsupported': [
-    'Visitors would get past the rule at these edges, so it was not added.',
+    'Visitors would bypass the rule at these edges, so it was not added.',
     'Upgrade them first, or accept that with --allow-earlier-edges.',
   ],
   'rule/unconfirmed': [
-    'The change is in force at the edges that confirmed it. The others fetch it when they reach one of those.',
+    'The change is in effect at the edges that confirmed it. The others fetch it when they reach one of those.',
     'Repair or remove the edges named above. Run the command again to confirm the change.',
   ],
   'secret/refused': [
@@ -179,32 +182,32 @@ export const faultCodes = {
   ],
   'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
   'publish/discloses': [
-    'Everybody could read this version, so nothing was sent.',
-    'Keep the site closed with --encrypt and its key, or open it with --make-public.',
+    'Anyone could read this version, so nothing was sent.',
+    'Keep the site private with --encrypt and its key, or open it with --make-public.',
   ],
   'publish/unsupported': [
     'The site would lack these parts of the project, so nothing was sent.',
     'Change the project as described above, or leave these parts out with --skip-unsupported.',
   ],
   'publish/locks-out': [
-    'The present links and passphrases would not open this version, so nothing was sent.',
+    'The existing links and passphrases would not open this version, so nothing was sent.',
     'Use the key or passphrase of the last version, or change it on purpose with --new-key.',
   ],
   'publish/broken': [
     'The start page of the live version works, so the site stays as it is.',
-    'Correct the error that `inxt logs` shows, or make the version live anyway with --skip-trial.',
+    'Fix the error that `inxt logs` shows, or make the version live anyway with --skip-trial.',
   ],
   'publish/timeout': [
     'The network did not confirm in time.',
     'Run the same command again. It continues where it stopped.',
   ],
   'publish/too-few-copies': [
-    'The name was not changed, because the site would be lost with one edge.',
-    'Run the command again when more edges work. --copies 1 accepts a single copy.',
+    'The name was not changed, because the site would be lost if one edge failed.',
+    'Run the command again when more edges are available. --copies 1 accepts a single copy.',
   ],
   'publish/conflict': [
     'Another publication changed the name at the same time.',
-    'Look at `inxt history`. Run the command again if your version is still wanted.',
+    'Check `inxt history`. Run the command again if your version is still wanted.',
   ],
   'build/failed': [
     'The build command of the project failed, so nothing was published.',
@@ -217,21 +220,21 @@ export type FaultCode = keyof typeof faultCodes
 
 /** Overrides for default texts that mention the command line. */
 const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undefined, hint: string]>> = {
-  'input/invalid': ['The request contains an error.', 'Correct what is named above, then try again.'],
-  'input/declined': [undefined, 'Try again, and confirm the question.'],
+  'input/invalid': ['The request contains an error.', 'Fix the error above, then try again.'],
+  'input/declined': [undefined, 'Try again, and confirm the action.'],
   'state/locked': [undefined, 'Stop that process first.'],
   'chain/mismatch': [undefined, 'Use an endpoint of the matching chain.'],
   'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
   'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
   'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
-  'rule/weakens': [undefined, 'Keep these rules, or confirm the question.'],
+  'rule/weakens': [undefined, 'Keep these rules, or confirm their removal.'],
   'rule/unsupported': [undefined, 'Upgrade them first.'],
   'publish/unsupported': [undefined, 'Change the project as described above.'],
   'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
   'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],
-  'publish/broken': [undefined, 'Correct the error that the log of the site shows.'],
-  'publish/too-few-copies': [undefined, 'Try again when more edges work.'],
+  'publish/broken': [undefined, 'Fix the error that the log of the site shows.'],
+  'publish/too-few-copies': [undefined, 'Try again when more edges are available.'],
 }
 
 /** A rolling upgrade is promised from the previous release only (docs/compatibility.md). */

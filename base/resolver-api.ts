@@ -25,7 +25,7 @@ const client = v.strictObject(
     block: v.optional(lists, []),
     rules: v.optional(lines, []),
   },
-  'does not fit: a client has a name and addresses, and may have usesCommonLists, block and rules',
+  'is not valid: a client has a name and addresses, and may have usesCommonLists, block and rules',
 )
 
 /** Settings of the configuration file that the page can change. */
@@ -110,7 +110,7 @@ const resolverStatus = v.object({
   route: v.optional(
     v.object({
       kind: about(v.string(), '`recursion`, `forwarder`, `fallback`, `router`, `unvalidated` or `none`.'),
-      text: about(v.string(), 'One sentence says how names are resolved, and why.'),
+      text: about(v.string(), 'How names are resolved, and why.'),
       offersLogIn: v.boolean(),
       localDomains: v.array(v.object({ domain: v.string(), servers: texts })),
     }),
@@ -119,7 +119,7 @@ const resolverStatus = v.object({
   configuration: v.optional(
     v.object({
       file: v.string(),
-      problem: about(v.nullable(v.string()), 'The reason why the file is not in force.'),
+      problem: about(v.nullable(v.string()), 'The reason why the file is not in effect.'),
       queryLog: v.string(),
       isLogFixed: about(v.boolean(), 'An option sets the level of the log, so the file cannot.'),
     }),
@@ -186,7 +186,7 @@ export const resolverApi = defineRoutes({
   check: {
     method: 'POST',
     path: '/check',
-    summary: 'Tests the services of others that the resolver uses.',
+    summary: 'Tests the external services that the resolver uses.',
     caller: 'anybody',
     bytesMax: 0,
     response: v.object({
@@ -212,7 +212,7 @@ export const resolverApi = defineRoutes({
   pause: {
     method: 'POST',
     path: '/pause',
-    summary: 'Blocks no name for some minutes. 0 ends that.',
+    summary: 'Pauses blocking for some minutes. 0 resumes it.',
     caller: 'anybody',
     bytesMax: 0,
     query: v.object({ minutes: numberParameter(0, 1440) }),
@@ -289,7 +289,7 @@ export const resolverApi = defineRoutes({
   signIn: {
     method: 'POST',
     path: '/sign-in',
-    summary: 'Returns a token for the header field Authorization.',
+    summary: 'Returns a token for the Authorization header.',
     caller: 'anybody',
     bytesMax: 1000,
     body: v.object({ password }),

@@ -18,7 +18,7 @@ export const usageUnits = {
     functions: 'responses that functions of the site made',
     errors: 'responses with status 400 to 599',
     'server-errors': 'responses with status 500 to 599',
-    'requests-<country>': 'requests from a country, by its two letters; for several visitors a day only',
+    'requests-<country>': 'requests from a country, by its two-letter code; for several visitors a day only',
   },
   storage: { 'byte-hours': 'bytes stored, times hours' },
   functions: {

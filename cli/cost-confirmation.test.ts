@@ -67,7 +67,7 @@ test('a guess and the fee for layer 1 are shown, and the balance must cover that
   assert.deepEqual(limits, [(3n * one) / 1000n, 25n * gwei])
   assert.match(
     lines.join('\n'),
-    /fee for layer 1 +0\.002\n +total +100,000 +0\.003\n.*at most 25 gwei a gas/s,
+    /fee for layer 1 +0\.002\n +total +100,000 +0\.003\n.*at most 25 gwei per unit of gas/s,
   )
   await assert.rejects(
     confirmSpending(wallet, { ...onRollup, eth: one / 500n }, quiet, true),

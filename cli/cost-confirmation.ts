@@ -39,7 +39,7 @@ function printCost(terminal: Terminal, { expenses, ethMax, gweiMax, payer, balan
   terminal.line(`\n  At most ${ethMax} ETH for gas. ${payer} has ${balance.eth} ETH${tokens}.`)
   if (gweiMax !== undefined)
     terminal.line(
-      `  Not all of the gas can be estimated yet. If more is needed, it costs at most ${gweiMax} gwei a gas.`,
+      `  Not all of the gas can be estimated yet. If more is needed, it costs at most ${gweiMax} gwei per unit of gas.`,
     )
 }
 

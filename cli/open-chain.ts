@@ -81,7 +81,7 @@ async function findProfile(options: NetworkOptions & Pick<AccountOptions, 'walle
     'config/invalid',
     `${keyVariable} is for .${key.suffix}, the network is .${network.suffix}`,
     {
-      hint: `Name the right network with --network, or unset ${keyVariable}.`,
+      hint: `Select the right network with --network, or unset ${keyVariable}.`,
     },
   )
 }
@@ -108,7 +108,7 @@ async function chooseProfile(
     'config/invalid',
     `${projectFileName} is for .${project.suffix}, the network is .${found.suffix}`,
     {
-      hint: 'Name the right network with --network, or in the file.',
+      hint: 'Select the right network with --network, or in the file.',
     },
   )
 }

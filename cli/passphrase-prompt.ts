@@ -8,7 +8,7 @@ import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
 import { requireLongPassphrase } from '../registry-contract/io/wallet/keystore.ts'
 
-const otherSources = `Name a file with --passphrase-file, or set ${passphraseVariable}.`
+const otherSources = `Specify a file with --passphrase-file, or set ${passphraseVariable}.`
 
 /** The passphrase of an existing wallet. Faults: config/unreadable, wallet/locked without a terminal. */
 export async function readPassphrase(source: PassphraseSource, file: string): Promise<string> {
@@ -28,7 +28,10 @@ export async function choosePassphrase(source: PassphraseSource): Promise<string
 
 /** A secret that is not a passphrase, such as a private key. Fault wallet/locked without a terminal. */
 export async function promptSecret(question: string): Promise<string> {
-  return prompt(question, 'Name a file that contains it with --from, or use `--from -` for standard input.')
+  return prompt(
+    question,
+    'Specify a file that contains it with --from, or use `--from -` for standard input.',
+  )
 }
 
 async function prompt(question: string, instead = otherSources): Promise<string> {

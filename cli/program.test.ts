@@ -102,7 +102,7 @@ test('`inxt help` lists all commands, or describes one', () => {
 test('`inxt proxy` refuses the options of its other form', async () => {
   const rows: [words: string, message: RegExp][] = [
     ['mysite --shield', /--shield needs the address/],
-    ['mysite https://a.example --url https://b.example', /--url takes no address/],
+    ['mysite https://a.example --url https://b.example', /--url does not take an address/],
   ]
   for (const [words, message] of rows)
     await assert.rejects(program.parseAsync(['proxy', ...words.split(' ')], { from: 'user' }), { message })

@@ -24,7 +24,7 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
   const name = typed ?? (await readProject()).name
   if (name === undefined) {
     throw new Fault('input/invalid', 'the name of the site is missing', {
-      hint: `Name it, or write it into ${projectFileName} with \`inxt init\`.`,
+      hint: `Specify it, or write it into ${projectFileName} with \`inxt init\`.`,
     })
   }
   const { label } = await normalizeLabel(name)

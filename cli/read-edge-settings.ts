@@ -23,7 +23,7 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
   const { data } = options
   if (data === undefined) {
     throw new Fault('input/invalid', 'an edge needs --data <folder>', {
-      hint: 'Name a folder for its identity, content and state. `inxt serve` runs a single server without one.',
+      hint: 'Specify a folder for its identity, content and state. `inxt serve` runs a single server without one.',
     })
   }
   const given = await readSettings(options, settings => networkDefaults(settings, data))

@@ -69,7 +69,7 @@ export async function tryFunctions(
     )
   }
   if (running === undefined)
-    return terminal.line('  The functions were not tried here. `inxt dev` installs their runtime.\n')
+    return terminal.line('  The functions were not tested here. `inxt dev` installs their runtime.\n')
   const startMs = performance.now() - startedAt
   const usage = running.usage()
   running.end()
@@ -82,10 +82,10 @@ export async function tryFunctions(
     ['functions', 'here', 'limit at edges'],
     [
       ['start', durationText(startMs), ''],
-      ['CPU time of the start', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
+      ['CPU time at startup', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
       ['code', sizeText(codeBytes), sizeText(codeLimits.bytesMax)],
       [
-        'CPU time of a request',
+        'CPU time per request',
         '',
         `${durationText(blockingFactor * limit('functions.processorMs'))} or more`,
       ],

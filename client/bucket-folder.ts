@@ -39,7 +39,7 @@ export async function readBucketFolder(folder: string): Promise<ObjectFile[]> {
     if (entry.isDirectory() || file === objectListName) continue
     if (!entry.isFile())
       throw new Fault('input/invalid', `${path} is not a regular file`, {
-        hint: 'Remove it, or replace it by a copy. Nothing was stored.',
+        hint: 'Remove it, or replace it with a copy. Nothing was stored.',
       })
     const { size } = await stat(path).catch(cause => Promise.reject(unreadable(path, cause)))
     if (size > putBytesMax) throw tooLarge(path, putBytesMax)

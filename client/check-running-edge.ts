@@ -14,7 +14,7 @@ const droppedHint =
   'Check that edge.address is the public address of this machine, and that overlay.port is open for UDP and TCP.'
 
 const dataHint =
-  'Check its disk and memory, and what lies between it and other edges. It is named again after ten minutes.'
+  'Check its disk and memory, and the network between it and other edges. It returns to DNS after ten minutes.'
 
 /** Returns nothing if one of the edge's problems explains why DNS does not name it. */
 function checkNamed(
@@ -27,18 +27,18 @@ function checkNamed(
     return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
   if (isExcluded)
     return [
-      failed('data', 'other edges received wrong data from this edge, so DNS does not name it', dataHint),
+      failed('data', 'other edges received wrong data from this edge, so DNS does not list it', dataHint),
     ]
   if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin' || kind === 'probes')) return []
   if (serving.includes(address))
     return [
       isLeftOut
-        ? failed(name, 'the other edges do not name this edge in DNS', droppedHint)
-        : ok(name, 'DNS names this edge'),
+        ? failed(name, 'the other edges do not list this edge in DNS', droppedHint)
+        : ok(name, 'DNS lists this edge'),
     ]
   if (chain.isOld) return []
   const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
-  return [failed(name, 'DNS does not name this edge', hint)]
+  return [failed(name, 'DNS does not list this edge', hint)]
 }
 
 /** Judges the status that a running edge reports. `isLeftOut` is what most other edges say about it. */
@@ -62,7 +62,11 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
     ...status.certificates.problems
       .slice(0, certificatesShown)
       .map(({ host, what }) =>
-        warning('certificate', printableText(`${host}: ${what}`), 'The edge orders it again by itself.'),
+        warning(
+          'certificate',
+          printableText(`${host}: ${what}`),
+          'The edge retries the order automatically.',
+        ),
       ),
   ]
 }

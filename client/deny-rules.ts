@@ -62,7 +62,7 @@ export async function addDenyRule(
   if (list.size !== 1) {
     const why =
       list.errors[0]?.replace(/^:\d+: /, '') ?? `${JSON.stringify(rule.slice(0, 80))} is not one rule`
-    throw new Fault('input/invalid', why, { hint: 'Name a site, a domain, a CID, or /ipns/DOMAIN/PATH.' })
+    throw new Fault('input/invalid', why, { hint: 'Specify a site, a domain, a CID, or /ipns/DOMAIN/PATH.' })
   }
   const added = reason === '' ? rule : `${rule} # ${reason.slice(0, 200)}`
   await change(request, lines => [...lines.filter(line => ruleOf(line) !== rule), added])

@@ -58,7 +58,7 @@ export async function admittedEdges(
     address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [],
   )
   if (edges.length === 0)
-    throw new Fault('net/unreachable', `no edge answers that the owner of ${name} admits`)
+    throw new Fault('net/unreachable', `no edge admitted by the owner of ${name} answers`)
   return { edges, isOpen: isAdmitted === undefined }
 }
 

@@ -91,7 +91,7 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
     `no other edge has the secrets or values of ${sites.slice(0, namedMax).join(', ')}`,
     {
       meaning: 'They would be lost with the edge, so it stays in the network.',
-      hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies gives the values up.',
+      hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies discards the values.',
     },
   )
 }
@@ -114,6 +114,6 @@ function onlyCopies(copies: readonly Copy[]): Fault {
   const more = copies.length > namedMax ? ` and ${copies.length - namedMax} more` : ''
   return new Fault('content/missing', `no other edge stores ${names.join(', ')}${more}`, {
     meaning: 'These versions would be lost with the edge, so it stays in the network.',
-    hint: 'Check that this edge and another one run and have space. --discard-copies gives the versions up.',
+    hint: 'Check that this edge and another one are running and have space. --discard-copies discards the versions.',
   })
 }

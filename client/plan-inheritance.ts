@@ -146,7 +146,9 @@ export function requireTransfersKept(
   if (used.length === 0 || isAccepted) return
   const transfers = used.map(({ domain, servers }) => `${domain} with ${servers.join(', ')}`)
   throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
-    meaning: `They use keys that ${leaver} made, which end with the removal. Nothing was changed.`,
-    hint: 'Assign the sites first, and let the heir set up new keys. To remove the member now, add --stop-transfers.',
+    meaning: `They use keys that ${leaver} created, which are revoked by the removal. Nothing was changed.`,
+    hint:
+      'Assign the sites first, and let the new owner set up new keys. To remove the member now, add ' +
+      '--stop-transfers.',
   })
 }

@@ -68,7 +68,7 @@ export async function requireRight(
     const [what, hint] =
       expiresAt === 0
         ? ['is not registered', `Check the spelling, or register it: inxt name register ${label}`]
-        : ['has no owner now', `Its term has ended. Renew it: inxt name renew ${label}`]
+        : ['has no owner now', `Its registration has expired. Renew it: inxt name renew ${label}`]
     throw new Fault('input/invalid', `the name ${label} ${what}`, { hint })
   }
   const scopes = account.toLowerCase() === delegate ? await scopesOf(chain, label, delegate) : []
@@ -88,8 +88,8 @@ export function deniedByTeam(refusal: string, roster?: Roster, account = ''): Fa
     meaning: 'Nothing was changed.',
     hint:
       hintForEnded(roster, account.toLowerCase(), Date.now()) ??
-      'An administrator gives rights to a site with `inxt network role` (on an open network: `inxt team role`), ' +
-        'and `inxt key new` makes keys.',
+      'An administrator gives rights to a site with `inxt network role` (on an open network: ' +
+        '`inxt team role`), and `inxt key new` creates keys.',
   })
 }
 

@@ -48,7 +48,10 @@ export class SiteBucket {
 
   async put(key: string, bytes: Uint8Array, metadata: ObjectMetadata = {}): Promise<void> {
     if (bytes.length > putBytesMax)
-      throw new Fault('bytes/too-large', `an upload has at most ${putBytesMax} bytes, not ${bytes.length}`)
+      throw new Fault(
+        'bytes/too-large',
+        `an upload can have at most ${putBytesMax} bytes, not ${bytes.length}`,
+      )
     const { contentType, ...httpFields } = metadata.httpFields ?? {}
     const head = utf8(JSON.stringify({ ...this.#bucket, key, contentType, ...metadata }))
     const { hasMetadata } = await this.#ask(objectsApi.put, {

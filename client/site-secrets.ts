@@ -115,7 +115,7 @@ async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): P
 function requireKey(key: string): void {
   if (!isEnvName(key))
     throw new Fault('input/invalid', `${JSON.stringify(key)} cannot be the name of a secret`, {
-      hint: 'Use letters, digits and "_", such as API_KEY. KV and ASSETS are taken.',
+      hint: 'Use letters, digits and "_", such as API_KEY. KV and ASSETS are reserved.',
     })
 }
 

@@ -71,7 +71,10 @@ export class SiteValues {
 
   async put(key: string, value: Uint8Array): Promise<void> {
     if (value.length > valueBytesMax)
-      throw new Fault('bytes/too-large', `a value has at most ${valueBytesMax} bytes, not ${value.length}`)
+      throw new Fault(
+        'bytes/too-large',
+        `a value can have at most ${valueBytesMax} bytes, not ${value.length}`,
+      )
     await this.#ask(
       valuesApi.put,
       { key, value: Buffer.from(value).toString('base64') },

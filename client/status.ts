@@ -59,6 +59,7 @@ export function noEdgeAnswers(edges: readonly NetworkEdge[]): Fault {
   return new Fault('net/unreachable', what, {
     hint: edges.some(({ pid }) => pid !== 0)
       ? '`inxt devnet` starts them again.'
-      : 'Check that they run, and that this machine reaches them. `sudo inxt doctor` on a server finds the cause.',
+      : 'Check that they are running, and that this machine can reach them. `sudo inxt doctor` on a server ' +
+        'finds the cause.',
   })
 }

@@ -30,7 +30,7 @@ export const cacheSettings = {
     unit: 'ms',
     min: 50,
     max: 60_000,
-    description: 'Timeout of a connection attempt to an origin.',
+    description: 'Timeout for connecting to an origin.',
     advice: 'The default allows for two lost SYN packets (1 s, then 2 s).',
   },
   'origin.headMs': {
@@ -55,8 +55,8 @@ export const cacheSettings = {
     min: 0,
     max: 60_000,
     description:
-      'Pause after a failed connection to an origin. It doubles with each failure while it is below 1 s.',
-    advice: 'An origin that is back is used again after this pause.',
+      'Backoff after a failed connection to an origin. It doubles with each failure while it is below 1 s.',
+    advice: 'A recovered origin is used again after this delay.',
   },
   'origin.requestsPerSiteMax': {
     default: 256,
@@ -73,8 +73,7 @@ export const cacheSettings = {
     unit: 'count',
     min: 0,
     max: 100_000,
-    description:
-      'Maximum number of requests of one site that wait for their turn at its origins, for up to 30 s.',
+    description: 'Maximum number of queued origin requests per site. Each waits up to 30 s.',
     advice: 'With 0, requests beyond origin.requestsPerSiteMax get 503 at once.',
   },
   'origin.bufferBytesMax': {
@@ -102,14 +101,14 @@ export const cacheSettings = {
     max: 1_000_000,
     description: 'Maximum number of long polls, event streams, WebSockets and long downloads of one site.',
     advice:
-      'Keep it below three quarters of http.activeResponsesMax, so that the pages of the site find room.',
+      'Keep it below three quarters of http.activeResponsesMax, to leave capacity for the pages of the site.',
   },
   'origin.ports': {
     default: '80,443',
     unit: 'list',
     pattern: /^\d{1,5}(-\d{1,5})?(,\d{1,5}(-\d{1,5})?){0,63}$/,
     expected: 'ports and ranges of ports such as 80,443,8000-8999',
-    description: 'Allowed ports of origins.',
+    description: 'Allowed origin ports.',
     advice: 'Publishers choose the origin: do not allow ports of mail servers and databases.',
   },
   'origin.privateNetworks': {
@@ -117,7 +116,7 @@ export const cacheSettings = {
     unit: 'list',
     pattern: /^$|^[0-9a-fA-F.:]+\/\d{1,3}(,[0-9a-fA-F.:]+\/\d{1,3}){0,63}$/,
     expected: 'networks such as 10.1.0.0/16,fd00::/8, or empty',
-    description: 'Private networks in which origins may be. Public addresses are always allowed.',
+    description: 'Private networks in which origins are allowed. Public addresses are always allowed.',
     advice: 'Leave it empty if strangers can publish: otherwise their sites can reach your network.',
   },
   'cache.bytesMax': {
@@ -125,7 +124,7 @@ export const cacheSettings = {
     unit: 'bytes',
     min: mib,
     max: 256 * gib,
-    description: 'Memory for cached responses of origins. One body can use an eighth of it.',
+    description: 'Memory for cached origin responses. One body can use an eighth of it.',
     advice: 'Raise it if origins often receive the same requests again.',
   },
   'cache.diskBytesMax': {

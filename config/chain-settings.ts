@@ -14,16 +14,16 @@ export const chainSettings = {
     ...endpoints,
     default: 'http://127.0.0.1:8545',
     pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$|^edge:\/\/[^\s,]+(,edge:\/\/[^\s,]+)*$/,
-    expected: 'an http or https URL, several joined by commas',
+    expected: 'an http or https URL, or several separated by commas',
     description:
-      'JSON-RPC endpoints of Ethereum. With several, a majority must agree. On a private network, URLs of its edges.',
+      'Ethereum JSON-RPC endpoints. With several, a majority must agree. On a private network, URLs of its edges.',
     advice: 'Use a node of your own, or at least three endpoints of different providers.',
   },
   'chain.publicRpc': {
     ...endpoints,
-    expected: 'http or https URLs, joined by commas, or empty',
-    description: 'Endpoints of Ethereum in the profile that this edge serves to everybody.',
-    advice: 'Name endpoints without a key. If it is empty, users of the profile bring their own.',
+    expected: 'http or https URLs, separated by commas, or empty',
+    description: 'Ethereum endpoints in the profile that this edge serves publicly.',
+    advice: 'Use endpoints without an API key. If it is empty, users of the profile bring their own.',
   },
   'chain.addresses': {
     ...path,
@@ -33,7 +33,7 @@ export const chainSettings = {
   },
   'chain.snapshots': {
     ...endpoints,
-    expected: 'http or https URLs of edges, joined by commas, or empty',
+    expected: 'http or https URLs of edges, separated by commas, or empty',
     description:
       'Edges from which a new edge gets the registry, instead of reading the whole history of the contracts.',
     advice:
@@ -43,7 +43,7 @@ export const chainSettings = {
     ...path,
     expected: 'a path; empty for operator.json in the data folder',
     description: 'Wallet that registers the edge on chain. Without the file the edge is not registered.',
-    advice: 'An edge that is not registered is not named in DNS.',
+    advice: 'An edge that is not registered is not listed in DNS.',
   },
   'chain.owner': {
     default: '',
@@ -121,7 +121,7 @@ export const chainSettings = {
     default: '',
     unit: 'list',
     pattern: /^$|^[a-z]{2,20}=\d{1,10}(,[a-z]{2,20}=\d{1,10})*$/,
-    expected: 'forks with their epochs, such as gloas=353024, joined by commas, or empty',
+    expected: 'forks with their epochs, such as gloas=353024, separated by commas, or empty',
     description: 'Hard forks of the beacon chain whose date was set after the release of this version.',
     advice: 'Leave it empty unless the log names a fork.',
   },

@@ -18,6 +18,6 @@ export const discoverySettings = {
     pattern: /^([1-9]\d{3,4}-[1-9]\d{3,4})?$/,
     expected: 'a range of ports such as 21000-21999, or empty',
     description: 'Ports that this edge opens for TCP services behind NAT, one for each service.',
-    advice: 'Open them in your firewall, or leave the setting empty to carry web servers only.',
+    advice: 'Open them in your firewall, or leave the setting empty to forward web servers only.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -6,31 +6,31 @@ export const dnsSettings = {
   'dns.port': {
     ...port,
     default: 5300,
-    description: 'Port of DNS over UDP and TCP.',
+    description: 'Port for DNS over UDP and TCP.',
     advice: 'Set 53 on a public edge; the process then needs the privilege to bind it.',
   },
   'dns.tlsPort': {
     ...port,
     default: 0,
-    description: 'Port of DNS over TLS (RFC 7858); 0 turns it off.',
+    description: 'Port for DNS over TLS (RFC 7858); 0 turns it off.',
     advice: 'The standard port is 853. Needs dns.certificateFile and dns.keyFile.',
   },
   'dns.httpsPort': {
     ...port,
     default: 0,
-    description: 'Port of DNS over HTTPS (RFC 8484); 0 turns it off.',
+    description: 'Port for DNS over HTTPS (RFC 8484); 0 turns it off.',
     advice: 'The standard port is 443. Needs dns.certificateFile and dns.keyFile.',
   },
   'dns.certificateFile': {
     ...path,
     expected: 'the path of a PEM certificate chain; required with dns.tlsPort or dns.httpsPort',
-    description: 'Certificate chain for DNS over TLS and HTTPS. The file is read again when it changes.',
+    description: 'Certificate chain for DNS over TLS and HTTPS. The file is reloaded when it changes.',
     advice: 'Use a certificate for the host name under which clients configure this server.',
   },
   'dns.keyFile': {
     ...path,
     expected: 'the path of the PEM key of that chain',
-    description: 'Private key of dns.certificateFile. The file is read again when it changes.',
+    description: 'Private key of dns.certificateFile. The file is reloaded when it changes.',
     advice: 'Make it readable only by the edge.',
   },
   'dns.addressTtlS': {

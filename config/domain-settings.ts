@@ -15,7 +15,7 @@ export const domainSettings = {
     default: rootServers,
     unit: 'address',
     pattern: /^[0-9a-f.:]{2,45}(,[0-9a-f.:]{2,45}){0,25}$/,
-    expected: 'up to 26 IP addresses joined by commas',
+    expected: 'up to 26 IP addresses separated by commas',
     description: 'DNS root servers. The edge starts at them to look up the delegation of a domain.',
     advice: 'Change it only for a network with a DNS root of its own.',
   },

@@ -8,7 +8,7 @@ export const ensSettings = {
     // All are on github.com/DefiLlama/chainlist of 2026-08-22. 1RPC has a new host (commit 06758547 there).
     default: 'https://ethereum-rpc.publicnode.com,https://eth.drpc.org,https://public.1rpc.io/eth',
     pattern: /^https?:\/\/[^\s,]+(,https?:\/\/[^\s,]+)*$/,
-    expected: 'an http or https URL, several joined by commas',
+    expected: 'an http or https URL, or several separated by commas',
     description:
       'JSON-RPC endpoints of the chain that has ENS. With several, a majority must agree on its newest block.',
     advice:

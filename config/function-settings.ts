@@ -61,7 +61,8 @@ export const functionSettings = {
     unit: 'list',
     pattern: /^\d{1,5}(-\d{1,5})?(,\d{1,5}(-\d{1,5})?){0,63}$/,
     expected: 'ports and ranges of ports such as 5432,6379-6380',
-    description: 'Ports of public servers to which functions may open TCP connections, beside origin.ports.',
+    description:
+      'Ports of public servers to which functions may open TCP connections, in addition to origin.ports.',
     advice: 'Set it to 0 to allow none. Do not allow the ports of mail servers.',
   },
   'functions.answerMs': {
@@ -77,7 +78,7 @@ export const functionSettings = {
     unit: 'ms',
     min: 1000,
     max: 86_400_000,
-    description: 'Time without a request after which the process of a site ends.',
+    description: 'Idle time after which the process of a site is stopped.',
     advice: 'The next request then starts a new process, which takes about 0.1 s.',
   },
   'functions.storeBytesMax': {
@@ -139,13 +140,13 @@ export const functionSettings = {
     min: 1,
     max: 10_000,
     description: 'Maximum number of stores whose engine runs at this edge at a time.',
-    advice: 'Each takes about 10 MB, plus the values of its site. It ends after a minute without clients.',
+    advice: 'Each takes about 10 MB, plus the values of its site. It stops after a minute without clients.',
   },
   'redis.evictionPolicy': {
     default: 'volatile-lru',
     unit: 'label',
     pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
-    expected: 'a maxmemory-policy of Redis',
+    expected: 'a Redis maxmemory-policy',
     description: 'Which keys of Redis clients a full store evicts. No policy evicts the values of functions.',
     advice: 'Use noeviction if sites keep locks or queues in stores that may become full.',
   },

@@ -15,28 +15,29 @@ export const httpSettings = {
   'http.tlsPort': {
     ...port,
     default: 0,
-    description: 'Port of HTTPS; 0 turns it off.',
+    description: 'HTTPS port; 0 turns it off.',
     advice: 'Set 443 on a public edge, and certificates.authority.',
   },
   'http.http3Front': {
     ...path,
     description: 'Path of Caddy 2.11 or later, which the edge then runs for HTTP/3. Empty turns HTTP/3 off.',
-    advice: 'Open the port of HTTPS for UDP too.',
+    advice: 'Open the HTTPS port for UDP too.',
   },
   'http.trustedProxies': {
     default: '',
     unit: 'list',
     pattern: /^$|^[0-9a-fA-F.:/]{1,50}(,[0-9a-fA-F.:/]{1,50}){0,255}$/,
     expected: 'addresses and networks such as 10.0.0.5,10.1.0.0/16, or empty',
-    description: 'Load balancers that may name the visitor, by X-Forwarded-For or by the PROXY protocol.',
+    description:
+      'Load balancers that may report the client address, by X-Forwarded-For or by the PROXY protocol.',
     advice:
-      'A load balancer that passes TCP on needs http.proxyProtocol too, or visitors can claim any address.',
+      'A TCP passthrough load balancer needs http.proxyProtocol too, or visitors can spoof any address.',
   },
   'http.proxyProtocol': {
     ...onOff,
     default: 'off',
-    description: 'Whether connections from http.trustedProxies begin with a header of the PROXY protocol.',
-    advice: 'Turn it on behind a load balancer that does not end TLS. Versions 1 and 2 are accepted.',
+    description: 'Whether connections from http.trustedProxies begin with a PROXY protocol header.',
+    advice: 'Turn it on behind a load balancer that does not terminate TLS. Versions 1 and 2 are accepted.',
   },
   'http.workers': {
     default: 0,
@@ -78,7 +79,7 @@ export const httpSettings = {
     max: 100_000,
     description:
       'Limit of TLS handshakes per second from one client address. A burst may be five times as large.',
-    advice: 'Handshakes cost much CPU time. The limit keeps one client from occupying a core.',
+    advice: 'Handshakes are CPU-intensive. The limit keeps one client from occupying a core.',
   },
   'http.activeResponsesMax': {
     default: 20_000,
@@ -136,7 +137,7 @@ export const httpSettings = {
     unit: 'ms',
     min: 0,
     max: 1_800_000,
-    description: 'How long a stopping edge waits for running responses before it closes their connections.',
+    description: 'How long a stopping edge waits for in-flight responses before it closes their connections.',
     advice: 'Raise it if the edge serves large downloads.',
   },
 } as const satisfies Record<string, SettingDefinition>

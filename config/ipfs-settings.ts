@@ -20,7 +20,7 @@ export const ipfsSettings = {
   'ipfs.routers': {
     ...urls,
     default: 'https://cid.contact',
-    description: 'Servers of delegated routing (/routing/v1), which know HTTP providers and IPNS records.',
+    description: 'Delegated routing servers (/routing/v1), which know HTTP providers and IPNS records.',
     advice: 'They are asked for providers only if no gateway delivers a block.',
   },
   'ipfs.dnsServers': {
@@ -61,6 +61,6 @@ export const ipfsSettings = {
     expected: 'auto or always',
     description:
       'Which sites get a DNSLink record. With auto: all if ipfs.indexers is set, or else those that follow a source.',
-    advice: 'Choose always if your IPFS nodes have an edge as their router. Set it alike on all edges.',
+    advice: 'Choose always if your IPFS nodes have an edge as their router. Use the same value on all edges.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -13,7 +13,7 @@ export const overlaySettings = {
     default: '',
     unit: 'endpoint',
     pattern: /^((\d{1,3}\.){3}\d{1,3}:\d{1,5}(,(\d{1,3}\.){3}\d{1,3}:\d{1,5})*)?$/,
-    expected: 'address:port, several joined by commas, or empty',
+    expected: 'address:port, or several separated by commas, or empty',
     description:
       'Edges through which this edge joins the network, besides those in the registry on the chain.',
     advice: 'Leave it empty unless no registered edge can be reached.',

@@ -20,8 +20,8 @@ export const paymentSettings = {
     pattern: /^$|^\d{1,9}(\.\d{1,18})?$/,
     expected: 'an amount in INXT such as 0.01, or empty',
     description:
-      'Use that an owner may leave unpaid in a week before the edge refuses their sites. Empty means no limit.',
-    advice: 'DNS names this edge for a refused site only if no other edge serves it.',
+      'Usage that an owner may leave unpaid in a week before the edge refuses their sites. Empty means no limit.',
+    advice: 'DNS lists this edge for a refused site only if no other edge serves it.',
   },
   'payments.inxtPerEth': {
     default: 300,

@@ -52,7 +52,7 @@ export const endpoints = {
 } as const
 export const beaconNodes = {
   ...endpoints,
-  expected: 'http or https URLs of beacon nodes, joined by commas, or empty',
+  expected: 'http or https URLs of beacon nodes, separated by commas, or empty',
 } as const
 export const beaconBlock = {
   default: '',

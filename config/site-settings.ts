@@ -54,9 +54,9 @@ export const siteSettings = {
     default: '',
     unit: 'list',
     pattern: /^[^\s,]+(,[^\s,]+)*$|^$/,
-    expected: 'names, names after *., IPNS keys and CIDs, joined by commas, or empty',
+    expected: 'names, names after *., IPNS keys and CIDs, separated by commas, or empty',
     description: 'The only sites that the gateway for ENS and IPFS serves. If it is empty, it serves all.',
-    advice: 'Set it unless you want to answer for what strangers publish.',
+    advice: 'Set it unless you accept responsibility for what strangers publish.',
   },
   'gateway.cacheBytesMax': {
     default: 4 * gib,
@@ -71,7 +71,7 @@ export const siteSettings = {
     unit: 'ms',
     min: 100,
     max: 3_600_000,
-    description: 'How long the gateway uses the root of an ENS name, an IPNS key or a DNSLink at most.',
+    description: 'How long the gateway caches the root of an ENS name, an IPNS key or a DNSLink at most.',
     advice: 'Raise it if your endpoints limit requests. New versions then appear later.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -64,7 +64,7 @@ export function createPageHandler(resolver: LocalResolver, pageFile: PageFile): 
     const { fields, client, receivedAt: now } = request
     if (isFromOtherPage(fields))
       return problem(403, 'requests from web pages are not allowed: use the IP address')
-    if (!resolver.isAllowed(client)) return problem(403, `${client} is in no network of --allow`)
+    if (!resolver.isAllowed(client)) return problem(403, `${client} is not in any network of --allow`)
     const method = request.method === 'HEAD' ? 'GET' : request.method
     const [path, search = ''] = request.target.split(/\?(.*)/s) as [string, string?]
     const rows = Object.entries<RouteDefinition>(resolverApi).filter(([, route]) => route.path === path)

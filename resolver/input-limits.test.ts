@@ -89,7 +89,7 @@ const inputs: Record<string, readonly [read: () => string, outcome: RegExp]> = {
   'an open parenthesis': [() => zone(`a TXT (${'x\n'.repeat(10_000_000)}`), /^5:7: .* not closed within/],
   'errors without end': [
     () => zone(')\n'.repeat(10_000_000)),
-    /^5:1: a parenthesis closes.*\n104:1: [^\n]*$/s,
+    /^5:1: a closing parenthesis has no opening one.*\n104:1: [^\n]*$/s,
   ],
   'a record that is too large': [
     () => zone(`a TXT ${'x '.repeat(40_000)}`),

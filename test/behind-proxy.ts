@@ -139,7 +139,7 @@ await run(
 await prints(proxy, 'curl -s -m 5 http://demo.mysite.cdn.example.org/', /tunnelled/)
 
 const { stdout: status } = await laptop.run(`inxt status --roots ${world.root}`)
-assert.match(status, /this machine reaches no name server\b.*Changes can be made/s)
+assert.match(status, /this machine cannot reach any name server\b.*Changes can be made/s)
 await run(laptop, `${await guide('Remove')}`.replace('ada@laptop', 'confidential-ben'))
 const direct = await laptop.run(`NO_PROXY=${first.address},${second.address} ${members}`)
 assert.match(direct.stderr, /no edge|answer/i)

@@ -218,7 +218,7 @@ test('every option that a message recommends belongs to a command', () => {
   ]
   // The last one belongs to `ipfs add`.
   const known = [...optionsOf(program), '--help', '--wrap-with-directory']
-  const advice = /\b(?:add|use|with|give|another|leave out) (--[a-z]+(?:[.-]?[a-z0-9])*)/gi
+  const advice = /\b(?:add|use|with|give|another|leave out|omit) (--[a-z]+(?:[.-]?[a-z0-9])*)/gi
   const wrong = sources.flatMap(path =>
     messagesIn(path)
       .flatMap(message => Array.from(message.matchAll(advice), ([, option]) => option))

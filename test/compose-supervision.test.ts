@@ -42,7 +42,7 @@ const rows: readonly Row[] = [
       db: 'exited 1',
       web: 'running 1',
       state: 'running',
-      problem: 'the service db ended with exit code 1',
+      problem: 'the service db exited with code 1',
     },
   },
   {
@@ -67,7 +67,7 @@ const rows: readonly Row[] = [
     file: { db: 'restart: always' },
     scripts: { db: { ends: [0, 1] } },
     steps: [300],
-    expect: { db: 'restarting 14', state: 'running', startFailure: 'the service db ended with exit code 1' },
+    expect: { db: 'restarting 14', state: 'running', startFailure: 'the service db exited with code 1' },
   },
   {
     clause: 'restart',
@@ -234,7 +234,7 @@ const rows: readonly Row[] = [
     file: { web: waits('service_completed_successfully'), db: '' },
     scripts: { db: { ends: [5, 139] } },
     steps: [60],
-    expect: { web: 'waiting 0', startFailure: 'the service db ended with exit code 139 (SIGSEGV)' },
+    expect: { web: 'waiting 0', startFailure: 'the service db exited with code 139 (SIGSEGV)' },
   },
   {
     clause: 'depends_on',

@@ -409,7 +409,7 @@ describe('payments', () => {
     const row = `/receipts?address=${owner.address}&day=${day}&service=${service}`
     const [receipt] = JSON.parse(await client.get(`${row}&site=${site}`))
     assert.deepEqual([receipt.edge, receipt.wei], [edges[1].address, wei])
-    await assert.rejects(client.get(`${row}&site=shop`), /The use of a site is private/)
+    await assert.rejects(client.get(`${row}&site=shop`), /The usage of a site is private/)
     const billed = JSON.parse(await client.get(`/earnings?edge=${edges[1].address}`)) as EarningsOverview
     assert.deepEqual(
       [billed.days, billed.dueWei, billed.monthWei],
@@ -599,7 +599,7 @@ describe('payments', () => {
     const last = await servePeriod()
     await network.advance(1)
     await network.endPeriod(edges)
-    await assert.rejects(askFor(one / 2n, last), /takes no vouchers/)
+    await assert.rejects(askFor(one / 2n, last), /does not accept vouchers/)
     const { reports, withheld } = await callEdge(edge.registration, paymentApi.reports, {
       query: { until: network.now },
     })

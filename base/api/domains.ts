@@ -60,7 +60,8 @@ export const domainApi = defineRoutes({
       changes: about(v.array(signedChange), 'Changes that another edge has accepted.'),
       proposed: about(
         v.optional(signedChange),
-        'A new change. The edge refuses it if its author missed a change of the same records, and else spreads it.',
+        'A new change. The edge refuses it if its author missed a change of the same records, and ' +
+          'otherwise replicates it.',
       ),
     }),
     response: v.object({ ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.') }),
@@ -72,7 +73,7 @@ export const domainApi = defineRoutes({
     caller: 'anybody',
     rate: { perS: 1, burst: 20 },
     response: v.object({
-      isClear: about(v.boolean(), 'It is false if the servers of the parent failed or disagree.'),
+      isClear: about(v.boolean(), 'False if the servers of the parent failed or disagree.'),
       hosts: about(
         v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),
         'The name servers of the domain.',

@@ -23,7 +23,10 @@ const overlayStatus = v.object({
         peer: v.string(),
         host: v.string(),
         standing: v.string(),
-        isRouted: about(v.boolean(), 'Routes use the member: it is alive and does not flap.'),
+        isRouted: about(
+          v.boolean(),
+          'Whether the member is used for routing: it is alive and does not flap.',
+        ),
         rttMs: about(
           v.object({ predicted: roundTrip, measured: roundTrip }),
           'The round trip from this edge.',
@@ -92,7 +95,7 @@ export const edgeProblem = v.object({
   hint: v.string(),
   isFailing: about(
     v.optional(v.boolean()),
-    'Readers or changes fail now. Otherwise, the problem will need a person.',
+    'Readers or changes fail now. Otherwise, the problem will need attention.',
   ),
   subjects: about(v.optional(texts), 'Up to 50 of the sites, hosts, domains or edges that have it.'),
 })
@@ -118,7 +121,7 @@ const namesFrom = about(
 const edgeStatus = v.object({
   peer: v.string(),
   address: v.string(),
-  ipv6: about(v.string(), 'It is empty if the edge has no IPv6 address.'),
+  ipv6: about(v.string(), 'Empty if the edge has no IPv6 address.'),
   version: v.string(),
   commit: v.optional(v.string()),
   startedAt: v.number(),
@@ -126,14 +129,14 @@ const edgeStatus = v.object({
     v.optional(v.boolean()),
     'Lists of sites, hosts and versions are empty, because they need a key.',
   ),
-  redisPort: about(v.optional(v.number()), 'It is 0 if the edge accepts no Redis clients.'),
+  redisPort: about(v.optional(v.number()), '0 if the edge accepts no Redis clients.'),
   closedPorts: about(
     v.optional(texts),
-    'Other edges cannot reach these ports, so DNS does not name this edge.',
+    'Other edges cannot reach these ports, so DNS does not list this edge.',
   ),
   isExcluded: about(
     v.optional(v.boolean()),
-    'Other edges received wrong data, so DNS does not name this edge.',
+    'Other edges received wrong data, so DNS does not list this edge.',
   ),
   problems: about(
     v.optional(v.array(edgeProblem)),
@@ -143,17 +146,17 @@ const edgeStatus = v.object({
     height: v.number(),
     rulesHeight: about(
       v.optional(v.number()),
-      'Changes of scopes and Redis passwords up to this block are in force.',
+      'Changes of scopes and Redis passwords up to this block are in effect.',
     ),
     isOld: about(
       v.optional(v.boolean()),
-      'The edge cannot take the last blocks of the chain, so DNS does not name it.',
+      'The edge cannot apply the latest blocks of the chain, so DNS does not list it.',
     ),
     namesFrom,
     sequencer: about(v.optional(v.string()), 'The address of the sequencer of the built-in chain.'),
     obstacle: about(
       v.optional(v.object({ what: v.string(), hint: v.string() })),
-      'Why this edge could not take a change to the built-in chain at this moment.',
+      'Why this edge could not accept a change to the built-in chain at this moment.',
     ),
     healthy: v.boolean(),
     behindMs: about(
@@ -165,7 +168,7 @@ const edgeStatus = v.object({
   names: wholeNumber,
   sandbox: about(
     v.optional(v.object({ functions: trialResult, stores: trialResult })),
-    'After its start, the edge tries the runtime of functions and the engine of stores in their sandboxes.',
+    'At startup, the edge tests the runtime of functions and the engine of stores in their sandboxes.',
   ),
   backup: about(
     v.nullish(v.object({ period: v.string(), succeededAt: v.optional(v.number()) })),
@@ -185,7 +188,7 @@ const edgeStatus = v.object({
         ),
       }),
     ),
-    'Names with a site or a zone whose term ends within 30 days. At most 50 are listed.',
+    'Names with a site or a zone whose registration expires within 30 days. At most 50 are listed.',
   ),
   refused: about(
     v.array(
@@ -202,9 +205,9 @@ const edgeStatus = v.object({
   ...overlayStatus.entries,
   frames: about(
     v.object({ sentPerS: v.number(), receivedPerS: v.number() }),
-    'The average of a few seconds.',
+    'The average over a few seconds.',
   ),
-  serving: about(texts, 'The addresses of the edges that DNS answers name now.'),
+  serving: about(texts, 'The addresses of the edges currently in DNS answers.'),
   content: v.object({
     blocks: v.number(),
     bytes: v.number(),
@@ -243,7 +246,10 @@ const edgeStatus = v.object({
     v.optional(v.object({ certificates: ends, signatures: ends })),
     'The 50 certificates and the 50 signed zones that expire first. A private network hides them from others.',
   ),
-  disk: about(v.optional(v.object({ bytes: v.number(), freeBytes: v.number() })), 'It has the data folder.'),
+  disk: about(
+    v.optional(v.object({ bytes: v.number(), freeBytes: v.number() })),
+    'The disk that holds the data folder.',
+  ),
   memoryBytes: v.number(),
   counts: v.record(v.string(), v.number()),
 })
@@ -273,7 +279,7 @@ const candidate = v.object({
   rttMs: about(roundTrip, 'The round trip between client and edge.'),
   isMeasured: v.boolean(),
   isBehind: about(v.optional(v.boolean()), 'Whether the Ethereum endpoints of the edge fail or lag.'),
-  load: about(v.nullable(v.number()), 'It is 1 if the edge is fully loaded.'),
+  load: about(v.nullable(v.number()), '1 if the edge is fully loaded.'),
   reputation: v.object({
     score: v.number(),
     excluded: v.boolean(),
@@ -343,14 +349,14 @@ export const edgeApi = defineRoutes({
           'The incomplete sites that it refuses because they are not paid for.',
         ),
         deniedRoots: about(withdrawn, 'The roots that it does not store.'),
-        hasHttp3: about(v.optional(v.boolean()), 'Its front for HTTP/3 is running.'),
+        hasHttp3: about(v.optional(v.boolean()), 'Its HTTP/3 proxy is running.'),
       }),
     }),
   },
   probe: {
     method: 'GET',
     path: '/inxt/probe',
-    summary: 'Says what a reader of a site would get. Other edges request it at the host of that site.',
+    summary: 'Reports what a reader of a site would get. Other edges request it at the host of that site.',
     caller: 'anybody',
     isBelowSites: true,
     rate: { perS: 50, burst: 200 },

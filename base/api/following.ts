@@ -27,11 +27,11 @@ const pinNote = v.object({
 })
 
 const state = v.object({
-  source: about(v.nullable(text(256)), 'It is null if the site follows nothing.'),
-  root: about(v.nullable(root), 'This edge serves this version.'),
-  isCurrent: about(v.boolean(), 'The source named this version when the edge last looked.'),
+  source: about(v.nullable(text(256)), 'Null if the site follows nothing.'),
+  root: about(v.nullable(root), 'The version that this edge serves.'),
+  isCurrent: about(v.boolean(), 'The version of the source at the last lookup.'),
   isBusy: about(v.boolean(), 'The edge is looking the source up for the first time, or fetching a version.'),
-  problem: about(v.nullable(v.string()), 'The last look-up or fetch failed for this reason.'),
+  problem: about(v.nullable(v.string()), 'Why the last lookup or fetch failed.'),
   note: about(v.optional(pinNote), 'The newest pin of a site that follows its pins.'),
   url: about(
     v.pipe(v.string(), v.regex(/^https?:\/\/[\w.:-]+$/)),
@@ -67,7 +67,7 @@ export const followingApi = defineRoutes({
   note: {
     method: 'POST',
     path: '/inxt/following/<name>/note',
-    summary: 'Passes a new pin on to another edge, which checks its signatures.',
+    summary: 'Forwards a new pin to another edge, which checks its signatures.',
     caller: 'anybody',
     rate: { perS: 20, burst: 100 },
     bytesMax: 16 * 1024,

@@ -13,10 +13,7 @@ const measuredMachine = v.object({
   peers: about(wholeNumber, 'The number of edges that measured.'),
 })
 
-const roundTrip = about(
-  v.nullable(v.number()),
-  'The round trip is measured or predicted. It is null if unknown.',
-)
+const roundTrip = about(v.nullable(v.number()), 'The measured or predicted round trip. Null if unknown.')
 
 const engine = knownWord(['podman', 'kubernetes'], 'podman')
 
@@ -24,7 +21,7 @@ const terms = about(
   v.optional(
     v.object({
       allowsUnlimited: about(v.boolean(), 'Whether a service may run without limits for memory and CPU.'),
-      memoryBytes: about(nonNegative, 'All applications of the machine share this much memory.'),
+      memoryBytes: about(nonNegative, 'The memory shared by all applications of the machine.'),
       outgoing: about(
         knownWord(['direct', 'proxy', 'none'], 'none'),
         'How applications reach other servers: by ordinary connections, by an HTTP proxy, or not at all.',
@@ -41,21 +38,18 @@ const machine = v.object({
   memoryBytes: about(v.number(), 'The free memory.'),
   cpuHourInxt: about(nonNegative, 'The price of one CPU for an hour.'),
   gbMonthInxt: about(nonNegative, 'The price of 10⁹ bytes of memory for 730 hours.'),
-  country: about(
-    v.nullable(v.string()),
-    'The operator states it. It is null unless measured distances agree.',
-  ),
+  country: about(v.nullable(v.string()), 'Declared by the operator. Null unless measured distances agree.'),
   rttMs: roundTrip,
   diskBytes: about(
     v.optional(v.number()),
     'The space for the volumes of an application. It is 0 if the machine keeps none.',
   ),
-  bytesPerS: about(v.optional(v.number()), 'The machine declares that an application may send this much.'),
+  bytesPerS: about(v.optional(v.number()), 'The declared bandwidth of an application.'),
   architecture: about(v.optional(v.string()), 'The name that container images use, such as `amd64`.'),
-  engine: about(v.optional(engine), 'It is present if the query asks for it and the machine has answered.'),
+  engine: about(v.optional(engine), 'Present if the query asks for it and the machine has answered.'),
   terms,
-  reputation: about(v.optional(v.number()), 'It is between 0 and 1.'),
-  measured: about(v.optional(measuredMachine), 'It is absent until another edge has measured the machine.'),
+  reputation: about(v.optional(v.number()), 'Between 0 and 1.'),
+  measured: about(v.optional(measuredMachine), 'Absent until another edge has measured the machine.'),
 })
 
 const volumeSnapshot = v.object({
@@ -75,10 +69,10 @@ const serviceState = v.object({
   ),
   health: about(
     v.optional(knownWord(['starting', 'healthy', 'unhealthy'], 'unhealthy')),
-    'It is present if the service runs and has a health check.',
+    'Present if the service runs and has a health check.',
   ),
   restarts: about(wholeNumber, 'The number of restarts by its policy.'),
-  problem: about(v.optional(v.string()), 'It says how the service has failed.'),
+  problem: about(v.optional(v.string()), 'How the service has failed.'),
   orderedAt: about(v.optional(v.number()), 'The date of the last order that the service has followed.'),
 })
 
@@ -87,7 +81,7 @@ export const serviceExit = v.object({
   service: v.string(),
   cause: about(
     knownWord(['exit', 'signal', 'memory', 'start', 'unhealthy', 'check', 'order', 'update'], 'exit'),
-    '`start`: the program could not start. `unhealthy`: it goes on. `check`: the `health` path failed.',
+    '`start`: the program could not start. `unhealthy`: it keeps running. `check`: the `health` path failed.',
   ),
   what: v.string(),
 })
@@ -116,7 +110,7 @@ const instance = v.object({
     v.string(),
     'The CID of the version that runs. It is empty unless all its services have started.',
   ),
-  why: about(v.string(), 'It says why a version or a service does not run.'),
+  why: about(v.string(), 'Why a version or a service does not run.'),
   engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
   terms,
   failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),
@@ -124,15 +118,12 @@ const instance = v.object({
     v.optional(knownWord(['writing', 'none'], 'writing')),
     '`writing`: the machine holds the lease of the volumes. It is absent if the machine takes part in no leases.',
   ),
-  load: about(
-    v.optional(nonNegative),
-    'It is 1 if the instance is fully loaded. Only autoscaling reports it.',
-  ),
+  load: about(v.optional(nonNegative), '1 if the instance is fully loaded. Only autoscaling reports it.'),
   visitors: about(
     v.optional(v.record(v.string(), nonNegative)),
     'Recent requests, by the edge that sent them.',
   ),
-  services: about(v.optional(v.array(serviceState)), 'It is present if the machine has containers for them.'),
+  services: about(v.optional(v.array(serviceState)), 'Present if the machine has containers for them.'),
   exits: about(v.optional(v.array(serviceExit)), 'The last exits on this machine, the newest one last.'),
   volumeUse: about(v.optional(diskUse), 'The size of all volumes, on the machine that runs the application.'),
   keepers: about(
@@ -178,7 +169,7 @@ export const hostingApi = defineRoutes({
       country: v.array(v.pipe(v.string(), v.regex(/^[A-Z]{2}$/, 'must have two capital letters'))),
       near: about(v.optional(v.string()), 'Distances are measured from the edges that store this site.'),
       engines: about(v.optional(v.string()), 'If it is present, the machines are asked for their engine.'),
-      limit: about(amount, 'The highest number of machines.'),
+      limit: about(amount, 'The maximum number of machines.'),
     }),
     response: v.object({ machines: v.array(machine) }),
   },
@@ -208,7 +199,7 @@ export const hostingApi = defineRoutes({
       ),
       takeover: about(
         v.optional(v.object({ isPossible: v.boolean(), why: v.string() })),
-        'Whether another machine would go on if the running one died, and why not.',
+        'Whether another machine would take over if the running one died, and why not.',
       ),
     }),
   },

@@ -10,7 +10,7 @@ export type WebhookFormat = (typeof webhookFormats)[number]
 export const isReceiverUrl = (text: string): boolean =>
   /^https?:\/\/[!-~]{1,2000}$/.test(text) && URL.canParse(text)
 
-const url = v.pipe(v.string(), v.check(isReceiverUrl, 'must be a URL with http or https'))
+const url = v.pipe(v.string(), v.check(isReceiverUrl, 'must be an http or https URL'))
 const origin = about(v.string(), 'The scheme, host and port. No route returns the rest of the URL.')
 
 const change = v.object({
@@ -26,7 +26,7 @@ const notifications = v.object({
   heartbeat: v.nullable(v.object({ origin })),
   open: about(
     v.array(v.object({ kind: v.string(), edge: v.optional(v.string()), what: v.string() })),
-    'The webhook was told of these problems, and not yet of their end.',
+    'Problems reported to the webhook and not yet reported as resolved.',
   ),
   failures: about(
     v.array(v.object({ edge: v.string(), what: v.string() })),
@@ -34,7 +34,7 @@ const notifications = v.object({
   ),
   silentEdges: about(
     v.array(v.string()),
-    'These edges have not confirmed the settings: they are away, or run an earlier release.',
+    'These edges have not confirmed the settings: they are offline, or run an earlier release.',
   ),
 })
 
@@ -50,7 +50,7 @@ export const notificationApi = defineRoutes({
   change: {
     method: 'POST',
     path: '/inxt/notifications',
-    summary: 'Tries the new URLs, and stores them if they work. Only administrators may call it.',
+    summary: 'Tests the new URLs, and stores them if they work. Only administrators may call it.',
     caller: 'member',
     rate: { perS: 2, burst: 20 },
     bytesMax: 8192,

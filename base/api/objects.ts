@@ -14,7 +14,7 @@ const key = v.pipe(v.string(), v.maxBytes(1024, 'must have at most 1024 bytes'))
 const bucket = {
   bucket: v.pipe(
     v.string(),
-    v.regex(bucketNamePattern, 'must have 3 to 63 small letters, digits and hyphens'),
+    v.regex(bucketNamePattern, 'must have 3 to 63 lower-case letters, digits and hyphens'),
   ),
   isPreview: about(v.boolean(), 'Previews have buckets of their own.'),
 }
@@ -61,7 +61,7 @@ export const objectsApi = defineRoutes({
     }),
     response: v.object({
       objects: v.array(v.object({ key: v.string(), sizeBytes: wholeNumber, uploadedAt: v.number() })),
-      next: about(v.optional(v.string()), 'It is missing after the last key.'),
+      next: about(v.optional(v.string()), 'Absent after the last key.'),
     }),
   },
   read: {
@@ -70,7 +70,7 @@ export const objectsApi = defineRoutes({
     summary: 'Returns up to 1 MiB of an object.',
     body: v.object({ ...bucket, key, offset: wholeNumber }),
     response: v.object({
-      version: about(v.string(), 'It changes when the object is replaced.'),
+      version: about(v.string(), 'Changes when the object is replaced.'),
       sizeBytes: wholeNumber,
       bytes: about(v.string(), 'The bytes from the offset on, in base64.'),
     }),

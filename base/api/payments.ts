@@ -8,8 +8,8 @@ import { defineRoutes, numberParameter } from './route.ts'
 
 /** Routes give this reason for what they answered in release 0.2.0. */
 export const privateUse =
-  'The use of a site is private on this network. Its owner reads it with `inxt account review`, and the operator of ' +
-  'an edge with `inxt earnings show`.'
+  'The usage of a site is private on this network. Its owner reads it with `inxt account review`, and ' +
+  'the operator of an edge with `inxt earnings show`.'
 
 const reports = about(v.array(v.unknown()), 'Signed reports.')
 const second = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0')
@@ -17,11 +17,11 @@ const word = v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,63}$/))
 
 const periodUse = v.object({
   payer: hex(20),
-  start: about(wholeNumber, 'The period begins at this time, in seconds since 1970.'),
+  start: about(wholeNumber, 'The start of the period, in seconds since 1970.'),
   prices: about(recordOf(word, v.pipe(v.string(), v.regex(/^\d{1,30}$/))), 'INXT wei in decimal digits.'),
   availablePeriods: about(
     v.pipe(wholeNumber, v.maxValue(28)),
-    'The edge served in so many of the last 28 periods.',
+    'How many of the last 28 periods the edge served in.',
   ),
   uses: v.array(
     v.object({
@@ -39,7 +39,7 @@ const place = v.object({ payer: hex(20), start: wholeNumber })
 const voucher = v.object({
   entry: about(wholeNumber, 'The number of the entry of the edge in the registry.'),
   payee: about(hex(20), 'The payout address of that entry.'),
-  start: about(wholeNumber, 'The use begins at this time, in seconds since 1970.'),
+  start: about(wholeNumber, 'The start of the usage, in seconds since 1970.'),
   end: wholeNumber,
   bills: v.pipe(
     v.array(
@@ -71,11 +71,11 @@ export const paymentApi = defineRoutes({
         v.boolean(),
         'The owner and the operator key of the edge may ask for all accounts.',
       ),
-      next: about(v.nullable(place), 'The `next` of the page before, or null.'),
+      next: about(v.nullable(place), 'The `next` of the previous page, or null.'),
     }),
     response: v.object({
       periods: v.array(periodUse),
-      next: about(v.nullable(place), 'It is null on the last page.'),
+      next: about(v.nullable(place), 'Null on the last page.'),
     }),
   },
   reports: {
@@ -92,7 +92,7 @@ export const paymentApi = defineRoutes({
     response: v.object({
       reports,
       next: about(v.nullable(wholeNumber), 'The `from` of the next page, or null.'),
-      withheld: about(v.optional(v.string()), 'This says why the reports list no use.'),
+      withheld: about(v.optional(v.string()), 'Why the reports list no usage.'),
     }),
   },
   sendReports: {

@@ -67,9 +67,9 @@ export const peerApi = defineRoutes({
     summary: 'Returns the load of the edge. Reports of traffic travel over the channel between edges.',
     caller: 'anybody',
     response: v.object({
-      load: about(nonNegative, 'It is 1 if the edge is fully loaded.'),
-      traffic: about(nonNegative, 'How many times per second DNS answers name the edge.'),
-      trafficMax: about(v.nullable(nonNegative), 'It is null while the edge sets no limit.'),
+      load: about(nonNegative, '1 if the edge is fully loaded.'),
+      traffic: about(nonNegative, 'How many times per second DNS answers list the edge.'),
+      trafficMax: about(v.nullable(nonNegative), 'Null while the edge sets no limit.'),
       priceMs: nonNegative,
       penaltyMs: nonNegative,
     }),

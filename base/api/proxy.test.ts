@@ -8,8 +8,8 @@ test('a purge that would remove less than it seems to is refused', () => {
   const valid = { urls: ['/a*b', '/a%2A', 'https://shop.example'], prefixes: ['/blog/'], tags: ['a'] }
   assert.deepEqual(read(valid), valid)
   for (const [body, error] of [
-    [{ urls: ['/blog/*'] }, /no wildcard/],
-    [{ prefixes: ['/blog/*'] }, /no wildcard/],
+    [{ urls: ['/blog/*'] }, /not a wildcard/],
+    [{ prefixes: ['/blog/*'] }, /not a wildcard/],
     [{ prefixes: ['shop.example/blog'] }, /must begin with/],
     [{ files: ['/a'], tags: ['a'] }, /"files" is unknown; use urls/],
     [null, /must be an object/],

@@ -17,7 +17,7 @@ const urls = v.pipe(
       v.regex(purgedUrl, 'must begin with "/", "http://" or "https://"'),
       v.regex(
         /(?<!\*)$/,
-        'ends in "*", which is no wildcard here: list it under "prefixes" without the star',
+        'ends in "*", which is not a wildcard here: list it under "prefixes" without the star',
       ),
     ),
   ),
@@ -30,9 +30,9 @@ const tags = v.pipe(
 
 export const purge = v.object({
   urls: about(v.optional(urls), 'Paths or URLs. One without a query stands for all its queries.'),
-  prefixes: about(v.optional(urls), 'The beginnings of paths or URLs.'),
+  prefixes: about(v.optional(urls), 'Prefixes of paths or URLs.'),
   tags: about(v.optional(tags), 'Values of Cache-Tag or Surrogate-Key.'),
-  all: about(v.optional(v.boolean()), 'Everything of the site.'),
+  all: about(v.optional(v.boolean()), 'All cached responses of the site.'),
 })
 
 export type Purge = Infer<typeof purge>

@@ -113,7 +113,7 @@ export const publisherApi = defineRoutes({
   hasCodeKey: {
     method: 'GET',
     path: '/inxt/uploads/key/<id>',
-    summary: 'Says whether the edges of the granted name store the key with this id.',
+    summary: 'Reports whether the edges of the granted name store the key with this id.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',

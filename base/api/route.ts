@@ -9,8 +9,8 @@ import type { Infer, Schema } from '../schema.ts'
 
 /** Kinds of caller that a route may allow, with their descriptions for the reference page. */
 export const callers = {
-  page: 'Anybody, including the scripts of any web page.',
-  anybody: 'Anybody. Browsers do not show the response to the pages of other origins.',
+  page: 'Anyone, including the scripts of any web page.',
+  anybody: 'Anyone. Browsers do not show the response to the pages of other origins.',
   publisher: 'A member, an owner or a key that has the right for the site, with a signed grant.',
   signer: 'A member, an owner or a key that has the right for the site, and has signed the body.',
   member: 'A member of a team, or an owner of names, with a signed grant for one encrypted channel.',

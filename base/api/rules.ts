@@ -56,7 +56,7 @@ const conditions = fields({
   methods: anyOf(text(/^[A-Z-]{1,30}$/, 'a method such as POST'), 20, 'Methods. GET includes HEAD.'),
   addresses: anyOf(network, ruleLimits.addressesMax, 'Addresses and networks.'),
   countries: anyOf(text(/^[A-Z]{2}$/, 'a country code such as DE'), 250, 'Country codes.'),
-  agents: anyOf(fieldText, 200, 'Parts of User-Agent, in any letter case.'),
+  agents: anyOf(fieldText, 200, 'Parts of User-Agent, case-insensitive.'),
   headers: anyOf(
     fields({ name: fieldName, value: v.optional(fieldText) }),
     20,
@@ -67,7 +67,7 @@ const conditions = fields({
 const common = {
   when: about(v.optional(conditions), 'The rule applies if each of these lists has an entry that matches.'),
   unless: about(v.optional(conditions), 'The rule does not apply if any entry of these lists matches.'),
-  expiresAt: about(v.optional(date), 'End of the rule, in ms since the epoch.'),
+  expiresAt: about(v.optional(date), 'Expiry of the rule, in ms since the epoch.'),
   note: v.optional(line(200)),
 }
 
@@ -101,7 +101,7 @@ export const siteRule = v.variant('action', [
   }),
   fields({
     action: v.literal('auth'),
-    url: about(text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL'), 'Service that decides about each request.'),
+    url: about(text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL'), 'Service that authorizes each request.'),
     copyHeaders: anyOf(fieldName, 20, 'Fields of its response that are added to the request.'),
     servicePath: about(v.optional(line(500)), 'Paths that begin with it go to the service itself.'),
     signIn: about(v.optional(line(2000)), 'A 401 redirects here, with the URL of the page appended.'),
@@ -113,7 +113,7 @@ export const ruleChange = v.object({
   id: text(/^[0-9a-f]{8}$/, '8 hex digits'),
   at: date,
   summary: about(line(ruleLimits.summaryLengthMax), 'The rule in words, for wallets and the history.'),
-  rule: about(v.optional(siteRule), 'The added rule. A change without it removes the rule `id` for good.'),
+  rule: about(v.optional(siteRule), 'The added rule. A change without it removes the rule `id` permanently.'),
   added: about(v.optional(v.object({ at: date, by: hex(20) })), 'Date and signer of the removed rule.'),
   by: about(hex(20), 'The signer.'),
   signature: hex(65),
@@ -131,7 +131,7 @@ export const ruleApi = defineRoutes({
   change: {
     method: 'POST',
     path: '/inxt/rules/<name>',
-    summary: 'Adds or removes a rule. The edge answers when the change is on its disk and in force.',
+    summary: 'Adds or removes a rule. The edge answers when the change is on its disk and in effect.',
     caller: 'signer',
     action: 'manage',
     rate: { perS: 10, burst: 200 },

@@ -8,7 +8,7 @@ export const transportApi = defineRoutes({
   pinned: {
     method: 'GET',
     path: '/inxt/pinned',
-    summary: "Carries TLS with the edge's registered key through a proxy that ends ordinary TLS.",
+    summary: "Carries TLS with the edge's registered key through a proxy that terminates ordinary TLS.",
     caller: 'anybody',
     rate: { perS: 20, burst: 200 },
     upgrade: 'inxt/1',

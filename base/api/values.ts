@@ -36,7 +36,7 @@ export const valuesApi = defineRoutes({
     }),
     response: v.object({
       keys: v.array(v.object({ key: v.string(), expiresAt: v.optional(nonNegative) })),
-      next: about(v.optional(v.string()), 'It is missing after the last key.'),
+      next: about(v.optional(v.string()), 'Absent after the last key.'),
     }),
   },
   get: {

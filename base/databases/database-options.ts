@@ -13,7 +13,7 @@ export const databaseName = v.pipe(
 const shortText = v.pipe(v.string(), v.minLength(1), v.maxLength(200))
 
 export const migrationList = v.object({
-  table: about(shortText, 'This table lists the migrations that are applied.'),
+  table: about(shortText, 'The table of applied migrations.'),
   files: v.pipe(v.array(v.object({ name: shortText, sql: v.string() })), v.maxLength(2000)),
 })
 export type Migrations = Infer<typeof migrationList>

@@ -32,10 +32,14 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
     checkStructure(copy)
   } catch (cause) {
     if (isFull(cause)) throw unwritten(to, { code: 'ENOSPC' })
-    throw new Fault('state/broken', `the copy of ${from} fails its check: ${(cause as Error).message}`, {
-      hint: 'The file or one of the disks is damaged. Let the edge run for a minute, then run `inxt doctor`.',
-      cause,
-    })
+    throw new Fault(
+      'state/broken',
+      `the copy of ${from} failed its integrity check: ${(cause as Error).message}`,
+      {
+        hint: 'The file or one of the disks is damaged. Let the edge run for a minute, then run `inxt doctor`.',
+        cause,
+      },
+    )
   }
 }
 

@@ -22,7 +22,7 @@ interface Watched {
 }
 
 export const repairHint =
-  'Other edges repair it by themselves if they have a copy. Otherwise run `sudo inxt edge repair` on this server.'
+  'Other edges repair it automatically if they have a copy. Otherwise run `sudo inxt edge repair` on this server.'
 
 const dayMs = 86_400_000
 /** A file that keeps changing is verified at this average rate: 500 MB about every three hours. */
@@ -144,7 +144,7 @@ export class DamagedFiles {
       if (![...lost.keys()].every(wanted => saved.some(({ part }) => part === '' || part === wanted)))
         throw new Fault(
           'state/unwritten',
-          `${path} is damaged (${what}), and the disk refuses to record that`,
+          `${path} is damaged (${what}), and this could not be recorded on disk`,
         )
       await syncFolder(marksIn(this.#folder))
     } else this.noteRepaired(path)

@@ -101,7 +101,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<DatabaseSy
 export async function requireHeaders(path: string): Promise<boolean> {
   const size = (await stat(path).catch(unlessMissing))?.size
   if (size === undefined) return false
-  if (size < pageBytes) throw new DatabaseDamage(size === 0 ? 'it is empty' : 'it is cut off')
+  if (size < pageBytes) throw new DatabaseDamage(size === 0 ? 'it is empty' : 'it is truncated')
   await using log = await open(`${path}-wal`).catch(unlessMissing)
   const start = await log?.read(Buffer.alloc(pageBytes), 0, pageBytes, 0)
   if (start?.bytesRead === pageBytes && !isLogHeader(start.buffer))

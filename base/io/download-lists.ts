@@ -70,7 +70,7 @@ export async function openListDownloads(
         if (!isFault(error)) throw error
         if (isClosed) return
         if (!failed.has(url))
-          log.warn({ what: error.message }, 'a list was not downloaded; it is tried again')
+          log.warn({ what: error.message }, 'downloading a list failed; it will be retried')
         failed.set(url, { what: error.message, retryAt })
       }
     }

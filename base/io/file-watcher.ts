@@ -117,7 +117,7 @@ async function isComplete(file: string, known: WatchedFile, now: number, log: Lo
     known.isWarned = true
     log.warn(
       { file, waitS: suspiciousPauseMs / 1000 },
-      'a changed file looks cut off, so it is loaded only if it stays as it is',
+      'a changed file looks truncated, so it is loaded only if it stays as it is',
     )
   }
   return quietMs >= suspiciousPauseMs

@@ -88,6 +88,8 @@ async function whenReady<S extends Socket>(socket: S, event: string, signal: Abo
     return socket
   } catch (error) {
     socket.destroy()
-    throw signal.aborted ? new Error(event === 'connect' ? 'no answer' : 'the handshake did not end') : error
+    throw signal.aborted
+      ? new Error(event === 'connect' ? 'no answer' : 'the handshake did not complete')
+      : error
   }
 }

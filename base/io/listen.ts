@@ -65,8 +65,8 @@ export function bindFault(cause: Error, protocol: string, at: ListenAddress): Fa
     case 'EADDRNOTAVAIL':
       return new Fault('config/invalid', `${what}: this machine does not have this address.`, {
         hint:
-          'Use an address that `ip address` shows. Behind address translation, set edge.listen to that. ' +
-          'If a server of a private network has a new address, run `sudo inxt edge join` there.',
+          'Use an address that `ip address` shows. Behind NAT, set edge.listen to that. If a server of a ' +
+          'private network has a new address, run `sudo inxt edge join` there.',
         cause,
       })
     default:

@@ -19,8 +19,8 @@ import { thisPlatform } from './platform.ts'
 /** The first name is that of the package that is used. `glibcMinor` is the newest version among its symbols. */
 export const optionalPackages = {
   anvil: { names: [thisPlatform.anvilPackage], purpose: 'the chain of a devnet', glibcMinor: 35 },
-  workerd: { names: [thisPlatform.workerdPackage], purpose: 'the runtime of functions', glibcMinor: 27 },
-  esbuild: { names: ['esbuild', thisPlatform.esbuildPackage], purpose: 'the bundler of functions' },
+  workerd: { names: [thisPlatform.workerdPackage], purpose: 'the function runtime', glibcMinor: 27 },
+  esbuild: { names: ['esbuild', thisPlatform.esbuildPackage], purpose: 'the function bundler' },
 } as const
 
 type OptionalPackage = keyof typeof optionalPackages
@@ -90,7 +90,7 @@ export async function installPinned(names: readonly string[], prefix: string, pi
   await runNpm(names, prefix, pins).catch(cause => {
     const [reason, hint] = explain(cause, dirname(prefix))
     throw new Fault('tool/missing', `${names[0]} cannot be installed: ${reason}`, {
-      meaning: "The package is large, so it is downloaded from npm's registry at its first use.",
+      meaning: 'The package is large, so it is downloaded from the npm registry on first use.',
       hint: `${hint} Then run the command again.`,
       cause,
     })

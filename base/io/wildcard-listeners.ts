@@ -84,7 +84,7 @@ export async function listenOnAll(
     }
   }
   let running = Promise.resolve()
-  const logBug = (err: unknown): void => log.error({ err }, 'following the addresses of the machine failed')
+  const logBug = (err: unknown): void => log.error({ err }, 'watching the addresses of the machine failed')
   const hasWildcard = !bindsWildcards && addresses.some(address => address === '0.0.0.0' || address === '::')
   const pauseMs = (): number => (isWaiting ? addressCheckMs : checkIntervalMs)
   const stop =

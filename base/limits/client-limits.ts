@@ -68,7 +68,7 @@ export function createClientLimits(now: () => number): ClientLimits {
       }
     },
     countSignature(client) {
-      if (!signatures.take(networkOf(client, 32), now())) throw limited('checks of signatures')
+      if (!signatures.take(networkOf(client, 32), now())) throw limited('signature checks')
     },
   }
 }

@@ -118,7 +118,7 @@ export function notInBackup({ without }: Manifest, what: string): Fault {
       without.length > 0
         ? `It does not contain ${without.join('; nor ')}.`
         : 'The server had none at that time.',
-    hint: '`inxt edge contents FILE` lists what a backup has. Try that of another day or server.',
+    hint: '`inxt edge contents FILE` lists what a backup contains. Try one from another day or server.',
   })
 }
 

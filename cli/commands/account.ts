@@ -70,7 +70,7 @@ async function show(overview: AccountState, options: { json: boolean }, transact
     ['edges take', dailyMax + available === 0n ? 'nothing' : taken],
   ]
   if (until !== undefined)
-    rows.push(['funded until', `${timeText(until)} UTC, even if edges take all they may`])
+    rows.push(['funded until', `${timeText(until)} UTC, even if edges bill the maximum`])
   if (withdrawableAt !== 0)
     rows.push(['withdrawal', `${amountText(leaving)} INXT from ${timeText(withdrawableAt)} UTC on`])
   if (takesVouchers && approvers !== undefined)
@@ -160,7 +160,7 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
   if (isKeeping && options.priceMax !== undefined)
     throw new Fault(
       'input/invalid',
-      '--keep leaves the highest prices as they are, so it takes no --price-max.',
+      '--keep leaves the highest prices as they are, so it cannot be used with --price-max.',
     )
   const pricesMax = parsePrices(options.priceMax ?? '', '--price-max')
   const cap = amountIn(options.cap)

@@ -102,5 +102,5 @@ export async function bucketDelete(
 ): Promise<void> {
   await deleteObject(await objectAt(withKey(path), typed, options))
   if (options.json) printJson({ path })
-  else createTerminal().line(`${path} does not exist any more.`)
+  else createTerminal().line(`${path} no longer exists.`)
 }

@@ -109,7 +109,7 @@ export async function dbMigrate(
     const done = await applyMigrations(database, migrations, dryRun)
     const pending = dryRun ? done.missing : done.applied
     const said =
-      pending.length === 0 ? 'has all migrations' : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
+      pending.length === 0 ? 'has no pending migrations' : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
     if (!options.json) createTerminal().line(`${database.name} ${said}.`)
     return done
   }
@@ -185,7 +185,7 @@ export async function dbRestore(typed: Typed, options: Options & { readonly to?:
   }
   const points = await listRestorePoints(request)
   if (options.json) return printJson({ points })
-  if (points.length === 0) return line('There are no restore points of the last seven days.')
+  if (points.length === 0) return line('There are no restore points from the last seven days.')
   table(
     ['point', 'database', 'size', 'state'],
     points.map(one =>

@@ -60,7 +60,7 @@ export async function deployKeyList(typed: string, options: SendingOptions): Pro
   const [key] = keys
   const terminal = createTerminal()
   if (key === undefined)
-    return terminal.line(`\n  ${name} has no deploy key. Make one: inxt key deploy new ${name}\n`)
+    return terminal.line(`\n  ${name} has no deploy key. Create one: inxt key deploy new ${name}\n`)
   const isPrivate = isPrivateNetwork(await addressesOf(request.network))
   const funds = isPrivate ? '' : `, and has ${amountText(BigInt(key.ethWei), 'down')} ETH for gas`
   terminal.line(`\n  ${key.address} can publish ${name}${funds}`)
@@ -75,11 +75,11 @@ export async function deployKeyRevoke(typed: string, options: SendingOptions): P
   warnOfLateEdges(outcome)
   if (liveVersion !== undefined)
     printWarning(
-      `This key published the live version, ${liveVersion}, which goes on reading the secrets. ` +
-        'If you distrust the key, publish a version that you trust before you replace them.',
+      `This key published the live version, ${liveVersion}, which can still read the secrets. If you ` +
+        'distrust the key, publish a version that you trust before you replace them.',
     )
   if (options.json) return printJson({ name, revoked, unconfirmedEdges, liveVersion })
-  const text = revoked === null ? `${name} has no deploy key` : `${revoked} can publish ${name} no more`
+  const text = revoked === null ? `${name} has no deploy key` : `${revoked} can no longer publish ${name}`
   createTerminal().line(`\n  ${text}.\n`)
 }
 

@@ -32,7 +32,7 @@ export async function deploy(options: DeployCommand): Promise<void> {
   line(`\n  addresses of the contracts  ${paint('cyan', file)}`)
   line(`  profile for others          ${paint('cyan', profile)}`)
   const add = `inxt network add FILE${created.sharedRpc === '' ? ' --rpc URL' : ''}`
-  line(`\n  Everybody who has the profile can use the network: ${add}`)
+  line(`\n  Anyone who has the profile can use the network: ${add}`)
   line(`  ${inxtSource(created.token, addresses)}\n`)
 }
 
@@ -61,12 +61,12 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
 
 async function addTeams(options: DeployCommand): Promise<void> {
   if (options.replacePayments)
-    throw new Fault('input/invalid', '--add-teams and --replace-payments each need a run of their own.')
+    throw new Fault('input/invalid', '--add-teams and --replace-payments must be run separately.')
   const { file, profile, addresses } = await addTeamContract(requestOf(options))
   if (options.json) return printJson({ file, profile, ...addresses })
   const { line } = createTerminal()
   line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.`)
-  line('  An edge knows teams after a restart with that file.\n')
+  line('  An edge supports teams after a restart with that file.\n')
 }
 
 /** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
@@ -91,7 +91,7 @@ function inxtSource(token: TokenSource, { contracts }: Addresses): string {
       return `All INXT belongs to ${token.holder}, who can give it away: inxt wallet send ADDRESS AMOUNT`
     case 'sale':
       return (
-        `Everybody can buy INXT during the sale: inxt wallet send ${contracts.TokenSale?.address} 1 --currency eth\n` +
+        `Anyone can buy INXT during the sale: inxt wallet send ${contracts.TokenSale?.address} 1 --currency eth\n` +
         '  After it, `inxt wallet claim` gets the INXT, or the ETH if the sale failed.'
       )
     default:

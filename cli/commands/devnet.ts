@@ -242,7 +242,7 @@ function watch(edges: readonly RunningEdge[], terminal: Terminal, stopping: Abor
   for (const { plan, ended } of edges) {
     ended.then(reason => {
       if (!stopping.aborted)
-        terminal.line(`  edge ${plan.number} (${plan.address}) ended (${reason}); the other edges continue`)
+        terminal.line(`  edge ${plan.number} (${plan.address}) exited (${reason}); the other edges continue`)
     })
   }
 }

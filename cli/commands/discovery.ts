@@ -49,7 +49,7 @@ async function proxyOf({ edge }: DiscoveryOptions, network: Network): Promise<Pr
   if (identity !== undefined)
     return { file: join(folder, proxyFileName), key: identity.id, what: `the edge in ${folder}` }
   throw new Fault('config/unreadable', `${folder} is not the data folder of an edge`, {
-    hint: 'Name the folder that `inxt edge --data` uses.',
+    hint: 'Specify the folder that `inxt edge --data` uses.',
   })
 }
 
@@ -90,7 +90,7 @@ export async function discoveryDisable(typed: string, options: DiscoveryOptions)
   await change(proxy, domains => domains.filter(other => other.domain !== domain))
   if (options.json) return printJson({ domain, file: proxy.file })
   createTerminal().line(
-    `\n  ${proxy.what} shows its local networks no more below ${domain}.${network.suffix}.\n`,
+    `\n  ${proxy.what} no longer shows its local networks below ${domain}.${network.suffix}.\n`,
   )
 }
 

@@ -56,6 +56,6 @@ test('a visit judges the certificate and the page that the server sends', async 
   await once(server.close(), 'close')
   assert.match(
     checkPages([await visit()], () => false)[0]!.what,
-    /DNS names 192.0.2.1, which does not answer/,
+    /DNS lists 192.0.2.1, which does not answer/,
   )
 })

@@ -23,7 +23,7 @@ interface DoctorOptions extends EdgeOptions {
 /** Checks a site. Without a name it checks the network, and on a server also its edge. */
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
   if (options.resolver !== undefined) {
-    if (site !== undefined) throw new Fault('input/invalid', 'name either a site or --resolver')
+    if (site !== undefined) throw new Fault('input/invalid', 'specify either a site or --resolver')
     return (await import('./resolver/control.ts')).resolverDoctor(options.resolver, options.json)
   }
   const { verdict, checks } = await diagnosisFor(site, options)

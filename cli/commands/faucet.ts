@@ -50,7 +50,7 @@ export async function faucet(options: FaucetOptions): Promise<void> {
   if (chain.addresses.chainId === 1)
     throw new Fault(
       'input/invalid',
-      'This is Ethereum itself: its coins have a value, so there is no faucet.',
+      'This is Ethereum mainnet: its coins have real value, so there is no faucet.',
     )
   const wallet = await chain.openWallet()
   const log = openLog({ name: 'faucet', level: 'warn' }).log

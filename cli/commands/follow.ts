@@ -25,7 +25,8 @@ export async function follow(
   typedSource: string | undefined,
   options: PublishingOptions & { stop: boolean },
 ): Promise<void> {
-  if (options.stop && typedSource !== undefined) throw new Fault('input/invalid', '--stop takes no source')
+  if (options.stop && typedSource !== undefined)
+    throw new Fault('input/invalid', '--stop cannot be used with a source')
   const source = typedSource === undefined ? undefined : sourceOf(typedSource)
   const name = await siteLabel(typedName)
   if (options.stop) await refuseEarly(await chainRequestFor(options), 'publish', name)

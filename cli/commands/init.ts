@@ -29,7 +29,7 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
   const folder = options.folder ?? (step === undefined ? found.fixedFolder() : undefined)
   if (folder === undefined && found.kind === undefined && found.build === undefined) {
     throw new Fault('input/invalid', 'this folder contains neither a site nor a known generator', {
-      hint: 'Name the folder with the finished pages: inxt init --folder PATH',
+      hint: 'Specify the folder with the built site: inxt init --folder PATH',
     })
   }
   const build =

@@ -60,7 +60,7 @@ export async function keyNew(name: string, options: NewOptions): Promise<void> {
   line()
   if (addresses.builtIn === undefined) line(`  It pays its gas from ${made.account}.`)
   for (const text of usesOf(made, addresses)) line(`  ${text}`)
-  line(`  \`inxt key revoke ${name}\` ends it.\n`)
+  line(`  \`inxt key revoke ${name}\` revokes it.\n`)
 }
 
 function requireAmount(eth: string): bigint {
@@ -105,7 +105,7 @@ function usesOf({ sites, domains, scopes, tsig }: NewKey, addresses: Addresses):
         : `INXT_KEY=… inxt redis ${site}`,
     ],
     pin: isPrivate
-      ? [`After \`inxt key pin ${site}\`, the pinning service of the site takes the token too.`]
+      ? [`After \`inxt key pin ${site}\`, the pinning service of the site accepts the token too.`]
       : [`INXT_KEY=… inxt key pin ${site}`],
     dns: [
       `INXT_KEY=… inxt domain dns list ${domains[0] ?? 'DOMAIN'}`,
@@ -136,10 +136,10 @@ export async function keyList(
   const { line, table } = createTerminal()
   line()
   if (list.keys.length === 0)
-    line(`  There are no keys. Make one: inxt key new NAME --site ${site ?? 'SITE'}`)
+    line(`  There are no keys. Create one: inxt key new NAME --site ${site ?? 'SITE'}`)
   else table(['key', 'for', 'scopes', 'expires', 'made by', 'made', 'last used'], list.keys.map(rowOf))
   const ends = ['purge', 'redis'].map(kind => `\`inxt key revoke ${kind}:${site ?? 'SITE'}\``).join(' and ')
-  line(`\n  Purge keys and Redis passwords are stored nowhere. ${ends} end them.`)
+  line(`\n  Purge keys and Redis passwords are not stored. ${ends} revoke them.`)
   const { purge = 0, redis = 0 } = list.revocations ?? {}
   if (purge + redis > 0)
     line(
@@ -168,8 +168,8 @@ export async function keyRevoke(name: string, options: SendingOptions): Promise<
     printWarning(
       cid === null
         ? `${site} still ${follows}, and this key may have chosen its version. To end this: inxt follow ${site} --stop`
-        : `This key published the live version of ${site}, ${cid}, which goes on reading the secrets. ` +
-            'If you distrust the key, publish a version that you trust before you replace them.',
+        : `This key published the live version of ${site}, ${cid}, which can still read the secrets. If ` +
+            'you distrust the key, publish a version that you trust before you replace them.',
     )
   for (const site of revoked.unreadSites)
     printWarning(`It is unknown who published the live version of ${site}. Check \`inxt history ${site}\`.`)

@@ -23,7 +23,7 @@ export async function previewLink(typed: string | undefined, options: LinkOption
   if (options.json) return printJson(previews)
   if (previews.length === 0)
     throw new Fault('input/invalid', `${name} has no previews`, {
-      hint: `Make one: inxt publish --preview FOLDER ${name}`,
+      hint: `Create one: inxt publish --preview FOLDER ${name}`,
     })
   const { line, paint } = createTerminal()
   for (const { at, message = '', url, branch, branchUrl } of previews) {
@@ -31,14 +31,16 @@ export async function previewLink(typed: string | undefined, options: LinkOption
     line(`  ${paint('cyan', url!)}`)
     if (branchUrl !== null) line(`  ${paint('cyan', branchUrl)}  the newest of ${printableLines(branch!)}`)
   }
-  line(`\n  Whoever has a link sees that preview. To end all links: inxt preview-link ${name} --revoke\n`)
+  line(
+    `\n  Anyone with a link can see that preview. To revoke all links: inxt preview-link ${name} --revoke\n`,
+  )
 }
 
 async function revoke(name: string, options: LinkOptions): Promise<void> {
   const { generation, unconfirmed } = await revokePreviewLinks({ ...(await requestFor(options)), site: name })
   if (options.json) return printJson({ name, generation, unconfirmed })
   createTerminal().line(
-    `\n  The links to previews of ${name} have ended. To get new ones: inxt preview-link ${name}\n`,
+    `\n  The links to previews of ${name} were revoked. To get new ones: inxt preview-link ${name}\n`,
   )
   if (unconfirmed.length > 0) printWarning(`These edges have not confirmed it yet: ${listed(unconfirmed)}`)
 }

@@ -83,7 +83,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
 async function requireEmpty(folder: string): Promise<void> {
   const names = await readdir(folder).catch(error => (error.code === 'ENOENT' ? [] : [folder]))
   if (names.length > 0)
-    throw new Fault('input/invalid', `--folder: ${folder} exists, and is no empty folder`, {
-      hint: `Name another one, or publish it as it is: inxt publish ${folder}`,
+    throw new Fault('input/invalid', `--folder: ${folder} exists, and is not an empty folder`, {
+      hint: `Choose another one, or publish it as it is: inxt publish ${folder}`,
     })
 }

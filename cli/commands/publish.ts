@@ -161,7 +161,7 @@ export async function publish(
   const startedAt = performance.now()
   const { encrypt, notes, builtFor, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && !options.encrypt && options.makePublic)
-    throw new Fault('input/invalid', '--make-public contradicts "encrypt" in inxt.json')
+    throw new Fault('input/invalid', '--make-public conflicts with "encrypt" in inxt.json')
   requireClearChoice({ ...options, encrypt })
   const { hidden, include, newKey, publicCode, readerPassphraseFile } = options
   const network = await findEdges(options)
@@ -207,7 +207,7 @@ const changesShown = 20
 const notesShown = 20
 
 const readerTexts = {
-  everybody: 'is public: everybody who knows the root can download it',
+  everybody: 'is public: anyone who knows the root can download it',
   'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
   'admitted edges':
     'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
@@ -256,9 +256,9 @@ class PublishCommand {
     for (const { address, fault } of faultyFronts)
       line(`  ${paint('yellow', 'warning')} ${frontFaultText(fault, address, done.name)}`)
     if (faultyFronts.length > 0)
-      line(`  Its operator must correct the proxy. To see whether DNS still names it: inxt why ${done.name}`)
+      line(`  Its operator must correct the proxy. To see whether DNS still lists it: inxt why ${done.name}`)
     if (done.unnamedEdges.length > 0)
-      line(`  DNS does not name ${listed(done.unnamedEdges)}. For the reason: inxt why ${done.name}`)
+      line(`  DNS does not list ${listed(done.unnamedEdges)}. For the reason: inxt why ${done.name}`)
     line(`  root  ${done.root}`)
     printReceipts(this.#terminal, done, receiptFile)
     this.#printServerCode(done)
@@ -279,9 +279,9 @@ class PublishCommand {
     line(`\n  ${sizeOf(preview)}, as a preview until ${timeText(expiresAt)}`)
     this.#printServerCode(preview)
     if (preview.isPrivate)
-      line(`  Only those who have a link can see it. To end all links: inxt preview-link ${name} --revoke`)
+      line(`  Only those who have a link can see it. To revoke all links: inxt preview-link ${name} --revoke`)
     else if (preview.serverCode?.guardedFiles)
-      line('  Everybody can find a preview, and it has only the secrets that were set with --preview.')
+      line('  Anyone can find a preview, and it has only the secrets that were set with --preview.')
     this.#printPages(pages, name)
     this.#printAddresses(urls, 'this branch', branchLinks)
     if (builtFor !== undefined && builtFor !== 'production')

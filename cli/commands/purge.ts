@@ -70,7 +70,5 @@ export async function purgeKey(typed: string | undefined, options: KeyOptions): 
 async function revoke(request: SiteRequest, options: KeyOptions): Promise<void> {
   const { name, generation } = await revokePurgeKeys(request)
   if (options.json) return printJson({ name, generation })
-  createTerminal().line(
-    `\n  Within ten seconds, edges refuse every purge key of ${name} that was made until now.\n`,
-  )
+  createTerminal().line(`\n  Within ten seconds, edges refuse every purge key of ${name} issued so far.\n`)
 }

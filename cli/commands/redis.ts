@@ -38,14 +38,14 @@ async function revoke(name: string, options: RedisOptions): Promise<void> {
   const { generation } = await revokeRedisAccess({ ...(await chainRequestFor(options)), site: name })
   if (options.json) return printJson({ name, generation })
   const terminal = createTerminal()
-  terminal.line(`\n  Within a minute, edges refuse every password of ${name} that was made until now.`)
+  terminal.line(`\n  Within a minute, edges refuse every password of ${name} issued so far.`)
   terminal.line('  Edges of an earlier version accept them until they expire.\n')
 }
 
 const outcomes = {
   intact: 'has a leader. Nothing was changed',
   recovered: 'continues from its newest copy. Its last writes may be lost',
-  emptied: 'starts empty, because no edge that answers has a copy',
+  emptied: 'starts empty, because no reachable edge has a copy',
 }
 
 async function recover(name: string, options: RedisOptions): Promise<void> {

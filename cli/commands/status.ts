@@ -62,10 +62,10 @@ export async function status(options: StatusOptions): Promise<void> {
     domains.problems.map(({ domain, site, what }) => `${domain}${site === '' ? '' : ` (${site})`} ${what}`),
   )
   printProblems(terminal, reports, 'ports', ({ address, closedPorts = [] }) =>
-    closedPorts.map(port => `${address}: other edges cannot reach ${port}, so DNS does not name it`),
+    closedPorts.map(port => `${address}: other edges cannot reach ${port}, so DNS does not list it`),
   )
   printProblems(terminal, reports, 'data', ({ address, isExcluded }) =>
-    isExcluded ? [`${address}: other edges received wrong data from it, so DNS does not name it`] : [],
+    isExcluded ? [`${address}: other edges received wrong data from it, so DNS does not list it`] : [],
   )
   printProblems(terminal, reports, 'sites', ({ address, content: { deniedSites = 0 } }) =>
     deniedSites === 0 ? [] : [`${address}: its operator refuses ${counted(deniedSites, 'site')}`],

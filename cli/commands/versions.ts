@@ -64,13 +64,13 @@ export async function promote(
       : previews.find(({ cid }) => cid === named)
   if (named !== undefined && known === undefined) {
     throw new Fault('input/invalid', 'this preview was published elsewhere, so its name is not known here', {
-      hint: 'Name the site, too: inxt promote NAME CID',
+      hint: 'Specify the site, too: inxt promote NAME CID',
     })
   }
   const name = typed ?? known!.name
   if (version === undefined && known === undefined) {
     throw new Fault('input/invalid', `there is no preview of ${name} from this machine`, {
-      hint: 'Name its CID, too, or make one: inxt publish --preview FOLDER NAME',
+      hint: 'Specify its CID, too, or create one: inxt publish --preview FOLDER NAME',
     })
   }
   const root = version === undefined ? known!.cid : requireVersion(version)

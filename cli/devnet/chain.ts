@@ -36,10 +36,10 @@ export async function startChain(plan: DevnetPlan, terminal: Terminal): Promise<
     try {
       await anvil.stop()
       anvil = await start()
-      terminal.line(`  the chain ended and was restarted (process ${anvil.pid})`)
+      terminal.line(`  the chain exited and was restarted (process ${anvil.pid})`)
       watch()
     } catch (error) {
-      terminal.line(`  the chain ended, and its restart failed: ${faultLines(error)[0]}`)
+      terminal.line(`  the chain exited, and its restart failed: ${faultLines(error)[0]}`)
     }
   }
   watch()

@@ -32,17 +32,17 @@ export function addDatabases(program: Command): void {
     .action(async (sql, name, options) => (await load()).dbQuery(sql, name, options))
 
   forOne('migrate', 'inxt db migrate mysite')
-    .description('apply the migrations of the project that are missing')
+    .description('apply the pending migrations of the project')
     .argument(...siteWords)
     .option('--folder <path>', "folder of the migrations, instead of that in Wrangler's configuration")
-    .option('--dry-run', 'only list the missing migrations', false)
+    .option('--dry-run', 'only list the pending migrations', false)
     .action(async (name, options) => (await load()).dbMigrate(name, options))
 
   forOne('import', 'inxt db import export.sql mysite --replace')
-    .description('run a file of SQL as one transaction, such as that of `wrangler d1 export`')
+    .description('run an SQL file as one transaction, such as the output of `wrangler d1 export`')
     .argument('<file>', 'file with SQL')
     .argument(...siteWords)
-    .option('--replace', 'discard all present tables and rows, if the import succeeds', false)
+    .option('--replace', 'discard all existing tables and rows, if the import succeeds', false)
     .action(async (file, name, options) => (await load()).dbImport(file, name, options))
 
   forOne('export', 'inxt db export backup.sql mysite')

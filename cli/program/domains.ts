@@ -24,11 +24,11 @@ const rootsOption = [
 ] as const
 const edgesOption = [
   '--edges <addresses>',
-  'edges that get secrets: IPv4 addresses with commas, or all (default: as before; all in a private network)',
+  'edges that get secrets: comma-separated IPv4 addresses, or all (default: as before; all in a private network)',
 ] as const
 const fromOption = [
   '--from <address>',
-  'name server of the present provider (default: those at the parent)',
+  'name server of the current provider (default: those at the parent)',
 ] as const
 
 const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainWords)
@@ -73,14 +73,14 @@ export function addDomains(program: Command): void {
     .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))
 
   example(signing(asOwner(changing(domain.command('import')))), 'inxt domain import example.com export.txt')
-    .description('replace the records of a domain by those of its present provider')
+    .description('replace the records of a domain with those of its current provider')
     .argument(
       '[file]',
-      'export of Cloudflare, Route 53, Google Cloud or BIND (default: ask the present name servers)',
+      'export from Cloudflare, Route 53, Google Cloud or BIND (default: query the current name servers)',
     )
     .option(...fromOption)
     .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
-    .option(...repeatable('--name <name>', 'further name to ask for if the servers do not list the zone'))
+    .option(...repeatable('--name <name>', 'additional name to query if the servers do not list the zone'))
     .option(...repeatable('--site <name>', 'host that shows the site instead; @ is the domain itself'))
     .addOption(
       new Option(
@@ -100,7 +100,7 @@ export function addDomains(program: Command): void {
     .action(async (domain, file, options) => (await imports()).domainImport(domain, file, options))
 
   example(asOwner(domain.command('check')), 'inxt domain check example.com')
-    .description('compare the answers of the present name servers with those of the edges, and check DNSSEC')
+    .description('compare the answers of the current name servers with those of the edges, and check DNSSEC')
     .option(...fromOption)
     .action(async (domain, options) => (await checks()).domainCheck(domain, options))
 
@@ -134,14 +134,10 @@ function naming(command: Command): Command {
 function writing(command: Command): Command {
   return naming(command)
     .argument('<data...>', 'data as in a zone file; put text in quotes')
-    .option(
-      '--ttl <seconds>',
-      'how long resolvers keep it (default: 300, or 30 with the next options)',
-      wholeNumber,
-    )
-    .option('--weight <number>', 'share of the answers that name this server', wholeNumber)
+    .option('--ttl <seconds>', 'TTL in seconds (default: 300, or 30 with the next options)', wholeNumber)
+    .option('--weight <number>', 'share of the answers that return this server', wholeNumber)
     .option('--check <check>', 'leave the server out while tcp:PORT or http:PORT/PATH fails')
-    .option('--backup', 'name this server only while all others fail', false)
+    .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
 }
 
@@ -156,7 +152,7 @@ function addDns(domain: Command): void {
     .action(async (domain, name, options) => (await records()).dnsList(domain, name, options))
 
   example(writing(dns.command('add')), 'inxt domain dns add example.com @ MX 10 mail.example.com')
-    .description('add a record beside those of the same name and type')
+    .description('add a record alongside those of the same name and type')
     .option('--instead-of <data>', 'remove the record with this data in the same change')
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsAdd([domain, name, type, data], options),
@@ -185,7 +181,7 @@ function addDns(domain: Command): void {
     .action(async (domain, options) => (await records()).dnsHistory(domain, options))
 
   example(withKey(changing(dns.command('undo'))), 'inxt domain dns undo example.com')
-    .description('take a change of records back')
+    .description('undo a record change')
     .argument('[change]', 'id from the history (default: the latest that is not undone)')
     .option(...dryRunOption)
     .option(...dropMxOption)
@@ -228,7 +224,7 @@ export function addDnsKeys(key: Command): void {
     asOwner(changing(key.command('add'))),
     'inxt key dns add example.com acme --name _acme-challenge --type TXT',
   )
-    .description('make a key, and write it to a file')
+    .description('create a key, and write it to a file')
     .argument('<key>', 'name of the key')
     .option(
       '--name <name>',
@@ -238,7 +234,7 @@ export function addDnsKeys(key: Command): void {
     )
     .option('--type <type>', 'type that it may change; may be repeated (default: all)', collect, [])
     .option('--read-only', 'allow transfers only, for a secondary', false)
-    .addOption(new Option('--local', 'give its secret to no edge').default(false).conflicts('edges'))
+    .addOption(new Option('--local', 'do not share its secret with edges').default(false).conflicts('edges'))
     .option(...edgesOption)
     .option('--tsig-file <file>', 'use this TSIG key of another provider instead of a new secret')
     .option('--out <file>', 'file for the key (default: KEY.DOMAIN.key)')
@@ -254,7 +250,7 @@ export function addDnsKeys(key: Command): void {
     .action(async (domain, name, options) => (await keys()).keyRevoke(domain, name, options))
 
   example(asOwner(changing(key.command('adopt'))), 'inxt key dns adopt example.com second')
-    .description('keep a key valid after its maker has left the team')
+    .description('keep a key valid after its creator has left the team')
     .argument('<key>', 'name of the key')
     .action(async (domain, name, options) => (await keys()).keyAdopt(domain, name, options))
 }
@@ -290,7 +286,7 @@ function addTransfers(dns: Command): void {
     asOwner(changing(primary.command('set'))),
     'inxt domain dns primary set example.com 192.0.2.53 --tsig-file main.example.com.key',
   )
-    .description('replace the records by the zone of a primary, and follow its changes')
+    .description('replace the records with the zone of a primary, and follow its changes')
     .argument(...address)
     .requiredOption(
       '--tsig-file <file>',

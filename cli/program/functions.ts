@@ -21,7 +21,7 @@ export function addFunctions(program: Command): void {
 
     'inxt logs mysite --requests --since 1h',
   )
-    .description('show what the functions of your site printed, or its requests')
+    .description('show the function logs of your site, or its requests')
     .argument(...siteWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .option(
@@ -44,10 +44,10 @@ export function addFunctions(program: Command): void {
     .argument(...siteWords)
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
-    .option('--revoke', 'make all earlier passwords of the site invalid, by a transaction', false)
+    .option('--revoke', 'revoke all existing passwords of the site with a transaction', false)
     .option(
       '--recover',
-      'continue from the newest copy after most edges of the store are lost for good',
+      'continue from the newest copy after most edges of the store are permanently lost',
       false,
     )
     .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))

@@ -23,14 +23,14 @@ export function addGoverning(program: Command): void {
         (await governing()).powersChange(change, power, address, options),
       )
   example(spending(powers.command('lock')), 'inxt powers lock registrar')
-    .description('make the holders of a power final; nobody can undo it')
+    .description('make the holders of a power final; this cannot be undone')
     .argument('<power>', 'registrar, slasher, collector, spender or governor')
     .option('--contract <name>', 'contract, for the power governor')
     .action(async (power, options) => (await governing()).powersChange('lock', power, '', options))
 
   const treasury = program.command('treasury').description('show and spend the rent of names')
   example(onChain(treasury.command('show')), 'inxt treasury show')
-    .description('show what the treasury has')
+    .description('show the balance of the treasury')
     .action(async options => (await governing()).treasuryShow(options))
   example(spending(treasury.command('pay')), 'inxt treasury pay 0x… 100')
     .description('pay INXT from the treasury, as a holder of the power spender')

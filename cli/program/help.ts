@@ -10,14 +10,14 @@ export const shortHelp = `Usage: inxt <command> [options]
 Serve your sites, applications and domains from your own servers.
 
 Your network:
-  network create   found a private network on this server
-  network invite   invite a person or a further server
+  network create   create a private network on this server
+  network invite   invite a person or another server
   edge join        add this server, with an invitation
   network join     work from this machine, with an invitation
   status           show the state of every server
   doctor           find out what is wrong, and what to do
   dashboard        manage sites and servers in a browser
-  edge backup      write all that this server stores to one archive
+  edge backup      back up this server to one archive
 
 Sites:
   publish          publish a folder or a project, live or as a preview
@@ -26,14 +26,14 @@ Sites:
   history          list the versions of a site
   promote          make a preview the live version
   rollback         return to an earlier version
-  logs, stats      show what a site printed, and count its requests
+  logs, stats      show the logs and traffic of a site
   rule             block visitors, ask for a password, or show maintenance
   secret           set the secrets of a site
   db, kv, bucket   read and change the data of a site
   proxy, purge     cache an existing web server, and empty that cache
   app              run an application in containers
   domain           serve your own domain, and change its DNS records
-  key              make keys for build servers and other programs
+  key              create keys for build servers and other programs
 
 Without a server:
   devnet           try a complete network on this machine

@@ -35,7 +35,7 @@ const changing = (command: Command): Command => storing(command, 180)
 export function addHosting(program: Command): void {
   example(withJson(onNetwork(program.command('machines'))), 'inxt machines --cpu 2 --memory 4g --price-max 5')
     .description('list machines that run applications for others, nearest first, and mark those that fit')
-    .option('--cpu <count>', 'processors that must be free', amount, 0)
+    .option('--cpu <count>', 'CPUs that must be free', amount, 0)
     .option('--memory <size>', 'memory that must be free, such as 512m or 8g', size, 0)
     .option('--bandwidth <mbit>', 'Mbit/s that an application must be able to send', amount)
     .option('--arch <name>', 'architecture of the programs, such as amd64 or arm64')
@@ -56,12 +56,8 @@ export function addHosting(program: Command): void {
     .addOption(
       new Option('--engine <name>', 'use only machines with this engine').choices(['podman', 'kubernetes']),
     )
-    .option('--drop-volumes', 'deploy although the file lacks volumes of the running version', false)
-    .option(
-      '--drop-silent-machines',
-      'give up machines that do not answer, with the data that only they have',
-      false,
-    )
+    .option('--drop-volumes', 'deploy even if the file lacks volumes of the running version', false)
+    .option('--drop-silent-machines', 'drop unreachable machines, and lose data stored only there', false)
     .option(...makePublicOption)
     .option(...weakenOption)
     .action(async (file, name, options) =>
@@ -76,7 +72,7 @@ export function addHosting(program: Command): void {
     .action(async (name, options) => (await import('../commands/app/status.ts')).appStatus(name, options))
 
   example(granting(app.command('logs')), 'inxt app logs myapp --follow')
-    .description('show what your application printed; its deploy key is enough')
+    .description('show the logs of your application; its deploy key is enough')
     .argument(...nameWords)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) =>
@@ -86,7 +82,7 @@ export function addHosting(program: Command): void {
   const orders = [
     ['restart', 'stop and start the services of an application; their files stay', ' --service web'],
     ['stop', 'stop the services of an application until `inxt app start` or the next deployment', ''],
-    ['start', 'start the services of an application that are stopped or have ended', ''],
+    ['start', 'start the services of an application that are stopped or have exited', ''],
   ] as const
   for (const [action, description, more] of orders)
     example(granting(app.command(action)), `inxt app ${action} myapp${more}`)
@@ -103,7 +99,7 @@ export function addHosting(program: Command): void {
     .argument(...nameWords)
     .argument('<command...>', 'the command, after --')
     .option('--service <name>', 'service of the Compose file (default: the first one)', '')
-    .option('-i, --interactive', 'pass standard input on, without limits of time and output', false)
+    .option('-i, --interactive', 'forward standard input, with no time or output limit', false)
     .option('-t, --tty', 'as --interactive, with a terminal', false)
     .option('--machine <address>', 'machine of `inxt app status` (default: the nearest that runs it)')
     .action(async (name, command, options) =>
@@ -123,11 +119,11 @@ export function addHosting(program: Command): void {
     .action(async (name, one, file, options) => (await loadVolume()).volumeExport(name, one, file, options))
 
   example(granting(volume.command('import')), 'inxt app volume import myapp data data.tar --yes')
-    .description('replace a volume by a tar archive, and restart the application')
+    .description('replace a volume with a tar archive, and restart the application')
     .argument(...nameWords)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive without compression')
-    .option('--yes', 'confirm that the present data is replaced', false)
+    .option('--yes', 'confirm that the current data is replaced', false)
     .action(async (name, one, file, options) => (await loadVolume()).volumeImport(name, one, file, options))
 
   example(changing(app.command('scale')), 'inxt app scale myapp 3')
@@ -149,7 +145,9 @@ export function addHosting(program: Command): void {
     )
 
   example(spending(app.command('remove')), 'inxt app remove myapp')
-    .description('end an application; its name and history remain, and its volumes are deleted after a week')
+    .description(
+      'remove an application; its name and history remain, and its volumes are deleted after a week',
+    )
     .argument(...nameWords)
     .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
 }

@@ -28,7 +28,7 @@ export function expiryOf(text: string): number {
   if (/^[1-9]\d{0,4}[smhd]$/.test(text)) return Date.now() + durationMs(text)
   const day = new Date(text)
   if (/^\d{4}-\d\d-\d\d$/.test(text) && day.toJSON()?.startsWith(text)) return day.getTime()
-  throw new InvalidArgumentError('It must be a duration such as 12h or 90d, or a day such as 2030-12-31.')
+  throw new InvalidArgumentError('It must be a duration such as 12h or 90d, or a date such as 2030-12-31.')
 }
 
 export function addKeys(program: Command): void {
@@ -38,10 +38,10 @@ export function addKeys(program: Command): void {
     withWallet(onChain(key.command('new'))).option(...yesOption),
     'inxt key new ci --site mysite --expires 365d',
   )
-    .description('make a key, and print its token for the variable INXT_KEY')
+    .description('create a key, and print its token for the variable INXT_KEY')
     .argument('<name>', 'name of the key')
     .option(...repeatable('--site <name>', 'site, with its domains (default: the one in inxt.json)'))
-    .option('--all-sites', 'all present and future sites', false)
+    .option('--all-sites', 'all current and future sites', false)
     .option(...repeatable('--domain <domain>', 'domain whose DNS records the key can change'))
     .option(
       ...repeatable(
@@ -50,27 +50,27 @@ export function addKeys(program: Command): void {
           'dns or all (default: publish for sites, dns for domains)',
       ),
     )
-    .option('--expires <when>', 'duration such as 90d, or day such as 2030-12-31 (default: never)', expiryOf)
+    .option('--expires <when>', 'duration such as 90d, or date such as 2030-12-31 (default: never)', expiryOf)
     .option(
       '--eth <amount>',
       'on an open network: ETH for the gas of the key (default: 0.01 if it publishes)',
     )
     .option(
       '--edges <addresses>',
-      'edges that get its TSIG secret, with commas, or all (default: all in a private network, else none)',
+      'edges that get its TSIG secret, comma-separated, or all (default: all in a private network, else none)',
     )
     .option(...teamOption)
     .action(async (name, options) => (await keys()).keyNew(name, options))
 
   example(withWallet(onChain(key.command('list'))), 'inxt key list')
-    .description('list keys of all kinds, with their rights, their maker and their last use')
+    .description('list keys of all kinds, with their rights, their creator and their last use')
     .option('--site <name>', 'list only the keys for this site and its domains')
     .option('--all', 'also list keys that are expired or revoked', false)
     .option(...teamOption)
     .action(async options => (await keys()).keyList(options))
 
   example(spending(key.command('revoke')), 'inxt key revoke ci')
-    .description('revoke a key on all edges, and name the live versions that it has published')
+    .description('revoke a key on all edges, and list the live versions that it has published')
     .argument('<name>', 'name in `inxt key list`, purge:SITE or redis:SITE')
     .option(...teamOption)
     .action(async (name, options) => (await keys()).keyRevoke(name, options))
@@ -79,7 +79,7 @@ export function addKeys(program: Command): void {
     .description('print a key with which an application can purge one site by an HTTP call')
     .argument(...siteWords)
     .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
-    .option('--revoke', 'make all earlier purge keys of the site invalid, by a transaction', false)
+    .option('--revoke', 'revoke all existing purge keys of the site with a transaction', false)
     .action(async (site, options) => (await import('../commands/purge.ts')).purgeKey(site, options))
 
   example(publishing(key.command('pin')), 'inxt key pin mysite')
@@ -97,12 +97,12 @@ function addDeployKeys(parent: Command): void {
     .description('outside a team: manage the one key that can publish a name')
 
   example(spending(key.command('new')), 'inxt key deploy new mysite')
-    .description('make a key that can publish one name, or change the scopes of the present key')
+    .description('create a key that can publish one name, or change the scopes of the current key')
     .argument(...siteWords)
     .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
     .option(
       '--scope <scope>',
-      'further right: logs, statistics, secrets, values, command, purge or all (repeatable)',
+      'additional scope: logs, statistics, secrets, values, command, purge or all (repeatable)',
       collect,
     )
     .option('--eth <amount>', 'ETH that the key has for its gas', '0.01')

@@ -19,7 +19,7 @@ export function addNames(program: Command): void {
   const name = program.command('name').description('register, renew, update, transfer and show names')
 
   example(spending(name.command('register')), 'inxt name register mysite --years 2')
-    .description('register a free name')
+    .description('register an available name')
     .argument(...nameWords)
     .option('--years <count>', 'registration period in years', wholeNumber, 1)
     .option('--content <cid>', 'root of the content that the name points to')

@@ -14,12 +14,12 @@ const publicRpc = [
 export function addNetworks(program: Command): void {
   const network = program
     .command('network')
-    .description('found or join a network, and choose the one that commands use')
+    .description('create or join a network, and choose the one that commands use')
 
   addPrivateNetworks(network)
 
   example(withJson(network.command('add')), 'inxt network add inxt.example.org')
-    .description('add a network after a check that its contracts are on its chain')
+    .description('add a network after checking that its contracts are on its chain')
     .argument(
       '<source>',
       'URL or file of a profile, domain that publishes one, edge:// URL, or folder of a devnet',
@@ -43,7 +43,7 @@ export function addNetworks(program: Command): void {
     .action(async options => (await networks()).networkShow(options))
 
   example(withJson(onNetwork(network.command('delegation'))), 'inxt network delegation')
-    .description('print the records that delegate the suffix to the edges, for the zone above it')
+    .description('print the records that delegate the suffix to the edges, for the parent zone')
     .action(async options => (await networks()).networkDelegation(options))
 
   addDeployment(network)
@@ -58,7 +58,7 @@ export function addNetworks(program: Command): void {
     .action(async options => (await import('../commands/status.ts')).status(options))
 
   example(onNetwork(program.command('dashboard')), 'inxt dashboard')
-    .description('manage your sites, and look at the edges of a network, on a local web page')
+    .description('manage your sites, and monitor the edges of a network, on a local web page')
     .option('--listen <address:port>', 'address of the page', '127.0.0.1:5390')
     .option('--roots <addresses>', 'root servers for the check of domains (default: the public ones)')
     .option('--export <folder>', 'write the page to a folder, to publish it as a site of the network')
@@ -66,7 +66,7 @@ export function addNetworks(program: Command): void {
     .action(async options => (await import('../commands/dashboard.ts')).dashboard(options))
 
   example(withJson(onNetwork(program.command('why'))), 'inxt why mysite --client 198.51.100.7')
-    .description('explain which edges DNS names for a site, and why not others')
+    .description('explain which edges DNS returns for a site, and why not others')
     .argument('<name>', 'name of the site, or its domain')
     .option('--client <address>', 'address of a reader or of its resolver (default: this machine)')
     .option('--edge <number>', 'edge that explains its answer (default: the first that answers)')
@@ -78,7 +78,7 @@ export function addFaucet(program: Command): void {
     withWallet(onNetwork(program.command('faucet'))),
     'inxt faucet --network test --listen 0.0.0.0:8090',
   )
-    .description('run a faucet, which gives INXT and ETH of a test network to everybody who asks')
+    .description('run a faucet, which gives INXT and ETH of a test network to anyone who asks')
     .option('--listen <address:port>', 'HTTP address', '127.0.0.1:8090')
     .option('--inxt <amount>', 'INXT for each account', '200')
     .option('--eth <amount>', 'ETH for each account', '0.05')
@@ -90,7 +90,9 @@ function addDeployment(network: Command): void {
     withJson(withWallet(network.command('deploy'))),
     'inxt network deploy --rpc http://127.0.0.1:8545 --preset devnet',
   )
-    .description('deploy the contracts of an open network, or continue that; for a site, see `inxt publish`')
+    .description(
+      'deploy the contracts of an open network, or resume a deployment; for a site, see `inxt publish`',
+    )
     .requiredOption('--rpc <url>', 'Ethereum endpoint')
     .option(...publicRpc)
     .option('--out <folder>', 'folder for the contract addresses, one file per chain', 'deployments')
@@ -98,7 +100,7 @@ function addDeployment(network: Command): void {
       '--preset <name>',
       'contract parameters: production, or devnet (the default on a development chain)',
     )
-    .option('--suffix <domain>', 'domain under which all names are, such as inxt.example.org', 'inxt')
+    .option('--suffix <domain>', 'parent domain of all names, such as inxt.example.org', 'inxt')
     .option('--token <address>', 'use this token as INXT')
     .option('--supply <inxt>', 'create a token with this fixed supply for --holder', wholeNumber)
     .option('--holder <address>', 'account that receives the fixed supply')
@@ -113,7 +115,7 @@ function addDeployment(network: Command): void {
     .option('--bounty <address>', 'account that receives the tokens of the bounty programme')
     .option('--large-purchase <eth>', 'purchases above this get the larger bonus', wholeNumber)
     .option('--faucet <url>', 'address of the faucet of a test network, for its profile')
-    .option('--replace', 'create new contracts although the network is deployed', false)
+    .option('--replace', 'create new contracts even if the network is deployed', false)
     .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
     .option('--add-teams', 'create only the contract for teams, which networks of release 0.3.0 lack', false)
     .option(...yesOption)

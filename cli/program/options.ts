@@ -86,20 +86,17 @@ export const copiesOption = [
 
 export const timeoutOption = [
   '--timeout <seconds>',
-  'time limit for each step without progress',
+  'timeout for each step without progress',
   wholeNumber,
 ] as const
 
 export const yesOption = ['--yes', 'accept the cost without a prompt', false] as const
 
-export const makePublicOption = [
-  '--make-public',
-  'let a version that everybody can read replace an encrypted site',
-] as const
+export const makePublicOption = ['--make-public', 'let a public version replace an encrypted site'] as const
 
 export const weakenOption = [
   '--weaken-protection',
-  'continue although access rules are dropped or relaxed',
+  'continue even if access rules are dropped or relaxed',
 ] as const
 
 const accountOption = (): Option =>
@@ -151,6 +148,10 @@ export function onEdge(command: Command): Command {
     .option(...repeatable('--set <name=value>', 'one setting'))
 }
 
-export const dropMxOption = ['--drop-mx', 'continue although a name loses its MX records', false] as const
+export const dropMxOption = ['--drop-mx', 'continue even if a name loses its MX records', false] as const
 
-export const newKeyOption = ['--new-key', 'make new keys although the served zone has others', false] as const
+export const newKeyOption = [
+  '--new-key',
+  'create new keys even if the served zone has others',
+  false,
+] as const

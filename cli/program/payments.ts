@@ -32,7 +32,7 @@ export function addPayments(program: Command): void {
     spendingFunds(command)
       .option(
         '--daily-max <inxt>',
-        'most that all edges together may take a day (default: a 30th of the deposit)',
+        'maximum that all edges together may bill per day (default: a 30th of the deposit)',
       )
       .option('--approvers <addresses>', 'edges that sign bills for the payment contract of release 0.2.0')
 
@@ -49,13 +49,13 @@ export function addPayments(program: Command): void {
     .description('choose the edges that may bill your account, from the next period on')
     .argument(
       '[edges...]',
-      'addresses or entries of edges to add (default: choose all edges anew, oldest first, except dropped ones)',
+      'addresses or entries of edges to add (default: choose all edges again, oldest first, except dropped ones)',
     )
     .option(
       '--cap <inxt>',
-      'most that each may bill for a period (default: an equal share of the daily maximum)',
+      'maximum that each may bill per period (default: an equal share of the daily maximum)',
     )
-    .option('--keep', 'keep the allowed edges and the highest prices, and only fill free places', false)
+    .option('--keep', 'keep the allowed edges and the highest prices, and only fill free slots', false)
     .option('--count <edges>', 'number of edges to choose', wholeNumber, defaultPolicy.count)
     .option(
       '--price-max <prices>',

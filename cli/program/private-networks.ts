@@ -8,9 +8,9 @@ import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } fro
 /** Adds the options of the commands that set up a server. */
 function settingUp(command: Command): Command {
   return withJson(command)
-    .option('--address <ip>', 'public IPv4 address of the machine (default: found automatically)')
-    .option('--ipv6 <ip>', 'public IPv6 address of the machine, or none (default: found automatically)')
-    .option('--listen <ips>', 'addresses where the edge listens (default: found automatically)')
+    .option('--address <ip>', 'public IPv4 address of the machine (default: detected)')
+    .option('--ipv6 <ip>', 'public IPv6 address of the machine, or none (default: detected)')
+    .option('--listen <ips>', 'addresses where the edge listens (default: detected)')
     .option('--as <name>', 'name of this server in the list of members (default: its host name)')
     .option('--data <folder>', 'folder for the identity, content and state of the edge', '/var/lib/inxt')
     .option(
@@ -48,12 +48,12 @@ function administering(command: Command): Command {
 const sites = repeatable('--site <name>', 'limit a publisher or viewer to this site, and not all')
 const invitation = ['<invitation>', 'the invitation, or a file that contains it'] as const
 const member = ['<member>', 'name of the member, address of its edge, or its key'] as const
-const yes = ['--yes', 'go on without a prompt', false] as const
+const yes = ['--yes', 'continue without a prompt', false] as const
 
 export function addEdgeJoin(edge: Command): void {
   example(settingUp(edge.command('join')), 'sudo inxt edge join inxt1_AgAE…')
     .description(
-      'make this server an edge of a private network, and start it as a service; a second run follows new addresses',
+      'make this server an edge of a private network, and start it as a service; a second run picks up new addresses',
     )
     .argument('[invitation]', `${invitation[1]}; a server that has joined needs none`)
     .option(
@@ -72,7 +72,7 @@ function onOpenChain(command: Command): Command {
   const chains = 'base, optimism, arbitrum, mainnet, or a test network such as base-sepolia'
   return withWallet(command)
     .addOption(
-      new Option('--chain <name>', `found an open network on this chain: ${chains}`).conflicts(ofServer),
+      new Option('--chain <name>', `create an open network on this chain: ${chains}`).conflicts(ofServer),
     )
     .option('--rpc <url>', 'with --chain: your Ethereum endpoint (default: a public one)')
     .option('--yes', 'with --chain: accept the cost without a prompt', false)
@@ -81,15 +81,18 @@ function onOpenChain(command: Command): Command {
 export function addPrivateNetworks(network: Command): void {
   const create = network
     .command('create')
-    .requiredOption('--domain <domain>', 'domain below which all sites are, such as cdn.example.org')
+    .requiredOption('--domain <domain>', 'parent domain of all sites, such as cdn.example.org')
     .option('--email <address>', 'contact for the certificate authority')
     .option('--authority <url>', "ACME directory, local or none (default: Let's Encrypt)")
-    .option('--found-anew', 'found an empty network, even if the parent zone names the edges of another')
+    .option(
+      '--found-anew',
+      'create an empty network, even if the parent zone delegates to the edges of another',
+    )
   example(
     onOpenChain(settingUp(create)),
     'sudo inxt network create --domain cdn.example.org --email ops@example.org',
   )
-    .description('found a private network with this server as its first edge, or with --chain an open one')
+    .description('create a private network with this server as its first edge, or with --chain an open one')
     .action(async options => {
       if ((options.chain ?? options.rpc ?? options.wallet) === undefined)
         return (await import('../commands/network/create.ts')).networkCreate(options)
@@ -125,14 +128,14 @@ function addNotify(network: Command): void {
   const commands = () => import('../commands/network/notify.ts')
   const notify = network
     .command('notify')
-    .description('tell a webhook when the private network needs a person')
+    .description('notify a webhook when the private network needs attention')
   example(administering(notify.command('set')), 'inxt network notify set --webhook https://ntfy.sh/SECRET')
-    .description('try a webhook or a heartbeat, and set it for all edges')
+    .description('test a webhook or a heartbeat, and set it for all edges')
     .option('--webhook <url>', 'URL that gets the messages; - reads it from standard input')
     .addOption(
       new Option(
         '--format <name>',
-        'format of the messages (default: told from the URL, or else json)',
+        'format of the messages (default: detected from the URL, or else json)',
       ).choices(webhookFormats),
     )
     .option('--heartbeat <url>', 'URL that is requested each minute while an edge serves; - as above')
@@ -154,9 +157,9 @@ function addTeamCommands(network: Command): void {
   const invitations = () => import('../commands/network/invitations.ts')
   example(administering(network.command('invite')), 'inxt network invite publisher --site shop --uses 1')
     .description('print an invitation to the private network')
-    .addArgument(new Argument('<role>', 'what the guest becomes').choices([...roles, 'edge']))
+    .addArgument(new Argument('<role>', 'role of the guest').choices([...roles, 'edge']))
     .option(...sites)
-    .option('--hours <count>', 'time for which it is valid', wholeNumber, usualInvitation.hours)
+    .option('--hours <count>', 'how long it is valid', wholeNumber, usualInvitation.hours)
     .option(
       '--uses <count>',
       `number of guests who can use it (default: ${usualInvitation.uses}, and 1 for an administrator)`,
@@ -165,7 +168,7 @@ function addTeamCommands(network: Command): void {
     .action(async (role, options) => (await invitations()).networkInvite(role, options))
 
   example(administering(network.command('revoke')), 'inxt network revoke 4e6008b0')
-    .description('end an invitation')
+    .description('revoke an invitation')
     .argument('<invitation>', 'the invitation, or its id from `inxt network members`')
     .action(async (typed, options) => (await invitations()).networkRevoke(typed, options))
 
@@ -178,8 +181,8 @@ function addTeamCommands(network: Command): void {
     .description('change the role or the sites of a member')
     .argument(...member)
     .addArgument(new Argument('<role>', 'the new role').choices(roles))
-    .option(...repeatable('--site <name>', 'limit the member to this site (default: the present sites)'))
-    .addOption(new Option('--all-sites', 'give the member all present and future sites').conflicts('site'))
+    .option(...repeatable('--site <name>', 'limit the member to this site (default: the current sites)'))
+    .addOption(new Option('--all-sites', 'give the member all current and future sites').conflicts('site'))
     .action(async (typed, role, options) => (await members()).networkRole(typed, role, options))
 
   example(administering(network.command('assign')), 'inxt network assign mysite ada@laptop')
@@ -190,11 +193,11 @@ function addTeamCommands(network: Command): void {
     .action(async (name, typed, options) => (await members()).networkAssign(name, typed, options))
 
   example(administering(network.command('remove')), 'inxt network remove ada@laptop')
-    .description('remove a person or an edge; sites and domains stay, and its keys end')
+    .description('remove a person or an edge; sites and domains stay, and its keys are revoked')
     .argument(...member)
-    .option('--keep-keys', 'let the keys that the member made for programs go on, as yours')
+    .option('--keep-keys', 'take over the keys that the member created for programs')
     .option('--names-to <member>', 'member who gets the sites; required for an owner before a conversion')
-    .option('--stop-transfers', 'go on even if zone transfers use a key that the member made')
+    .option('--stop-transfers', 'continue even if zone transfers use a key that the member created')
     .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')
     .option(...yes)
     .action(async (typed, options) =>
@@ -218,13 +221,13 @@ function addTeamCommands(network: Command): void {
     )
 
   example(asOwnEdge(network.command('convert')), 'sudo inxt network convert --administrator ada@laptop')
-    .description('on the sequencer: make a team of a network that release 0.3.0 has founded')
+    .description('on the sequencer: convert a network created by release 0.3.0 into a team')
     .option(...repeatable('--administrator <member>', 'member who becomes an administrator'))
     .option(...yes)
     .action(async options => (await import('../commands/network/convert.ts')).networkConvert(options))
 
   example(administering(network.command('require-keys')), 'inxt network require-keys')
-    .description('hide members, history, sites, zones and images from strangers, as a new network does')
+    .description('hide members, history, sites, zones and images from non-members, as a new network does')
     .option(...yes)
     .action(async options =>
       (await import('../commands/network/require-keys.ts')).networkRequireKeys(options),

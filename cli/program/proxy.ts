@@ -18,7 +18,7 @@ function refuseOptions(command: Command, group: string): void {
       option.helpGroupHeading === group && command.getOptionValueSource(option.attributeName()) === 'cli',
   )
   if (given === undefined) return
-  const rule = group === withOrigin ? 'needs the address of the server' : 'takes no address'
+  const rule = group === withOrigin ? 'needs the address of the server' : 'does not take an address'
   throw new Fault('input/invalid', `${given.long} ${rule} after the name of the site`, {
     hint: 'To set up a site: inxt proxy NAME ORIGIN. To change one: inxt proxy NAME --url ORIGIN, or --rules FILE.',
   })
@@ -35,8 +35,8 @@ export function addProxy(program: Command): void {
     .option('--tls-name <name>', 'name in the certificate of the origin (default: the host of its URL)')
     .option('--ca <file>', 'certificates in PEM format to trust instead of the public authorities')
     .option('--http2', 'speak HTTP/2 to the origin; gRPC always does')
-    .option('--fallback <url>', 'server that answers while those before it fail (repeatable)', collect)
-    .option('--health-path <path>', 'path at which the edges check these servers')
+    .option('--fallback <url>', 'failover server, used while those before it are down (repeatable)', collect)
+    .option('--health-path <path>', 'health check path of these servers')
     .option('--shield', 'let the edge nearest to the origin fetch for all others')
     .option('--folder <folder>', 'also write the files of the site there, to add rules later')
     .option('--replace', 'replace the files and rules that the site has now', false)
@@ -64,6 +64,6 @@ export function addProxy(program: Command): void {
     .argument('[urls...]', 'URLs or paths; one without a query stands for all its queries')
     .option('--prefix <path>', 'everything that begins with this path (repeatable)', collect)
     .option('--tag <tag>', 'responses with this value in Cache-Tag or Surrogate-Key (repeatable)', collect)
-    .option('--all', 'everything of the site', false)
+    .option('--all', 'all cached responses of the site', false)
     .action(async (site, urls, options) => (await purges()).purge(site, urls, options))
 }

@@ -30,11 +30,7 @@ export function publishing(command: Command): Command {
     .option(...copiesOption)
     .option(...makePublicOption)
     .option(...weakenOption)
-    .option(
-      '--allow-earlier-edges',
-      'go live although edges of an earlier release ignore access rules',
-      false,
-    )
+    .option('--allow-earlier-edges', 'go live even if edges of an earlier release ignore access rules', false)
     .option(...timeoutOption, 120)
 }
 
@@ -42,7 +38,7 @@ function selecting(command: Command): Command {
   return command
     .option('--drop-earlier', 'stop serving the earlier versions at their own addresses', false)
     .option('--hidden', 'include names that begin with a dot, except those that may contain secrets', false)
-    .option(...repeatable('--include <path>', 'publish this file or folder in any case'))
+    .option(...repeatable('--include <path>', 'always publish this file or folder'))
 }
 
 const skipTrialOption = [
@@ -62,7 +58,7 @@ export function addPublishing(program: Command): void {
     .option('--encrypt', 'encrypt the site: only people with its link or passphrase can read it', false)
     .option(
       '--new-key',
-      'with --encrypt: change the key or passphrase, so that present links stop working',
+      'with --encrypt: change the key or passphrase, so that existing links stop working',
       false,
     )
     .option(
@@ -70,7 +66,7 @@ export function addPublishing(program: Command): void {
       'with --encrypt: file with the passphrase for readers, or their link',
     )
     .option('-m, --message <text>', 'note on this version, for `inxt history`; public except in a team')
-    .option('--branch <name>', 'branch of this version or preview (default: the one of git)')
+    .option('--branch <name>', 'branch of this version or preview (default: the current git branch)')
     .option(...skipTrialOption)
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
     .option(
@@ -81,12 +77,15 @@ export function addPublishing(program: Command): void {
     )
     .option(
       '--router <url>',
-      'with ipfs://: server of delegated routing, in place of the public sources; may be repeated',
+      'with ipfs://: delegated routing server, in place of the public sources; may be repeated',
       collectUrls,
       [],
     )
     .option(
-      ...repeatable('--provider-network <cidr>', 'with ipfs://: private network in which providers may be'),
+      ...repeatable(
+        '--provider-network <cidr>',
+        'with ipfs://: private network in which providers are allowed',
+      ),
     )
     .option('--public-code', 'do not encrypt the code of functions and the files that they guard', false)
     .option(...repeatable('--public-value <name>', 'this value of .env may be in public files'))
@@ -105,8 +104,8 @@ export function addPublishing(program: Command): void {
   example(withJson(program.command('init')), 'inxt init mysite')
     .description('write inxt.json for this project, so that `inxt publish` needs no arguments')
     .argument('[name]', 'name of the site (default: that of the project)')
-    .option('--folder <folder>', 'folder with the finished pages (default: that of the generator)')
-    .option('--build <command>', 'command that makes the folder (default: that of the generator)')
+    .option('--folder <folder>', 'folder with the built site (default: that of the generator)')
+    .option('--build <command>', 'command that builds the folder (default: that of the generator)')
     .option(...envOption)
     .option('--network <name>', 'network of the project')
     .option('--force', 'replace an existing inxt.json', false)
@@ -143,7 +142,7 @@ function addVersions(program: Command): void {
   example(spending(program.command('preview-link')), 'inxt preview-link mysite')
     .description('print links to the previews of a site in a private network, or revoke them')
     .argument(...siteWords)
-    .option('--revoke', 'make all earlier links of the site invalid', false)
+    .option('--revoke', 'revoke all existing links of the site', false)
     .action(async (name, options) => (await import('../commands/preview-link.ts')).previewLink(name, options))
 
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')

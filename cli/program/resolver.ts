@@ -32,7 +32,7 @@ const lists: readonly (readonly [flags: string, description: string])[] = [
   ['--hosts <file>', 'addresses in the format of /etc/hosts; may be repeated'],
   ['--block <file|url>', 'names to block: a hosts file, domains, or rules of ad blockers; may be repeated'],
   ['--unblock <file|url>', 'exceptions from the block lists; may be repeated'],
-  ['--records <file>', 'records of your own, in the format of zone files; may be repeated'],
+  ['--records <file>', 'records of your own, in zone file format; may be repeated'],
   ['--private-domain <domain>', 'domain whose names may have private addresses; may be repeated'],
   ['--negative-trust-anchor <domain>', 'domain that is not validated; may be repeated'],
 ]
@@ -67,10 +67,10 @@ export function addResolver(program: Command): void {
     .option('--no-attested-headers', 'never let edges attest block headers, even if no endpoint answers')
     .option('--server-port <port>', 'port of authoritative servers', wholeNumber, 53)
     .option('--cache-mb <megabytes>', 'memory for cached answers (default: 64)', wholeNumber)
-    .option('--cache-file <file>', 'file that keeps the cache over a restart (default: in ~/.cache/inxt)')
+    .option('--cache-file <file>', 'file that keeps the cache across restarts (default: in ~/.cache/inxt)')
     .option(
       '--stale-hours <hours>',
-      'time for which expired answers are used if no server answers (default: 24)',
+      'how long expired answers are used if no server answers (default: 24)',
       wholeNumber,
     )
     .addOption(
@@ -82,7 +82,7 @@ export function addResolver(program: Command): void {
     )
     .option(
       '--log-days <days>',
-      'time for which the log is kept; 0 keeps it in memory only (default: 7)',
+      'how long the log is kept; 0 keeps it in memory only (default: 7)',
       wholeNumber,
     )
     .option(
@@ -131,7 +131,7 @@ function addControl(resolver: Command): void {
   }
 
   example(control('pause'), 'inxt resolver pause --minutes 30')
-    .description('block no name for some minutes')
+    .description('pause blocking for a few minutes')
     .option('--minutes <count>', 'for how long; 0 ends it', wholeNumber, 5)
     .action(async options => (await running()).resolverPause(options))
 
@@ -154,7 +154,7 @@ function addInstall(resolver: Command): void {
     .hideHelp()
   example(resolver.command('install'), 'inxt resolver install')
     .description('make the programs of this machine use the running resolver')
-    .option('--service', 'macOS and Windows: first start the resolver as a service of the system', false)
+    .option('--service', 'macOS and Windows: first start the resolver as a system service', false)
     .option('--server <address:port>', 'address of the resolver (default: that of the running one)')
     .addOption(root)
     .action(async options => (await import('../commands/resolver/install.ts')).resolverInstall(options))

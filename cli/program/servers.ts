@@ -37,8 +37,8 @@ const dnsServer: typeof servers = [
   ['--doh <address:port>', 'address for DNS over HTTPS at /dns-query; may be repeated', true],
   ['--transfer <zone=addresses>', 'secondary servers that may transfer a zone, separated by commas', true],
   ['--tsig-file <file>', 'TSIG keys of secondary servers, written by tsig-keygen'],
-  ['--journal <folder>', 'keep the differences between zone versions (IXFR) over a restart'],
-  ['--sign-online <folder>', 'key folder of zones that are signed while answering'],
+  ['--journal <folder>', 'keep the differences between zone versions (IXFR) across restarts'],
+  ['--sign-online <folder>', 'key folder of zones that are signed online'],
   ...servers,
 ]
 const httpServer: typeof servers = [
@@ -56,7 +56,11 @@ const dnsDomain: typeof servers = [
   domains[1]!,
 ]
 const gatewayServer: typeof servers = [
-  ['--domain <name>', 'domain of the gateway; its certificates come by ACME (default: localhost)', true],
+  [
+    '--domain <name>',
+    'domain of the gateway; its certificates are issued through ACME (default: localhost)',
+    true,
+  ],
   ['--allow <name>', 'serve only this name, *.name, IPNS key or CID; may be repeated', true],
   ['--dns <address:port>', 'address for the challenges of wildcard certificates; may be repeated', true],
   ['--data <folder>', 'folder for certificates and the cache (default: in ~/.cache/inxt)'],
@@ -95,7 +99,7 @@ export function addServe(program: Command): void {
     withOptions(serve.command('dns'), [...dnsServer, ...dnsDomain, ...settings]),
     'inxt serve dns example.com=example.com.zone',
   )
-    .description('serve zone files as an authoritative name server; changed files are loaded again')
+    .description('serve zone files as an authoritative name server; changed files are reloaded')
     .argument('<name=file...>', 'name of each zone and its zone file')
     .action((zone, options) => serveDns({ ...options, zone }))
 
@@ -199,11 +203,11 @@ export function addEdge(program: Command): void {
     .argument('<folder>', 'data folder of the edge')
     .option('--config <file>', 'settings file to write (default: edge.json in the data folder)')
     .option('--address <ip>', 'public IPv4 address of the machine (default: a prompt)')
-    .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
+    .option('--listen <ips>', 'addresses where the edge listens, behind NAT')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
     .option('--dns-port <port>', 'port of DNS (default: 53)', wholeNumber)
     .option('--http-port <port>', 'port of HTTP (default: 80)', wholeNumber)
-    .option('--https-port <port>', 'port of HTTPS; 0 turns it off (default: 443)', wholeNumber)
+    .option('--https-port <port>', 'HTTPS port; 0 turns it off (default: 443)', wholeNumber)
     .option('--overlay-port <port>', 'port for other edges (default: 4001)', wholeNumber)
     .option('--authority <url>', "ACME directory, local or none (default: Let's Encrypt for a public suffix)")
     .action(async (folder, options) =>
@@ -227,25 +231,27 @@ export function addEdge(program: Command): void {
     .option('--config <file>', 'its settings file (default: /etc/inxt/edge.json, or edge.json in --data)')
     .option(
       '--discard-copies',
-      'go on even if the edge cannot leave, or has the only copy of something',
+      'continue even if the edge cannot leave, or has the only copy of something',
       false,
     )
-    .option('--yes', 'go on without a prompt, unless something would be lost', false)
+    .option('--yes', 'continue without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
   example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.5.1-linux-x64.tar.gz')
-    .description('try a release, make a backup, switch the service to it, and go back if it is not healthy')
+    .description(
+      'test a release, make a backup, switch the service to it, and roll back if it is not healthy',
+    )
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
-    .option('--skip-backup', 'make no backup', false)
-    .option('--skip-trial', 'do not try the release on a copy of the data first', false)
+    .option('--skip-backup', 'skip the backup', false)
+    .option('--skip-trial', 'do not test the release on a copy of the data first', false)
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
     )
 
   example(edge.command('runtime'), 'sudo inxt edge runtime --end-all')
     .description('manage containers and volumes for the edge, as the service inxt-hosting does')
-    .option('--end-all', 'end the containers of a stopped edge, and exit', false)
+    .option('--end-all', 'stop the containers of a stopped edge, and exit', false)
     .action(async options => (await import('../commands/edge/runtime.ts')).edgeRuntime(options))
 
   addBackup(edge)
@@ -257,11 +263,11 @@ function addBackup(edge: Command): void {
     withJson(onEdge(edge.command('backup'))),
     'inxt edge backup /mnt/backups/inxt --schedule daily --keep 7',
   )
-    .description('write the settings, keys and data of an edge to one archive, also while it runs')
+    .description('write the settings, keys and data of an edge to one archive, even while it runs')
     .argument('[file]', 'archive to write, a folder of archives, or - for standard output')
     .option('--pipe <command>', 'shell command that stores the archive from its standard input')
     .addOption(
-      new Option('--schedule <when>', 'repeat the backup with a timer of systemd').choices([
+      new Option('--schedule <when>', 'repeat the backup with a systemd timer').choices([
         'hourly',
         'daily',
         'weekly',
@@ -277,10 +283,10 @@ function addBackup(edge: Command): void {
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 
   example(withJson(edge.command('repair')), 'sudo inxt edge repair --from inxt-backup.tar.gz')
-    .description('list the damaged data of this server, take it from a backup, or give it up')
+    .description('list the damaged data of this server, restore it from a backup, or discard it')
     .option('--data <folder>', 'data folder of the edge', '/var/lib/inxt')
-    .option('--from <file>', 'backup from which only the damaged data is taken, or - for standard input')
-    .addOption(new Option('--accept-loss', 'go on without the damaged data').conflicts('from'))
+    .option('--from <file>', 'backup from which only the damaged data is restored, or - for standard input')
+    .addOption(new Option('--accept-loss', 'continue without the damaged data').conflicts('from'))
     .option('--yes', 'do not ask for confirmation', false)
     .action(async options => (await import('../commands/edge/repair.ts')).edgeRepair(options))
 
@@ -296,7 +302,7 @@ function addBackup(edge: Command): void {
     withJson(edge.command('extract')),
     'inxt edge extract inxt-backup.tar.gz database shop/main main.sql',
   )
-    .description('take one site, database, bucket or zone out of a backup, without starting an edge')
+    .description('extract one site, database, bucket or zone from a backup, without starting an edge')
     .argument('<file>', archive)
     .addArgument(
       new Argument('<kind>', 'site, database, bucket or zone').choices([
@@ -315,14 +321,17 @@ function addBackup(edge: Command): void {
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
     .description('unpack a backup on a machine without an edge, and start the service')
     .argument('[file]', archive)
-    .option('--original-is-gone', 'confirm that this is no trial; without a file, for an earlier restore')
+    .option(
+      '--original-is-gone',
+      'confirm that this is not a test restore; without a file, for an earlier restore',
+    )
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
     .option(
       '--config <file>',
       'settings file to write (default: /etc/inxt/edge.json, or edge.json in --data)',
     )
-    .option('--address <ip>', 'new public IPv4 address (default in a private network: found automatically)')
-    .option('--listen <ips>', 'addresses where the edge listens, behind address translation')
+    .option('--address <ip>', 'new public IPv4 address (default in a private network: detected)')
+    .option('--listen <ips>', 'addresses where the edge listens, behind NAT')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
     .option('--no-start', 'write the files, and do not start the service')
     .action(async (file, options) => (await import('../commands/edge/restore.ts')).edgeRestore(file, options))
@@ -358,7 +367,7 @@ function addStakeCommands(edge: Command): void {
     spending(edge.command('report')),
     'inxt edge report /var/lib/inxt/evidence/4e6008b01b74e49e-1798000000.json --wallet wallet.json',
   )
-    .description('take the stake of an edge that signed wrong data, for a reward')
+    .description('slash the stake of an edge that signed wrong data, for a reward')
     .argument('<file>', 'evidence that an edge wrote to the folder `evidence` below its data folder')
     .action(async (file, options) => (await import('../commands/edge/report.ts')).edgeReport(file, options))
 }

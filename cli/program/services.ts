@@ -7,7 +7,7 @@ import { example, onNetwork, repeatable, storing, wholeNumber, withJson } from '
 const discoveries = () => import('../commands/discovery.ts')
 
 const load = () => import('../commands/service/register.ts')
-const nameWords = ['<name>', 'name of the service, as people read it'] as const
+const nameWords = ['<name>', 'display name of the service'] as const
 const domainWords = ['<domain>', 'site, or a domain below it, such as lab.mysite'] as const
 const allowOption = repeatable(
   '--allow <network>',
@@ -38,7 +38,7 @@ export function addServices(program: Command): void {
     .option('--weight <number>', 'share of the clients among equally near machines', wholeNumber, 1)
     .option('--check <kind>', 'health check: tcp, udp, http:PATH, script:COMMAND or none (default: tcp)')
     .option(...allowOption)
-    .option('--lease <duration>', 'time until the registration ends, up to 2d (default: 1d)', durationMs)
+    .option('--lease <duration>', 'time until the registration expires, up to 2d (default: 1d)', durationMs)
     .option('--maintenance', 'register the service, but send it no clients yet', false)
     .option(
       '--keep',
@@ -47,7 +47,7 @@ export function addServices(program: Command): void {
     )
     .option(
       '--through-edge',
-      'for machines behind a router: two edges forward its clients while the command runs',
+      'for machines behind NAT: two edges forward its clients while the command runs',
       false,
     )
     .option(
@@ -69,7 +69,7 @@ export function addServices(program: Command): void {
     .action(async (domain, options) => (await load()).serviceWatch(domain, options))
 
   example(storing(service.command('remove')), 'inxt service remove demo --under lab.mysite')
-    .description('remove a service, also that of another machine')
+    .description('remove a service, even that of another machine')
     .argument(...nameWords)
     .requiredOption(...underOption)
     .option('--type <type>', 'only the service of this type')
@@ -77,7 +77,7 @@ export function addServices(program: Command): void {
     .action(async (name, options) => (await load()).serviceRemove(name, options))
 
   example(storing(service.command('maintenance')), 'inxt service maintenance demo --under lab.mysite')
-    .description('take a service out of answers for a while, or bring it back with --end')
+    .description('take a service out of DNS answers for a while, or bring it back with --end')
     .argument(...nameWords)
     .requiredOption(...underOption)
     .option('--type <type>', 'only the service of this type')

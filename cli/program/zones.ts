@@ -24,7 +24,7 @@ function withKeys(command: Command, isZoneRequired = true): Command {
       .option('--keys <folder>', 'key folder (default: one for each zone in your settings folder)')
       .option('--passphrase-file <file>', 'file with the passphrase (default: INXT_PASSPHRASE, or a prompt)')
       .option('--seal', 'encrypt new keys with a passphrase', false)
-      .option('--trust-clock', 'continue although the system clock seems to be wrong', false),
+      .option('--trust-clock', 'continue even if the system clock seems to be wrong', false),
   )
 }
 

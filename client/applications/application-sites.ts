@@ -56,7 +56,7 @@ export async function findEntranceSites(
         'name/taken',
         `${key}: the name ${site} has ${isForeign ? 'another owner' : 'other content'}`,
         {
-          meaning: 'Each further entrance gets a name of its own. Nothing was changed.',
+          meaning: 'Each additional entrance gets a name of its own. Nothing was changed.',
           hint: `Give the entrance another name${isForeign ? '' : `, or run: inxt unpublish ${site}`}.`,
         },
       )

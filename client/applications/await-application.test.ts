@@ -15,7 +15,7 @@ test('a failed first deployment does not advise a rollback', async () => {
   const edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
   const session = { network: { edges, addressesFile: '' } as unknown as Network }
   await assert.rejects(awaitApplication(session, 'shop', { isFirst: true }), {
-    hint: 'Correct the cause, and deploy again.',
+    hint: 'Fix the cause, and deploy again.',
   })
   await assert.rejects(awaitApplication(session, 'shop'), { hint: /inxt rollback shop/ })
 })

@@ -55,7 +55,8 @@ export async function awaitApplication(
     const back = isFirst ? '' : ` To return to a previous version: inxt rollback ${name}`
     throw new Fault('publish/timeout', shortage, {
       meaning:
-        'The version is published, and the machines go on starting it. An update falls back if its port stays closed.',
+        'The version is published, and the machines are still starting it. An update is rolled back if ' +
+        'its port stays closed.',
       hint: `Follow it with \`inxt app logs ${name}\`.${back}`,
     })
   })
@@ -75,9 +76,9 @@ async function failureOf(
   )
   const hint =
     state === 'refused' || (isFirst && root !== '')
-      ? 'Correct the cause, and deploy again.'
+      ? 'Fix the cause, and deploy again.'
       : root === ''
-        ? 'There is no version to return to, so the other services go on. Correct the cause, and deploy again.'
+        ? 'There is no version to return to, so the other services keep running. Fix the cause, and deploy again.'
         : `The machines return to the previous version. To publish it again: inxt rollback ${name}`
   return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
 }

@@ -112,7 +112,7 @@ async function copyArchive(
       : readBlob((await readBlob((await read('index.json')).manifests[0])).config))
     return { image: `${transport}:images/${file}`, architecture, settings: config ?? {} }
   } catch (cause) {
-    throw new Fault('input/invalid', `services.${name}.image: ${path} is no image of the kind ${transport}`, {
+    throw new Fault('input/invalid', `services.${name}.image: ${path} is not an image of type ${transport}`, {
       cause,
     })
   }
@@ -161,7 +161,7 @@ async function build(
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
   if (!options.isPrivate) await refuseEnvFile(tool, context, file)
   if (!options.isPrivate && Object.keys(args).length > 0)
-    options.warn(`everybody can read the build arguments ${Object.keys(args).join(', ')} in the image`)
+    options.warn(`anyone can read the build arguments ${Object.keys(args).join(', ')} in the image`)
   const output = await runTool(tool, [
     'build',
     '--quiet',

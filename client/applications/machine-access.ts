@@ -94,7 +94,7 @@ export async function withMachine<T>(
       cause = error
     }
     const why = cause instanceof Error ? `: ${cause.message}` : ''
-    throw new Fault('net/unreachable', `the session with ${machine.edge} broke off before its end${why}`, {
+    throw new Fault('net/unreachable', `the session with ${machine.edge} was interrupted${why}`, {
       cause,
     })
   }

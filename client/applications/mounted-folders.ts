@@ -41,7 +41,7 @@ export async function findFolderVolumes(
     const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
     const [use, content] = [uses.get(source), await contentOf(source)]
     const isKept = before !== undefined && volumesOf(before).includes(name)
-    if (use === 'volume' && content === 'file') problems.push(`x-inxt.folders: ${path} is no folder`)
+    if (use === 'volume' && content === 'file') problems.push(`x-inxt.folders: ${path} is not a folder`)
     else if (use === 'volume' || (use === undefined && (isKept || content === 'nothing'))) {
       volumes.set(source, { name, isSeeded: use === 'volume' && content === 'files' })
       if (Math.max(compose.count, compose.countMax ?? 1) > 1)

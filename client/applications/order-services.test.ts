@@ -30,7 +30,7 @@ test('a stop or a restart is no success while only a silent machine can have the
   const request = await requestTo(t, 'silent', 'none')
   await assert.rejects(
     orderServices('stop', request),
-    /the stop of shop has not ended yet\n192.0.2.0: silent/,
+    /the stop of shop has not finished yet\n192.0.2.0: silent/,
   )
   await assert.rejects(orderServices('restart', request), /nothing was restarted/)
 })

@@ -88,7 +88,7 @@ export async function orderServices(
 function refuseUnable(action: ServiceOrder['action'], name: string, machines: readonly Machine[]): void {
   // An edge that returns cannot tell whether its containers began before the order.
   if (action === 'restart' && isUnseen(machines))
-    throw new Fault('app/failed', `no machine that answers runs ${name}, so nothing was restarted`, {
+    throw new Fault('app/failed', `no reachable machine runs ${name}, so nothing was restarted`, {
       hint: `See its machines, and try again: inxt app status ${name}`,
     })
   const idle = ['silent', 'refused', ...(action === 'stop' ? [] : ['none'])]
@@ -96,7 +96,7 @@ function refuseUnable(action: ServiceOrder['action'], name: string, machines: re
     if (idle.includes(state)) continue
     if (engine === 'kubernetes')
       throw new Fault('app/failed', `${edge} is a cluster, which cannot ${action} the services of ${name}`, {
-        hint: `\`inxt app deploy\` starts all services anew, and \`inxt app remove ${name}\` ends them.`,
+        hint: `\`inxt app deploy\` restarts all services, and \`inxt app remove ${name}\` stops them.`,
       })
     if (architecture === undefined)
       throw new Fault('app/failed', `${edge} runs an earlier release, which cannot ${action} services`, {
@@ -129,7 +129,7 @@ async function untilFollowed(
       const failed = services.find(one => hasFollowed(one) && one.problem !== undefined)
       if (failed !== undefined)
         throw new Fault('app/failed', `the service ${failed.name} on ${edge} ${failed.problem}`, {
-          hint: `See what it printed: inxt app logs ${name}`,
+          hint: `See its logs: inxt app logs ${name}`,
         })
     }
     const isServing = machines.length > 0 && machines.every(({ state }) => state !== 'starting')
@@ -143,9 +143,9 @@ async function untilFollowed(
     const reasons = all.map(({ edge, state, why }) => `${edge}: ${why || state}`)
     throw new Fault(
       'publish/timeout',
-      [`the ${action} of ${name} has not ended yet`, ...reasons].join('\n'),
+      [`the ${action} of ${name} has not finished yet`, ...reasons].join('\n'),
       {
-        meaning: 'The edges have stored the order, and the machines go on with it.',
+        meaning: 'The edges have stored the request, and the machines are still working on it.',
         hint: `Follow it with: inxt app status ${name}`,
       },
     )

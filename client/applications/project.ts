@@ -26,7 +26,7 @@ export async function readProject(file: string): Promise<Project> {
     if (!found?.isFile()) return undefined
     const text = found.size > composeBytesMax ? undefined : fromUtf8(readFileSync(pathBeside(file, path)))
     if (text !== undefined && !text.includes('\0')) return text
-    throw new Fault('config/invalid', `${path} must be text in UTF-8 of at most ${composeBytesMax} bytes`)
+    throw new Fault('config/invalid', `${path} must be UTF-8 text of at most ${composeBytesMax} bytes`)
   }
   const compose = readCompose(await readTextFile(file, composeBytesMax), process.env, { readText })
   return { file, compose, proxyText: readText(proxyFileName) }

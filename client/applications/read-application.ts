@@ -76,7 +76,7 @@ export async function refuseVolumeMove(
     'input/invalid',
     `that version of ${name} has its volumes elsewhere, without the newer data`,
     {
-      hint: 'Deploy its Compose file instead, which keeps the present volumes.',
+      hint: 'Deploy its Compose file instead, which keeps the current volumes.',
     },
   )
 }

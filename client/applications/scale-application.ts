@@ -20,7 +20,7 @@ export interface ScaleRequest extends SessionOptions {
 export function requireMachineCount(name: string, count: number): void {
   if (count >= 1 && count <= countMax) return
   throw new Fault('input/invalid', `an application runs on 1 to ${countMax} machines`, {
-    hint: `To end it: inxt app remove ${name}`,
+    hint: `To remove it: inxt app remove ${name}`,
   })
 }
 

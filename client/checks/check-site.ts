@@ -44,7 +44,7 @@ async function checkName(
   const publish = `inxt publish FOLDER ${name}`
   const renew = `inxt name renew ${name}`
   if (expiresAt === 0) return [failed('name', `${name} is not registered`, publish)]
-  if (days < 0) return [failed('name', `the registration of ${name} has ended`, renew)]
+  if (days < 0) return [failed('name', `the registration of ${name} has expired`, renew)]
   const term = `${name} is registered${neverExpires(expiresAt) ? '' : ` for ${days} more days`}`
   const results = [days * dayMs < renewalMs ? warning('name', term, renew) : ok('name', term)]
   const root = await liveVersion(edges, name, contenthash)
@@ -68,7 +68,7 @@ async function checkName(
   // The owner's `_edges` may be the reason. The check of the edges warns of their faults.
   if (unnamed.length > 0)
     results.push(
-      ok('selection', `DNS does not name ${unnamed.slice(0, 8).join(', ')}; see \`inxt why ${name}\``),
+      ok('selection', `DNS does not list ${unnamed.slice(0, 8).join(', ')}; see \`inxt why ${name}\``),
     )
   return [...results, await storageResult(live, root, name, copiesNeeded(edges.length))]
 }

@@ -52,7 +52,7 @@ test('signatures are judged as a validating resolver does', () => {
     assert.match(check(zone, n).what, says)
   }
   const nearEnd = check('expired.test', 5, worldAt / 1000 - 2 * 86_400)
-  assert.deepEqual([nearEnd.state, nearEnd.what], ['warning', 'signatures of expired.test end in 24 h'])
+  assert.deepEqual([nearEnd.state, nearEnd.what], ['warning', 'signatures of expired.test expire in 24 h'])
 })
 
 test('CAA records are read with their parameters', () => {
@@ -107,7 +107,7 @@ test('changes fail exactly if no edge could take one', () => {
     [[{}, {}, { problem: 'split' }], 'split'],
     [[null, { isEarlier: true, problem: 'changes' }], 'changes'],
     [[{ isEarlier: true, problem: 'changes' }, {}], 'changes'],
-    [[null], 'no edge takes changes'],
+    [[null], 'no edge accepts changes'],
   ] as const
   for (const [edges, expected] of rows) {
     const { changes } = verdictOf([checkChanges(reportsOf(...edges), true)])
@@ -171,7 +171,7 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
   }
   assert.equal(await readers(['inxt', 'shop.example']), 'are served')
   assert.equal(await readers(['inxt']), 'shop.example is silent')
-  assert.match(await readers([]), /reaches no name server/)
+  assert.match(await readers([]), /cannot reach any name server/)
 })
 
 test('the hint of an edge names that edge, because it is read on other machines', () => {

@@ -132,19 +132,19 @@ export function delegationResult(
 ): CheckResult {
   const name = 'delegation'
   if (unclear !== undefined) {
-    const what = `the zone above ${suffix} could not be read: ${unclear}`
+    const what = `the parent zone of ${suffix} could not be read: ${unclear}`
     return warning(name, what, 'Check that this machine can reach other name servers at port 53.')
   }
-  if (missing.length + outdated.length === 0) return ok(name, `the zone above ${suffix} names the edges`)
+  if (missing.length + outdated.length === 0) return ok(name, `the parent zone of ${suffix} lists the edges`)
   const removals = outdated.map(record =>
     / IN NS /.test(record) && !record.endsWith(`.${suffix}.`)
       ? `remove ${record} unless that is a secondary server of the edges`
       : `remove ${record}`,
   )
   const changes = missing.map(record => `add ${record}`).concat(removals)
-  if (isCutOff) return failed(name, `the zone above ${suffix} names no edge`, changes.join('\n'))
+  if (isCutOff) return failed(name, `the parent zone of ${suffix} lists no edge`, changes.join('\n'))
   // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
   const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))
   const what = hasWrongGlue ? 'has an outdated address' : 'differs from the edges'
-  return warning(name, `the zone above ${suffix} ${what}`, changes.join('\n'))
+  return warning(name, `the parent zone of ${suffix} ${what}`, changes.join('\n'))
 }

@@ -34,7 +34,7 @@ export function checkSignatures(
     const hint =
       keys.length === 0
         ? 'The zone is not signed. Sign it, or remove the DS record at the registrar.'
-        : 'Give the registrar the DS record of the present key.'
+        : 'Give the registrar the DS record of the current key.'
     return readersFail(
       name,
       `no key of ${zone} matches the DS record of its parent`,
@@ -54,7 +54,7 @@ export function checkSignatures(
     const latest = signatures.map(readSignature).sort((a, b) => lifeLeftS(b, nowS) - lifeLeftS(a, nowS))[0]!
     const leftS = lifeLeftS(latest, nowS)
     if (leftS < lastShare * lifeLeftS(latest, latest.inceptionAtS))
-      return warning(name, `signatures of ${zone} end in ${Math.ceil(leftS / 3600)} h`, hint)
+      return warning(name, `signatures of ${zone} expire in ${Math.ceil(leftS / 3600)} h`, hint)
   }
   return ok(name, zone)
 }

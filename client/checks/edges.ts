@@ -56,14 +56,14 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: 
       return (isFatal ? readersFail : warning)(printableText(kind), printableText(what), printableText(hint))
     })
   if (isServing || results.length > 0) return results
-  return [warning('edges', `DNS does not name ${address}`, doctorHint(address))]
+  return [warning('edges', `DNS does not list ${address}`, doctorHint(address))]
 }
 
 /** On an open network, the caller checks that it can reach the chain. */
 export function checkChanges(reports: readonly EdgeReport[], isPrivate: boolean): CheckResult {
   const name = 'changes'
   const live = statusesOf(reports)
-  if (live.length === 0) return changesFail(name, 'no edge takes changes', 'Start the edges first.')
+  if (live.length === 0) return changesFail(name, 'no edge accepts changes', 'Start the edges first.')
   const obstacle = isPrivate ? chainObstacle(live) : followerObstacle(live)
   const { what, hint } = obstacle ?? storageObstacle(live, reports) ?? {}
   if (what === undefined) return ok(name, 'a publication would be stored and confirmed')

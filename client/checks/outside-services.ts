@@ -55,7 +55,7 @@ async function checkList({ setting, urls, test }: ServiceList, timeoutMs: number
   const problems = (await Promise.all(urls.map(problemOf))).flat()
   const share = `${urls.length - problems.length} of ${urls.length} work`
   if (problems.length === 0) return ok(setting, share)
-  const hint = `If that lasts, replace what fails in ${setting}.`
+  const hint = `If this persists, replace what fails in ${setting}.`
   return (problems.length === urls.length ? failed : warning)(
     setting,
     `${share}; ${problems.join('; ')}`,
@@ -150,5 +150,5 @@ async function testGateway(get: Get): Promise<void> {
 async function testRouter(get: Get): Promise<void> {
   const body = await get(`/routing/v1/providers/${emptyFolder}`, 'application/json')
   if (!/^\s*\{.*"Providers"\s*:/s.test(body.toString()))
-    throw new Fault('bytes/malformed', 'its answer is no list of providers')
+    throw new Fault('bytes/malformed', 'its answer is not a list of providers')
 }

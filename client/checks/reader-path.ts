@@ -101,11 +101,11 @@ export class ReaderPath {
     const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
     const works = {
       delegation: named('delegation')[0]?.what ?? '',
-      domains: `the parent zones name the edges for ${subjects('domains')}${sample}`,
+      domains: `the parent zones list the edges for ${subjects('domains')}${sample}`,
       'name servers': `all answer for ${subjects('name servers')}`,
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: 'no record forbids the certificates',
-      certificate: `valid at each edge; the first ends at ${certificates.map(({ what }) => what).sort()[0]}`,
+      certificate: `valid at each edge; the first expires at ${certificates.map(({ what }) => what).sort()[0]}`,
       page: `${edgeCount} of ${edges.length} edges send the start page${ofHosts}`,
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
@@ -116,7 +116,7 @@ export class ReaderPath {
     const { path, helper, viewpoint } = this.#options
     const isTrusted = path.reachesRoots || helper === undefined || viewpoint.own !== undefined
     if (this.#reachesDns || isTrusted || this.#zones.length === 0) return this.#zones
-    const what = 'this machine reaches no name server, and not the root servers either'
+    const what = 'this machine cannot reach any name server, not even the root servers'
     const hint = 'Its network may block port 53. Run this command elsewhere.'
     return [unknown('readers', 'name servers', what, hint)]
   }
@@ -162,7 +162,7 @@ export class ReaderPath {
     const parent = await path.parentOf(domain, Promise.resolve(helper))
     const hint = `\`inxt domain show ${domain}\` prints the records for its registrar.`
     if (parent.kind === 'unclear') {
-      const what = `the zone above ${domain} could not be read: ${parent.why}`
+      const what = `the parent zone of ${domain} could not be read: ${parent.why}`
       return void this.#results.push(unknown('readers', name, what, 'Run this command again later.'))
     }
     const delegated = parent.kind === 'delegated' ? parent.hosts : []
@@ -235,7 +235,7 @@ export class ReaderPath {
       this.#results.push(readersFail(name, what, doctorHint(denier.server)))
     } else if (zone.isServed && !answers.some(({ rcode }) => rcode === rcodes.NOERROR)) {
       const hint = site ? `\`inxt why ${site}\` gives the reason for each edge.` : doctorHint('the servers')
-      this.#results.push(readersFail(name, `DNS names no edge for ${host}`, hint))
+      this.#results.push(readersFail(name, `DNS lists no edge for ${host}`, hint))
     }
     const at = (addresses: readonly string[]) => edges.filter(({ address }) => addresses.includes(address))
     // The owner may have given the host to another server.

@@ -98,7 +98,7 @@ async function shakeHands(
   }
 }
 
-const orderHint = 'Edges order it again by themselves. `inxt status` shows why their last order failed.'
+const orderHint = 'Edges retry the order automatically. `inxt status` shows why their last order failed.'
 
 function issuerOf({ issuer = '' }: X509Certificate): string {
   const parts = issuer.split('\n').flatMap(part => /^(?:O|CN)=(.*)/.exec(part)?.[1] ?? [])
@@ -123,11 +123,11 @@ export function checkCertificate(
   if (now < +from)
     return readersFail(
       name,
-      `${subject} begins only at ${timeText(from)}`,
+      `${subject} is not valid before ${timeText(from)}`,
       'Check the clocks here and there.',
     )
   if (+to - now < lastShare * (+to - +from))
-    return warning(name, `${subject} ends at ${timeText(to)}, and was not renewed`, orderHint)
+    return warning(name, `${subject} expires at ${timeText(to)}, and was not renewed`, orderHint)
   if (distrust === undefined) return ok(name, timeText(to))
   const hint =
     'Browsers need the root certificate of that authority. NODE_EXTRA_CA_CERTS gives it to this command.'
@@ -167,7 +167,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
     return [
       readersFail(
         name,
-        `DNS names ${address}, which does not answer (${about})`,
+        `DNS lists ${address}, which does not answer (${about})`,
         startHint(address, edge.pid !== 0),
       ),
     ]

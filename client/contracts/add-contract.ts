@@ -40,7 +40,7 @@ async function addContract(request: DeploymentTarget, addition: Addition): Promi
       'input/invalid',
       `${addition.option} needs the deployment in ${file}, and no --replace.`,
       {
-        hint: 'Name the folder with the addresses of the contracts with --out.',
+        hint: 'Specify the folder with the addresses of the contracts with --out.',
       },
     )
   const known = (await readJson(profile)) ?? {

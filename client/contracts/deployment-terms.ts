@@ -58,7 +58,7 @@ async function tokenOf(options: DeploymentTerms): Promise<TokenSource> {
     throw new Fault('input/invalid', 'supply and largePurchase must be whole numbers')
   if (sourcesIn(options).length !== 1) {
     throw new Fault('input/invalid', 'Choose where INXT comes from: --token, --supply or --sale.', {
-      hint: 'Name a token that exists, a fixed supply with its --holder, or a file with the terms of a sale.',
+      hint: 'Specify an existing token, a fixed supply with its --holder, or a file with the terms of a sale.',
     })
   }
   if (token !== undefined) return { kind: 'existing', address: requireAddress(token, 'an address (--token)') }
@@ -82,9 +82,13 @@ export function receiversOf(options: DeploymentTerms, { token }: Parameters): Ro
   const required = roles.filter((_, i) => token.kind === 'sale' || (token.kind !== 'deployer' && i < 2))
   const missing = required.filter(role => options[role] === undefined)
   if (missing.length > 0) {
-    throw new Fault('input/invalid', `Name the accounts: ${missing.map(role => `--${role}`).join(', ')}.`, {
-      hint: 'The governor announces changes of policy, the treasury account spends the rent of names.',
-    })
+    throw new Fault(
+      'input/invalid',
+      `Specify the accounts: ${missing.map(role => `--${role}`).join(', ')}.`,
+      {
+        hint: 'The governor announces changes of policy, the treasury account spends the rent of names.',
+      },
+    )
   }
   const given = roles.filter(role => options[role] !== undefined)
   return Object.fromEntries(

@@ -54,7 +54,7 @@ export class SiteDatabase {
       error => {
         if (replaces || !isFault(error, 'input/invalid') || !/already exists|UNIQUE/.test(error.message))
           throw error
-        const hint = 'To discard the present tables and rows, add --replace.'
+        const hint = 'To discard the existing tables and rows, add --replace.'
         throw new Fault('input/invalid', error.message, { meaning: error.meaning, hint })
       },
     )

@@ -14,7 +14,7 @@ export async function* readSql(file: string): AsyncGenerator<string> {
     yield decoder.decode()
   } catch (cause) {
     if (Object(cause).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw unreadable(file, cause)
-    throw new Fault('input/invalid', `${file} is no SQL in UTF-8`, {
+    throw new Fault('input/invalid', `${file} is not UTF-8 SQL text`, {
       hint: 'Convert a database file first: sqlite3 FILE .dump > export.sql',
     })
   }

@@ -210,6 +210,8 @@ class Tunnel {
     const secureUrl = isSecure ? new URL(`https://${host}:${edge.httpsPort}/`).href : undefined
     this.#request.onOpen?.({ ...this.#kind, name, url, secureUrl, edge: edge.address })
     if (!works)
-      this.#request.onWarning?.(`port ${this.#request.port} fails its check, so the name is not in DNS yet`)
+      this.#request.onWarning?.(
+        `port ${this.#request.port} fails its health check, so the name is not in DNS yet`,
+      )
   }
 }

@@ -51,7 +51,9 @@ export function warnOfHealth({
   return isFailing => {
     if (isFailing === wasFailing) return
     wasFailing = isFailing
-    onWarning?.(`${name} ${isFailing ? 'fails its check, and is out of answers' : 'passes its check now'}`)
+    onWarning?.(
+      `${name} ${isFailing ? 'fails its health check, and is out of DNS' : 'passes its health check now'}`,
+    )
   }
 }
 

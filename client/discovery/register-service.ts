@@ -101,7 +101,7 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
 function stateNote(state: ServiceEntry['state'] | undefined): string | undefined {
   if (state === 'unchecked')
     return 'edges cannot check a private address. With --keep, this machine checks it'
-  if (state === 'critical') return 'the service fails its check, so it is not in answers yet'
+  if (state === 'critical') return 'the service fails its health check, so it is not in DNS answers yet'
   return state === 'maintenance' ? 'it is in maintenance until: inxt service maintenance --end' : undefined
 }
 

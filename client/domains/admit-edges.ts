@@ -26,7 +26,7 @@ export async function admissionOf(
   if (addresses === 'all') return addresses
   await requireNameServers(session, addresses)
   if (before === 'all' || before?.some(address => !addresses.includes(address)))
-    onWarning('Edges that are no longer admitted know the present secrets. Replace the keys of the domain.')
+    onWarning('Edges that are no longer admitted know the current secrets. Replace the keys of the domain.')
   return addresses
 }
 

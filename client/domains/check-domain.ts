@@ -67,7 +67,7 @@ export async function checkDomain(
   const waits =
     parent.isServed || parent.isDelegated
       ? []
-      : [`add ${record} at the present provider; edges find it within a minute`]
+      : [`add ${record} at the current provider; edges find it within a minute`]
   // A domain that leaves may be going to the provider of these services.
   const isLeaving = parent.isDelegated && request.from !== undefined
   const review = await reviewZone(session.domain, sets)

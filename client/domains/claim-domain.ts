@@ -76,7 +76,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
     if (request.owner !== undefined && roster === undefined)
       throw new Fault(
         'input/invalid',
-        `--owner is for sites of a team on an open network, and ${label} is none.`,
+        `--owner is for sites of a team on an open network, and ${label} is not one.`,
       )
     const chosen = request.owner && { team: owner, wallet: wallet.address }[request.owner]
     const existing = await ownClaim(chain, domain, wallet.address, chosen)

@@ -38,7 +38,7 @@ export function cloudflareText(pages: readonly unknown[], file: string): string 
   const failed = parsed.find(({ result }) => result === null)
   if (failed !== undefined) {
     const why = failed.errors?.[0]?.message.slice(0, 200) ?? 'it has no records'
-    throw new Fault('config/invalid', `${file} is an error of Cloudflare's API: ${why}`)
+    throw new Fault('config/invalid', `${file} is an error from Cloudflare's API: ${why}`)
   }
   const lines = new Set(parsed.flatMap(({ result }) => result!.map(one => lineOf(one, file))))
   const total = parsed[0]?.result_info?.total_count ?? 0

@@ -61,7 +61,9 @@ export function signerOf(
     const command = `inxt domain dns sign ${domain} --new-key`
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
-      hasLeft ? `${holder}, ${key ? 'which has ended' : 'who is no longer a member'}.` : `${holder}.`,
+      hasLeft
+        ? `${holder}, ${key ? 'which is no longer valid' : 'who is no longer a member'}.`
+        : `${holder}.`,
       ...ds.map(text => `Its DS record is ${text}`),
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
       ...(hasLeft

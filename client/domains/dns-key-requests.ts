@@ -68,7 +68,10 @@ export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey
   if (!request.isReadOnly)
     for (const field of ['names', 'types'] as const) refuseEmpty(field, request[field], `all ${field}`)
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(name))
-    throw new Fault('input/invalid', `the name of a key has a-z, 0-9 and "-", unlike ${JSON.stringify(name)}`)
+    throw new Fault(
+      'input/invalid',
+      `the name of a key may contain only a-z, 0-9 and "-": ${JSON.stringify(name)}`,
+    )
   await using session = await openDomain(request)
   const { zone } = session
   await session.author()

@@ -120,6 +120,6 @@ export async function readKeyFile(file: string, domain: string): Promise<{ key: 
   const [, own, owner] = /^# inxt: (\S+) of (0x[0-9a-f]{40})/m.exec(text) ?? []
   if (own === domain) return { key: key!, owner: owner! }
   throw new Fault('config/invalid', `${file} is ${own ? `a key of ${own}` : 'not a key of inxt'}`, {
-    hint: `Make one with: inxt key dns add ${domain} NAME`,
+    hint: `Create one with: inxt key dns add ${domain} NAME`,
   })
 }

@@ -110,10 +110,9 @@ export function judgeCertificates(
 ): { problems: string[]; notes: string[] } {
   const isPossible = isDelegated || suffix.includes('.')
   const adviceFor = (record: string): string => {
-    if (isDelegated)
-      return 'the edges order it now. If it stays missing, `inxt status` names an order that fails'
+    if (isDelegated) return 'the edges order it now. If it stays missing, `inxt status` shows failed orders'
     return isPossible
-      ? `add ${record} at the present provider. If it is there, \`inxt status\` names an order that fails`
+      ? `add ${record} at the current provider. If it is there, \`inxt status\` shows failed orders`
       : `a public authority issues it only after the move, because ${suffix} is not in the public DNS`
   }
   const missing = checked

@@ -10,23 +10,23 @@ const inPanel = 'Export the zone as a zone file (BIND format) at the provider'
 
 /** Name, detection pattern, and how to get a zone file instead. The first match wins. */
 const otherFormats: readonly (readonly [string, RegExp, string])[] = [
-  ['a state of Terraform', /"terraform_version"\s*:/, inPanel],
-  ['a configuration of Terraform', /^resource\s+"\w+"\s+"/m, inPanel],
+  ['a Terraform state file', /"terraform_version"\s*:/, inPanel],
+  ['a Terraform configuration', /^resource\s+"\w+"\s+"/m, inPanel],
   ['the JSON of Azure DNS', /"Microsoft\.Network\/dnszones/i, 'Run `az network dns zone export`'],
   ["the JSON of DigitalOcean's API", /"domain_records"\s*:/, inPanel],
   ["the JSON of Gandi's API", /"rrset_values"\s*:/, inPanel],
   ["the JSON of PowerDNS's API", /"disabled"\s*:\s*(true|false)/, 'Run `pdnsutil list-zone`'],
   ["the JSON of Hetzner's API", /^\s*\{\s*"records"\s*:[^\]]{0,500}"zone_id"/, inPanel],
-  ['a batch of changes for Route 53', /"Changes"\s*:/, 'Run `aws route53 list-resource-record-sets`'],
+  ['a Route 53 change batch', /"Changes"\s*:/, 'Run `aws route53 list-resource-record-sets`'],
   [
-    'a listing of Route 53 in YAML or text',
+    'a Route 53 listing in YAML or text',
     /^(ResourceRecordSets:|RESOURCERECORDSETS\t)/m,
     'Add `--output json`',
   ],
-  ['a transaction of Google Cloud DNS', /^(additions|deletions):/m, 'Run `gcloud dns record-sets export`'],
-  ['a configuration of DNSControl', /^D\(\s*["']/m, inPanel],
-  ['a configuration of octoDNS', /^[ -]+values?:( |\r?$)/m, inPanel],
-  ['a data file of tinydns', /^[+=@&Z][\w.*-]+\.\w+:[\w.]*:/m, 'Use --from with the address of axfrdns'],
+  ['a Google Cloud DNS transaction', /^(additions|deletions):/m, 'Run `gcloud dns record-sets export`'],
+  ['a DNSControl configuration', /^D\(\s*["']/m, inPanel],
+  ['an octoDNS configuration', /^[ -]+values?:( |\r?$)/m, inPanel],
+  ['a tinydns data file', /^[+=@&Z][\w.*-]+\.\w+:[\w.]*:/m, 'Use --from with the address of axfrdns'],
   [
     'JSON after other text',
     /^\s*[^\s[{][\s\S]{0,2000}\n[[{][\s[{]{0,40}"\w+"\s*:/,
@@ -44,7 +44,7 @@ export function otherFormat(text: string, file: string): Fault | undefined {
 
 const unreadable = (what: string, way: string): Fault =>
   new Fault('config/invalid', `${what}, which the import does not read`, {
-    hint: `${way}. Or name no file, so that the name servers are asked.`,
+    hint: `${way}. Or omit the file to query the name servers.`,
   })
 
 /** Both texts have one character for each octet. The result is undefined for a zone file. Fault config/invalid. */

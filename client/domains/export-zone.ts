@@ -49,7 +49,7 @@ export function exportWarnings(sets: readonly RecordSet[], shown: readonly strin
   return [
     supplied && `Edges supply the addresses of ${supplied}. Another provider needs records for these names.`,
     chosen &&
-      `Edges choose among the servers of ${chosen}. Another provider names them all, even the backups.`,
+      `Edges choose among the servers of ${chosen}. Another provider returns them all, even the backups.`,
   ].filter(Boolean)
 }
 

@@ -227,7 +227,7 @@ async function askFor(
     request.from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', request.from, 53)]
   if (servers.length === 0) {
     throw new Fault('input/invalid', `no name server of another provider is found for ${domain}`, {
-      hint: 'Name a file with its records, or a server with --from ADDRESS.',
+      hint: 'Specify a file with its records, or a server with --from ADDRESS.',
     })
   }
   const { tsigFile } = request

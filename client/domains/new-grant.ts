@@ -48,6 +48,6 @@ export function requireNew({ keys, changes, id: { domain } }: ChangeLog, grant: 
   const earlier = changes.find(change => change.grant?.id === grant.id)?.grant
   if (earlier !== undefined)
     throw new Fault('input/invalid', `${domain} has used this secret before, for the key ${earlier.name}`, {
-      hint: 'Make a new key at the other provider.',
+      hint: 'Create a new key at the other provider.',
     })
 }

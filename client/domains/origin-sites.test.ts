@@ -76,7 +76,7 @@ test('mail servers and hosts without a server get no origin, and are named', () 
   ])
   assert.deepEqual(sites, [])
   assert.match(warnings[0]!, /^example\.com gets no origin.*receives mail/)
-  assert.equal(warnings.filter(text => text.endsWith('leads to no server')).length, 5)
+  assert.equal(warnings.filter(text => text.endsWith('does not point to a server')).length, 5)
 })
 
 test('hosts of other services, and hosts that lead to the edges, keep their records', () => {
@@ -90,5 +90,8 @@ test('hosts of other services, and hosts that lead to the edges, keep their reco
     'shop CNAME shop.cdn.test.!',
   ])
   assert.deepEqual(Object.keys(origins), ['chat'])
-  assert.match(warnings.join('\n'), /^game.*SRV record.*\nbeside.*edges already\nshop.*edges already$/)
+  assert.match(
+    warnings.join('\n'),
+    /^game.*SRV record.*\nbeside.*already points to the edges\nshop.*already points to the edges$/,
+  )
 })

@@ -65,11 +65,11 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
     const isNamed = !replaced.has(last) && !last.startsWith('*') && hosts.addresses(last).length > 0
     const servers = isNamed ? [hostOf(last, domain)] : hosts.servers(last)
     const obstacles = [
-      (servers.length === 0 || chain.some(one => serverless.has(one))) && 'it leads to no server',
-      mail.has(name) && 'it receives mail, which edges do not pass on',
-      services.has(name) && 'an SRV record names it for a port that edges do not pass on',
+      (servers.length === 0 || chain.some(one => serverless.has(one))) && 'it does not point to a server',
+      mail.has(name) && 'it receives mail, which edges do not forward',
+      services.has(name) && 'an SRV record names it for a port that edges do not forward',
       hosts.servers(last).some(server => isEdge(server.replace(/[[\]]/g, ''))) &&
-        'it leads to the edges already',
+        'it already points to the edges',
       servers.length > serversMax && `it has more than ${serversMax} servers`,
     ]
     const why = obstacles.find(Boolean)

@@ -96,5 +96,5 @@ test('www gets no note if it is an alias of a host that shows the site', async (
   const notes = async (www: string) =>
     (await plan(`@ A 198.51.100.1\nwww ${www}`, {}, { sites: ['@'] })).changed.join()
   assert.doesNotMatch(await notes('CNAME @'), /www/)
-  assert.match(await notes('A 198.51.100.1'), /records of www still lead elsewhere/)
+  assert.match(await notes('A 198.51.100.1'), /records of www still point elsewhere/)
 })

@@ -72,7 +72,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
     ...imported.changed,
     ...imported.sets
       .filter(isChallengeAlias)
-      .map(({ name }) => `${name} CNAME is left out: only the present provider needs it`),
+      .map(({ name }) => `${name} CNAME is left out: only the current provider needs it`),
     ...[...shown].map(name =>
       [`${name} shows the site ${label}`, targetsOf(sets, name)].filter(Boolean).join(', not '),
     ),
@@ -84,7 +84,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
   if (kept.length > 0 && label !== undefined) {
     const command = `inxt domain dns set ${domain} ${kept[0]} SITE ${label}`
     changed.push(
-      `the records of ${kept.join(' and ')} still lead elsewhere: to show the site there, run \`${command}\``,
+      `the records of ${kept.join(' and ')} still point elsewhere: to show the site there, run \`${command}\``,
     )
   }
   const edit = (draft: Draft): void => {
@@ -146,7 +146,7 @@ async function planOrigins(
     way === 'origin'
       ? 'each origin needs a valid certificate for its hosts: use --ca for the origin certificates of Cloudflare, ' +
         'or --proxied origin-http for servers without TLS'
-      : 'edges reach the origins without TLS, so others can read the requests on the way'
+      : 'edges reach the origins without TLS, so others can read the requests in transit'
   const open =
     'the origins must accept connections from the edges, and their addresses are in the public files of the sites'
   return { origins, warnings: sites.length > 0 ? [...warnings, unknown, open] : warnings }

@@ -170,7 +170,7 @@ async function otherKeysOf(
     }
     if (parent.ds.length === 0 || parent.otherServers.length === 0) return []
     throw new Fault('dns/bogus', `another provider is still a name server of ${domain}`, {
-      hint: 'Change the name servers at the registrar, and wait until resolvers have forgotten the old ones.',
+      hint: 'Change the name servers at the registrar, and wait until the old ones have expired from caches.',
     })
   }
   const moving = parent.ds.length > 0 ? otherServersOf(parent) : []

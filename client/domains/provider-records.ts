@@ -52,17 +52,17 @@ const services: readonly Service[] = [
   {
     loss: 'host',
     pattern: /^\S+ (CNAME|ALIAS) \S+\.(r2\.dev|r2\.cloudflarestorage\.com)\.$/i,
-    what: 'is a bucket of R2, which has this host only at Cloudflare: put `inxt proxy --host origin` before it',
+    what: 'is an R2 bucket, which has this host only at Cloudflare: put `inxt proxy --host origin` before it',
   },
   {
     loss: 'host',
     pattern: /^(\S+ (CNAME|ALIAS) \S+\.workers|@ ALIAS \S+\.pages)\.dev\.$/i,
-    what: 'is a project of Workers or Pages, which has this host only at Cloudflare: publish the project as a site',
+    what: 'is a Workers or Pages project, which has this host only at Cloudflare: publish the project as a site',
   },
   {
     loss: 'placeholder',
     pattern: /^\S+ (AAAA 100::|A 192\.0\.2\.[01])$/,
-    what: 'is no public address, but a placeholder, as for a Worker or redirect of Cloudflare: publish a site',
+    what: 'is not a public address, but a placeholder, as for a Worker or redirect of Cloudflare: publish a site',
   },
   {
     loss: 'doubt',
@@ -82,7 +82,7 @@ const services: readonly Service[] = [
   {
     loss: 'doubt',
     pattern: /^\S+ MX \d+ redirect\.ovh\.net\.$/i,
-    what: 'is the mail forwarding of OVH: ask OVH whether it goes on with other name servers',
+    what: 'is the mail forwarding of OVH: ask OVH whether it still works with other name servers',
   },
   {
     loss: 'doubt',
@@ -130,7 +130,7 @@ export function requireOwnMail(domain: string, records: readonly ProviderRecord[
   if (hosts.length === 0) return
   throw new Fault(
     'dns/drops-mail',
-    `the MX records of ${hosts.join(', ')} work only at the present provider`,
+    `the MX records of ${hosts.join(', ')} work only at the current provider`,
     {
       meaning: 'Mail would no longer arrive after the name servers change, so nothing was changed.',
       hint: 'Move the mail to another service and export the zone again, or use --drop-mx to import it as it is.',

@@ -283,7 +283,7 @@ class Import {
     if (family !== undefined)
       this.warnings.add(`${name} was limited to IPv${family} at Cloudflare, and that limit is not imported`)
     if (comment.startsWith('; unquoted '))
-      this.#changed.add(`${name} TXT had no quotes, and is read as one text`)
+      this.#changed.add(`${name} TXT had no quotes, and is read as one string`)
     // A name such as that of a DKIM key is no website, even if the provider's proxy was switched on for it.
     if (comment.includes('cf-proxied:true') && !/(^|\.)_/.test(name)) this.#proxied.add(name)
     const isAddress = ['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type)

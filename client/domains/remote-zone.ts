@@ -184,7 +184,7 @@ export class RemoteZone {
       throw new Fault(cause.code, cause.message, {
         cause,
         meaning: `The change is made in parts, and is incomplete: the edges have stored ${stored.length} of them.`,
-        hint: 'Run the command again to make the rest.',
+        hint: 'Run the command again to apply the rest.',
       })
     }
   }
@@ -454,7 +454,7 @@ async function withGrace(
 const tooFew = (what: string): Fault =>
   new Fault('publish/too-few-copies', what, {
     meaning: 'Nothing was changed.',
-    hint: 'Start the missing edges, or remove them from the network. --copies 1 goes on without them.',
+    hint: 'Start the missing edges, or remove them from the network. --copies 1 continues without them.',
   })
 
 function readFailure(domain: string, failures: readonly Fault[]): Fault {

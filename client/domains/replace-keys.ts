@@ -45,7 +45,7 @@ export function requireDsKnown(
   const domain = nameText(zone).slice(0, -1)
   const [algorithm] = keyOctets(inherited.map(({ id }) => id)).map(rdata => rdata[3])
   if (entryKeys.some(rdata => rdata[3] !== algorithm)) {
-    throw new Fault('dns/bogus', `the new keys of ${domain} must have the present algorithm, ${algorithm}`, {
+    throw new Fault('dns/bogus', `the new keys of ${domain} must have the current algorithm, ${algorithm}`, {
       hint: 'Use an empty key folder and no --algorithm. `inxt domain zone roll` can change the algorithm afterwards.',
     })
   }

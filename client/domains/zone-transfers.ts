@@ -63,7 +63,7 @@ export async function removeSecondary(request: NameServerRequest): Promise<Recor
     const { secondaries = [] } = log.settings
     extras.secondaries = secondaries.filter(server => server.address !== address)
     if (extras.secondaries.length === secondaries.length)
-      throw new Fault('input/invalid', `${address} is no secondary of ${session.domain}`)
+      throw new Fault('input/invalid', `${address} is not a secondary of ${session.domain}`)
   })
 }
 
@@ -93,11 +93,11 @@ export async function listTransfers(
 function requireShared({ id }: ChangeLog, grant: Grant | undefined, name: string): Grant {
   if (grant === undefined)
     throw new Fault('input/invalid', `${name} is not a key of ${id.domain}`, {
-      hint: `Make one with: inxt key dns add ${id.domain} NAME`,
+      hint: `Create one with: inxt key dns add ${id.domain} NAME`,
     })
   if (grant.boxes.length > 0) return grant
   throw new Fault('input/invalid', `no edge knows the secret of the key ${grant.name}`, {
-    hint: `Make another key. ${admissionHint}`,
+    hint: `Create another key. ${admissionHint}`,
   })
 }
 

@@ -71,8 +71,8 @@ function* targetWarnings(domain: string, sets: readonly RecordSet[]): Generator<
       if (isSite || end.host === apex || end.host === `\x03www${apex}`) continue
       if (type === 'CNAME' && end.types.length > 0) continue
       const lack = type === 'CNAME' ? 'does not exist' : 'has no address'
-      const hint = 'a host of another zone needs a closing dot'
-      yield `the ${type} of ${hostOf(name, domain)} leads to ${host}, which ${lack}; ${hint}`
+      const hint = 'a host of another zone needs a trailing dot'
+      yield `the ${type} of ${hostOf(name, domain)} points to ${host}, which ${lack}; ${hint}`
     }
   }
 }

@@ -99,7 +99,7 @@ function howToBringKey(host: string): string {
 }
 
 async function howToEncrypt(host: string): Promise<string> {
-  const add = 'To keep the site closed, add --encrypt'
+  const add = 'To keep the site private, add --encrypt'
   return (await hasSiteKey(host)) ? `${add}.` : `${add}, and ${howToBringKey(host)}.`
 }
 

@@ -9,6 +9,6 @@ export async function identityIn(folder: string): Promise<Identity> {
   const identity = await readIdentity(join(folder, 'identity.pem'))
   if (identity !== undefined) return identity
   throw new Fault('config/unreadable', `${join(folder, 'identity.pem')}: there is no edge in this folder`, {
-    hint: 'Name the folder with which the edge runs with --data.',
+    hint: 'Specify the data folder of the edge with --data.',
   })
 }

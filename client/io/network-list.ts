@@ -57,7 +57,7 @@ export async function openDevnet(folder: string): Promise<Network> {
     if (running !== undefined && isRunning(running.chainPid)) return running
     const [added] = await listNetworks()
     throw new Fault('config/unreadable', error.message, {
-      meaning: 'No network is chosen.',
+      meaning: 'No network is selected.',
       hint:
         added === undefined
           ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`.'

@@ -76,7 +76,7 @@ export async function requireKeyTeam(session: KeySession, site?: string): Promis
   const found = await findKeyTeam(session, site)
   if (found !== undefined) return found
   const { suffix, builtIn } = session.chain.addresses
-  const instead = '`inxt key deploy new SITE` makes a key that publishes one site.'
+  const instead = '`inxt key deploy new SITE` creates a key that publishes one site.'
   const alone =
     site === undefined || builtIn ? `in ${suffix} your names belong to you alone` : `no team owns ${site}`
   const first = builtIn

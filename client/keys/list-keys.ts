@@ -166,7 +166,7 @@ async function withUses(
     return undefined
   }
   if (keys.every(({ account }) => account === null)) return [...keys]
-  const uses = await usesAtEdges(session, warnings).catch(warn('no edge has told when keys were used'))
+  const uses = await usesAtEdges(session, warnings).catch(warn('no edge has reported when keys were used'))
   return inBatches(keys, async key => {
     if (key.account === null) return key
     const usedAt =

@@ -60,7 +60,9 @@ async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
     [`the network .${suffix} of the key cannot be found`, ...problems].join('\n'),
     {
       meaning: 'This machine has no profile of it, and none of its edges answered.',
-      hint: 'Check that the edges run. If all were replaced, make a new key, or use `inxt network add` first.',
+      hint:
+        'Check that the edges are running. If all were replaced, create a new key, or use ' +
+        '`inxt network add` first.',
     },
   )
 }

@@ -70,7 +70,7 @@ export async function newKey(
   const warnings = address
     ? await foreignParts(chain, address, terms)
     : warningsOf(keyTeam, session.wallet.address.toLowerCase(), terms)
-  const applied = await sendChange(session, `make the key ${name}`, keyTeam.callFor(change, privateKey))
+  const applied = await sendChange(session, `create the key ${name}`, keyTeam.callFor(change, privateKey))
   if (address !== undefined && gasWei > 0n) warnings.push(...(await sendGas(session, account, gasWei)))
   const made = { ...terms, account, token, ...applied, warnings }
   if (!scopes.includes('dns')) return made
@@ -91,7 +91,7 @@ async function sendGas({ wallet, send }: KeySession, account: string, wei: bigin
     return []
   } catch (error) {
     if (!isFault(error)) throw error
-    return [`the key needs ETH at ${account} to publish, and may have got none: ${error.message}`]
+    return [`the key needs ETH at ${account} to publish, and may not have received any: ${error.message}`]
   }
 }
 
@@ -137,7 +137,7 @@ export function requireTerms({ name, sites, domains, scopes, untilAt }: KeyTerms
   if (domains.length > 0 && !scopes.includes('dns'))
     refuse('only the scope dns applies to a domain', 'Add --scope dns, or leave the domain out.')
   if (untilAt !== null && untilAt <= Date.now())
-    refuse('the key would have expired already', 'Give a later day, or a duration such as 90d.')
+    refuse('the key would have expired already', 'Give a later date, or a duration such as 90d.')
   return {
     name,
     sites: sites === 'all' ? sites : [...new Set(sites)],

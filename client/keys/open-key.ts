@@ -17,7 +17,7 @@ export async function openKey(token: string): Promise<SignedRequest> {
   // A variable that is not set arrives as undefined.
   const key = readKeyToken(`${token}`.trim())
   if (key === undefined)
-    throw new Fault('config/invalid', 'this is not the whole token of a key', {
+    throw new Fault('config/invalid', 'this is not a complete key token', {
       hint: `Copy the line that \`inxt key new\` has printed. It begins with ${keyTokenPrefix}.`,
     })
   const { privateKey, suffix } = key

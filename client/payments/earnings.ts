@@ -69,7 +69,7 @@ export async function claimEarnings(request: EarningsRequest): Promise<Collected
   if (unpaid.claims.length === 0) return { before, collected: [], refusals: [] }
   const missing = total(dues, ({ amount, payable }) => amount - payable)
   const fate = takesVouchers
-    ? 'A claim gives that part up: wait if they may be funded.'
+    ? 'A claim forfeits that part: wait if they may be funded.'
     : 'That part stays due.'
   if (missing > 0n) request.onDetails?.([`Accounts cannot pay ${amountText(missing)} INXT now. ${fate}`])
   const wallet = await chain.openWallet()

@@ -30,6 +30,6 @@ export async function collectLastEarnings(request: EarningsRequest, hasPrices: b
 function stakeKept(what: string, remedy: string): Fault {
   return new Fault('payment/refused', what, {
     meaning: 'The stake was not withdrawn, because the edge could collect nothing afterwards.',
-    hint: `${remedy}, or give the earnings up with --discard-earnings.`,
+    hint: `${remedy}, or forfeit the earnings with --discard-earnings.`,
   })
 }

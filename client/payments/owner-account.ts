@@ -183,7 +183,7 @@ export class OwnerAccount {
     const { funds, terms } = this.state
     this.requireTerms()
     if (funds.dailyMax === 0n)
-      throw new Fault('input/invalid', 'The account has no daily maximum, so edges could take nothing.', {
+      throw new Fault('input/invalid', 'The account has no daily maximum, so edges could bill nothing.', {
         hint: 'Begin with `inxt account deposit`.',
       })
     const edges = await this.#choose(choice)

@@ -99,7 +99,7 @@ export async function addCloudflare(
     const guards = entries.map(([, file]) => file).filter(mayGuard)
     draft.setFunctions({ ...(await optionsWithSecrets(draft, config, code, guards)), pages: true }, code)
     if (config?.images !== undefined)
-      draft.refuse(`${config.file}: "images"`, 'Publish the images in their sizes.')
+      draft.refuse(`${config.file}: "images"`, 'Publish the images already resized.')
   }
   const isPages = functions.length > 0 || config?.pages_build_output_dir !== undefined
   if (isPages && !draft.has('404.html')) draft.addFallback()

@@ -16,7 +16,7 @@ export const netlifyRedirectKeys: KeyTable = {
   ...keysWith('applied', 'from to status force query'),
   ...keysWith(byFunction, 'conditions headers signed sign signing rate_limit'),
   ...keysWith(
-    ['refuse', 'Use the present names: from, to and query.'],
+    ['refuse', 'Use the current names: from, to and query.'],
     'origin destination params parameters',
   ),
 }
@@ -67,7 +67,7 @@ export const vercelRuleKeys = {
   redirects: { ...vercelRule, ...keysWith('applied', 'destination permanent statusCode') },
   rewrites: {
     ...vercelRule,
-    destination: keysWith(['refuse', 'Name a path or a URL.'], 'type service path'),
+    destination: keysWith(['refuse', 'Use a path or a URL.'], 'type service path'),
     ...keysWith(byFunction, 'transforms statusCode'),
     respectOriginCacheControl: ['note', '_proxy.json decides what edges cache'],
   },

@@ -39,8 +39,8 @@ export function readIncluded(draft: SiteDraft, all: readonly IncludedFiles[]): M
       if (path === undefined || /\.([cm]?[jt]s|wasm|node)$|(^|\/)node_modules\//.test(path)) left.push(found)
       else if (files.size === filesMax || (bytes += stats.size) > bytesMax) {
         draft.refuse(
-          `${source}, which names more than ${filesMax} files or ${sizeText(bytesMax)}`,
-          'Name fewer files.',
+          `${source}, which matches more than ${filesMax} files or ${sizeText(bytesMax)}`,
+          'Include fewer files.',
         )
         return new Map()
       } else files.set(`${includedFolder}/${path}`, readFileSync(file))

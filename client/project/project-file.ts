@@ -48,7 +48,7 @@ export function parseProject(text: string, source: string): ProjectFile {
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
       return [`"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'encrypt'].join(', ')}`]
-    return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a text`]
+    return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })
   // Both would silently publish what a pattern should leave out.
   const repeated = repeatedKeyIn(text)
@@ -59,7 +59,7 @@ export function parseProject(text: string, source: string): ProjectFile {
 
 function listErrors(key: string, value: unknown): string[] {
   if (!Array.isArray(value) || value.some(one => typeof one !== 'string'))
-    return [`"${key}" must be a list of texts`]
+    return [`"${key}" must be a list of strings`]
   return value.length > patternsMax
     ? [`"${key}" has ${value.length} entries; the limit is ${patternsMax}`]
     : []

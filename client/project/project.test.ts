@@ -126,9 +126,9 @@ test('a project file is read, and each error is reported', () => {
   const rows: [text: string, says: RegExp][] = [
     ['{', /JSON/],
     ['[]', /not a JSON object/],
-    ['{"folders":"x","name":1}', /"folders" is unknown.*\ninxt.json: "name" must be a text/],
+    ['{"folders":"x","name":1}', /"folders" is unknown.*\ninxt.json: "name" must be a string/],
     ['{"ignore":"*.map"}', /"ignore" must be a list/],
-    ['{"build":""}', /"build" must be a text/],
+    ['{"build":""}', /"build" must be a string/],
     ['{"ignore":["a"],"ignore":["b"]}', /"ignore" is given twice/],
     ['{"ignore":["caf\ufffd"]}', /not in UTF-8/],
   ]

@@ -26,5 +26,5 @@ test('migrations have the order of their numbers, and only a deployment applies 
   assert.equal(read({ predeploy: apply.replace('remote', 'local') }).migratesLive, false)
   assert.equal(read({ predeploy: apply.replace('DB', 'OTHER') }).migratesLive, false)
   symlinkSync(import.meta.filename, join(root, 'migrations', '11_c.sql'))
-  assert.throws(() => read({}), /no file of the project/)
+  assert.throws(() => read({}), /not a file of the project/)
 })

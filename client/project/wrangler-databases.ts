@@ -63,7 +63,7 @@ export function migrationsIn(folder: string): Migrations {
   const files = migrationsOf(path, path, { binding: '', migrations_dir: '.' })
   if (files.length > 0) return { table: defaultTable, files }
   throw new Fault('input/invalid', `${folder} has no files that end in .sql`, {
-    hint: 'Name the folder of the migrations with --folder.',
+    hint: 'Specify the migrations folder with --folder.',
   })
 }
 
@@ -79,7 +79,7 @@ function migrationsOf(root: string, base: string, one: Infer<typeof database>): 
   const files = paths.map(path => {
     const file = realpathSync(join(folder, path))
     if (pathWithin(repositoryOf(root), file) === undefined || !statSync(file).isFile())
-      throw new Fault('config/invalid', `the migration ${join(named, path)} is no file of the project`)
+      throw new Fault('config/invalid', `the migration ${join(named, path)} is not a file of the project`)
     if ((bytes += statSync(file).size) > migrationBytesMax) throw tooLarge()
     return { name: path.replaceAll('\\', '/'), sql: fileText(readFileSync(file)) }
   })

@@ -59,7 +59,7 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ...noted('previews.*', 'previews have the settings of the site, with data of their own'),
   ...refused(
     'd1_databases.jurisdiction',
-    'a place for data',
+    'a data jurisdiction',
     'Remove the key if any edge may store the data.',
   ),
   ...refused('durable_objects', 'Durable Objects', useStore),
@@ -88,7 +88,7 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ...refused('unsafe unsafe_hello_world', 'experimental bindings'),
   ...refused('site', 'Workers Sites', 'Name the folder in "assets" instead.'),
   ...refused('wasm_modules text_blobs data_blobs', 'files as bindings', 'Import the files instead.'),
-  ...refused('images.url_transformations', 'resized images', 'Publish the images in their sizes.'),
+  ...refused('images.url_transformations', 'resized images', 'Publish the images already resized.'),
   ...refused('assets.base_path', 'a prefix for assets', 'Move the files into a folder of that name.'),
 ])
 

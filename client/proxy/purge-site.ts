@@ -44,8 +44,8 @@ export const purgeKeyDaysMax = 3650
 /** Fault input/invalid. */
 export function requireNamed({ urls = [], prefixes = [], tags = [], all = false }: Named): Purge {
   if (!all && urls.length + prefixes.length + tags.length === 0)
-    throw new Fault('input/invalid', 'the purge names nothing', {
-      hint: 'Name URLs or paths after the site, or use --prefix, --tag or --all.',
+    throw new Fault('input/invalid', 'the purge has no targets', {
+      hint: 'List URLs or paths after the site, or use --prefix, --tag or --all.',
     })
   const relative = [...urls, ...prefixes].find(url => !purgedUrl.test(url))
   if (relative !== undefined)
@@ -54,7 +54,7 @@ export function requireNamed({ urls = [], prefixes = [], tags = [], all = false 
     })
   const starred = [...urls, ...prefixes].find(url => url.endsWith('*'))
   if (starred !== undefined)
-    throw new Fault('input/invalid', `${starred} ends in "*", which is no wildcard here`, {
+    throw new Fault('input/invalid', `${starred} ends in "*", which is not a wildcard here`, {
       hint: `Use --prefix ${starred.slice(0, -1)}, or write %2A for a star in the URL.`,
     })
   const named: Purge = { urls, prefixes, tags, all }

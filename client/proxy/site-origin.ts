@@ -81,7 +81,7 @@ async function warnOfFailure(
     plain.status === 308 ? (await visitHost(hostname, edge, edge.address, startPageMs)).page : plain
   if (page === undefined)
     return onWarning?.(
-      `The origin was not tried, because ${hostname} has no certificate yet. Open ${url} later.`,
+      `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,
     )
   const { status, about } = page
   const hint = originHint({ status, about })

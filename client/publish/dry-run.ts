@@ -91,7 +91,7 @@ async function requireReleased(
   if (expiresAt === 0 || addresses.builtIn || 1000 * (await reader.now()) >= expiresAt + graceMs) return
   const { rent } = await readPrice(reader, addresses, name, 1)
   const day = (at: number): string => new Date(at).toISOString().slice(0, 10)
-  throw new Fault('name/taken', `the term of ${name} ended on ${day(expiresAt)}`, {
+  throw new Fault('name/taken', `the registration of ${name} expired on ${day(expiresAt)}`, {
     meaning: `It belongs to ${owner} until ${day(expiresAt + graceMs)}, and cannot be published before a renewal.`,
     hint: `If it is yours, renew it for ${amountText(rent)} INXT a year: inxt name renew ${name}`,
   })

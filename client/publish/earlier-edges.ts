@@ -44,7 +44,7 @@ export async function edgesIgnoringRules(
   if (!allowsEarlierEdges && protectsVisitors(fileText(bytes)))
     throw new Fault('publish/discloses', what, {
       meaning:
-        'Its passwords, lists of addresses and exceptions from the cache would not hold there. The site is unchanged.',
+        'Its passwords, lists of addresses and exceptions from the cache would not apply there. The site is unchanged.',
       hint: `${upgradeFirstHint} Or accept that with --allow-earlier-edges.`,
     })
   await steps.note(what)
@@ -69,8 +69,7 @@ export async function isCodePrivate(request: CodeRequest): Promise<boolean> {
     })
   if (request.publicCode) return false
   throw new Fault('publish/discloses', `${what}. They cannot run encrypted code`, {
-    meaning:
-      'Without encryption, everybody could read the code and the files that it guards. Nothing was sent.',
+    meaning: 'Without encryption, anyone could read the code and the files that it guards. Nothing was sent.',
     hint: `${upgradeFirstHint} Or accept that with --public-code.`,
   })
 }

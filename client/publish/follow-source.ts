@@ -124,7 +124,7 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
   const { account, monitor, steps } = session
   const authorization = await signGrant(account.wallet, name.label, sourceRoot(source))
   const call = { params: { name: name.label }, body: { source, note }, authorization }
-  const edges = await steps.step('the edges have the present version', async () => {
+  const edges = await steps.step('the edges have the current version', async () => {
     const preparing = monitor
       .live()
       .map(edge => whenRegistered(() => callEdge(edge, followingApi.prepare, call)))

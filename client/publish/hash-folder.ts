@@ -77,7 +77,7 @@ export async function importSite(
   const plain = await scanFolder(folder, selection)
   if (plain.files.size === 0) {
     throw new Fault('input/invalid', `${folder} contains no files to publish`, {
-      hint: 'Name the folder that contains your site.',
+      hint: 'Specify the folder that contains your site.',
     })
   }
   const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated, isTeam)

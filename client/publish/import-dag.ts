@@ -52,7 +52,7 @@ export async function importDag(
   const rules = await readRules(source, new Set(sizes.keys()), options)
   const ruleNotes = [
     ...rules.notes,
-    ...brokenLinks.slice(0, shownMax).map(path => `the symlink ${path} leads to nothing in the site`),
+    ...brokenLinks.slice(0, shownMax).map(path => `the symlink ${path} points to nothing in the site`),
   ]
   for (const note of ruleNotes) await steps.note(note)
   return {

@@ -61,8 +61,8 @@ export async function refusePrivateValues(
     ({ path, value }) => `${path} contains the value of ${value.name} in ${value.file}`,
   )
   throw new Fault('publish/discloses', lines.join('\n'), {
-    meaning: 'Everybody could read the value, so nothing was sent.',
-    hint: `Use the value in server code only. If it is no secret, add --public-value ${findings[0]!.value.name}.`,
+    meaning: 'Anyone could read the value, so nothing was sent.',
+    hint: `Use the value in server code only. If it is not secret, add --public-value ${findings[0]!.value.name}.`,
   })
 }
 

@@ -97,7 +97,7 @@ class StoredVersion {
       if (misses === 0 || isFault(cause, 'publish/too-few-copies')) throw cause
       if (folder === undefined) {
         throw new Fault('content/missing', `no edge stores ${root} any more`, {
-          hint: 'Name a folder with the files of that version: --folder PATH uploads them again.',
+          hint: 'Specify a folder with the files of that version: --folder PATH uploads them again.',
           cause,
         })
       }

@@ -107,6 +107,6 @@ export async function readReceipts(file: string): Promise<readonly Receipt[]> {
   if (json === undefined) throw new Fault('config/unreadable', `${file}: there is no such file`)
   if (v.is(receiptFile, json)) return json.receipts
   throw new Fault('state/broken', `${file} contains no receipts`, {
-    hint: 'Name a file that `inxt publish` wrote.',
+    hint: 'Specify a file that `inxt publish` wrote.',
   })
 }

@@ -32,7 +32,7 @@ export async function refuseServerCode(
     const text = new TextDecoder().decode(content ?? (await readFile(source)))
     if (patterns.some(pattern => pattern.test(text)))
       throw new Fault('publish/discloses', `${path} is server code, but would be a public file`, {
-        meaning: 'Everybody could read it, so nothing was sent.',
+        meaning: 'Anyone could read it, so nothing was sent.',
         hint:
           'To run it, publish its own project, or add _functions.json with the content {}. ' +
           `To leave it out, list it in .inxtignore. To publish it as a file, add --include ${path}.`,

@@ -92,7 +92,7 @@ export async function promote(
   if (builtFor !== 'production')
     request.onWarning?.(
       `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
-        '`inxt publish` builds it anew.',
+        '`inxt publish` rebuilds it.',
     )
   return switchVersion({ ...request, name, root })
 }

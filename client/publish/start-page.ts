@@ -73,8 +73,8 @@ export function originHint({ status, about }: StartPage): string | undefined {
   // OpenSSL's words.
   if (/: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
     return (
-      'The origin must send its whole chain. For a private authority, set `ca` in _proxy.json, ' +
-      'or set the site up anew, without its rules: `inxt proxy NAME ORIGIN --ca FILE --replace`.'
+      'The origin must send its whole chain. For a private authority, set `ca` in _proxy.json, or set ' +
+      'the site up again, without its rules: `inxt proxy NAME ORIGIN --ca FILE --replace`.'
     )
   return undefined
 }

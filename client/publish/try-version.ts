@@ -48,9 +48,9 @@ export async function goLiveIfWorking<Live>(
     return goLive()
   const stores = ({ address }: NetworkEdge): number => Number(holders.includes(address))
   const edges = session.monitor.live().toSorted((a, b) => stores(b) - stores(a))
-  const isTried = await session.steps.step('the new version is tried', async rename => {
+  const isTried = await session.steps.step('the new version is tested', async rename => {
     const isTried = await tryVersion(session, edges.slice(0, edgesAsked), name.label, root)
-    if (!isTried) rename('note: no edge can try the version, so its start page is checked when it is live')
+    if (!isTried) rename('note: no edge can test the version, so its start page is checked when it is live')
     return isTried
   })
   const [edge] = edges
@@ -62,7 +62,7 @@ export async function goLiveIfWorking<Live>(
   const { status, about } = await requestStartPage(edge, host)
   if (status === null || works({ status })) return live
   throw new Fault('publish/broken', failureText({ status, cause: about }), {
-    meaning: 'This version is live now, because no edge could try it before. The last one worked.',
+    meaning: 'This version is live now, because no edge could test it first. The last one worked.',
     hint: `Return to the last version: inxt rollback ${name.label}`,
   })
 }

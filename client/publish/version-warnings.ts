@@ -17,7 +17,7 @@ export async function versionWarnings(get: GetBlock, root: CID): Promise<string[
   if ((await resolvePath(get, root, '')).kind !== 'directory') return []
   const secrets: string[] = []
   for await (const { name } of listDirectory(get, root, { entriesMax }))
-    if (isSecretName(name)) secrets.push(`everybody can read ${name}, and such files usually hold secrets`)
+    if (isSecretName(name)) secrets.push(`anyone can read ${name}, and such files usually hold secrets`)
   const files: Partial<Record<RuleFile, Uint8Array>> = {}
   for (const name of ruleFiles) {
     const bytes = await readSiteFile(get, root, name, fileLimits.json)

@@ -18,7 +18,7 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
   if (isForInsiders) {
     if (when?.hosts?.includes(host) === false)
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
-    if (!isTeam) yield 'On this network, everybody can still read the published files by their CID.'
+    if (!isTeam) yield 'On this network, anyone can still read the published files by their CID.'
   }
   if (isForInsiders || action === 'block')
     for (const path of when?.paths ?? [])

@@ -186,14 +186,14 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
   if (password === undefined ? needsSecret : password.trim() === '')
     throw new Fault('input/invalid', 'the password is empty')
   if (password !== undefined && rule.action !== 'password')
-    throw new Fault('input/invalid', `the action ${rule.action} takes no password`)
+    throw new Fault('input/invalid', `the action ${rule.action} does not take a password`)
   if (!isInForce({ rule }, Date.now())) throw new Fault('input/invalid', 'the rule would expire in the past')
   if (
     rule.action === 'block' &&
     ![rule.when, rule.unless].some(all => Object.values(all ?? {}).some(Boolean))
   )
     throw new Fault('input/invalid', 'a block rule without a condition would block every visitor', {
-      hint: 'Name addresses, countries or user agents. To block everybody, name the path /*.',
+      hint: 'Specify addresses, countries or user agents. To block everybody, use the path /*.',
     })
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }

@@ -38,8 +38,8 @@ export interface Grant {
 
 function requireMemberName(name: string): string {
   if (isKeyName(name)) return name
-  throw new Fault('input/invalid', `${JSON.stringify(name.slice(0, 80))} is not a name for a member`, {
-    hint: 'Use up to 40 characters from a-z, 0-9 and "-". Everybody can read it on the chain.',
+  throw new Fault('input/invalid', `${JSON.stringify(name.slice(0, 80))} is not a valid member name`, {
+    hint: 'Use up to 40 characters from a-z, 0-9 and "-". Anyone can read it on the chain.',
   })
 }
 

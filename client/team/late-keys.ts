@@ -22,7 +22,7 @@ export async function findLateKeys(
 ): Promise<EndingKeys> {
   const { name } = removal.member
   const ended = await readEnded(chain, removal).catch(withoutFault)
-  const unchecked = `Keys that ${name} made during the removal have ended, but could not be listed`
+  const unchecked = `Keys that ${name} created during the removal were revoked, but could not be listed`
   if (ended === undefined) {
     onWarning(`${unchecked}.`)
     return { keys: [], deployKeys: [], dnsKeys: [] }
@@ -36,7 +36,7 @@ export async function findLateKeys(
   }
   const texts = keyTexts(late)
   if (texts.length > 0)
-    onWarning(`These keys of ${name} are newer than the plan, and have ended too: ${texts.join(', ')}.`)
+    onWarning(`These keys of ${name} are newer than the plan, and were revoked too: ${texts.join(', ')}.`)
   return late
 }
 

@@ -106,7 +106,7 @@ export async function requireAdministrator(chain: TeamChain, account: string): P
   const refusal = refusalOf(team!, own, 'administer', { owner: own }, Date.now())
   if (refusal === undefined) return list
   throw new Fault('access/denied', refusal, {
-    meaning: 'Only administrators change members, roles and invitations.',
+    meaning: 'Only administrators can change members, roles and invitations.',
     hint: 'Ask one that `inxt network members` lists, or run the command with sudo on a server of the network.',
   })
 }
@@ -116,7 +116,9 @@ function requireSequencer(list: MemberList, account: string): MemberList {
   const address = list.members.find(member => member.account === list.sequencer)?.address
   throw new Fault('access/denied', `the sequencer is ${address ?? 'another edge'}, not this machine`, {
     meaning: 'Only the sequencer invites and removes members, until `inxt network convert` has run there.',
-    hint: 'Run the command there. If that server is gone for good, run `inxt network take-over` on another one first.',
+    hint:
+      'Run the command there. If that server is permanently lost, run `inxt network take-over` on another ' +
+      'one first.',
   })
 }
 
@@ -124,7 +126,7 @@ function requireSequencer(list: MemberList, account: string): MemberList {
 export function requireRoles({ isTeam }: Pick<MemberList, 'isTeam'>): void {
   if (isTeam) return
   throw new Fault('input/invalid', 'the network has no roles yet', {
-    meaning: 'It was founded by release 0.3.0, where each name belongs to one member.',
+    meaning: 'It was created by release 0.3.0, where each name belongs to one member.',
     hint: 'Run `inxt network convert` on the sequencer.',
   })
 }

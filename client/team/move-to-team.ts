@@ -19,7 +19,7 @@ function consequences(label: string, team: string, { domains, ended, hasDelegate
     `The team ${team} gets ${label} with its content, zone, server code, secrets, stored values, logs and volumes.`,
     `Where edges have prices, the team must pay for it: inxt account deposit AMOUNT --team ${label}`,
     ...(hasDelegates
-      ? ['Its deploy key and its delegate for the zone end. `inxt key new` replaces them.']
+      ? ['Its deploy key and its zone delegate are revoked. `inxt key new` replaces them.']
       : []),
     ...domains.map(domain => `${domain} pauses for one transaction, and its claim stays with this wallet.`),
     ...ended.map(

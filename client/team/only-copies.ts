@@ -21,10 +21,10 @@ export async function requireOtherCopies(
   if (copies === undefined) {
     const silence = `${leaving.address} does not answer`
     if (own === undefined)
-      return onWarning?.(`${silence}, so what only it stores is lost. \`inxt status\` names such sites`)
+      return onWarning?.(`${silence}, so data stored only there is lost. \`inxt status\` lists such sites`)
     throw new Fault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
-      hint: 'Start the edge, and run the command again. --discard-copies gives such copies up.',
+      hint: 'Start the edge, and run the command again. --discard-copies discards such copies.',
     })
   }
   const others = edges.filter(edge => edge.peerKey !== peerKey)

@@ -104,10 +104,13 @@ export async function removeFromTeam(
     const member = findMember(access.team, request.member)
     const { call, keys } = planRemoval(access, member)
     if (keys.length > 0)
-      request.onWarning?.(`These keys end with ${member.name}: ${listed(keys.map(({ name }) => name))}.`)
+      request.onWarning?.(
+        `These keys are revoked when ${member.name} is removed: ${listed(keys.map(({ name }) => name))}.`,
+      )
     request.onWarning?.(
-      `The passwords, service registrations and keys of domains that ${member.name} made end, with the zone ` +
-        'transfers that use them. A zone file that this member signed expires unless somebody has its keys.',
+      `The passwords, service registrations and keys of domains that ${member.name} created are revoked, ` +
+        'with the zone transfers that use them. A zone file that this member signed expires unless ' +
+        'somebody has its keys.',
     )
     // A removal may be urgent, so it does not depend on old logs of the chain.
     const left = await leftByMember(chain, access.team, member).catch(withoutFault)

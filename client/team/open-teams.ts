@@ -40,7 +40,7 @@ export async function findTeam(chain: Chain, typed: string): Promise<OpenTeam> {
     'input/invalid',
     isAddress ? `${typed} is not a team` : `${typed} does not belong to a team`,
     {
-      hint: '`inxt team members` lists your teams, and `inxt team create` makes one.',
+      hint: '`inxt team members` lists your teams, and `inxt team create` creates one.',
     },
   )
 }

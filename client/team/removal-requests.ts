@@ -215,7 +215,7 @@ export async function ownedNames(chain: OpenChain, account: string): Promise<str
 }
 
 export function ownsNames(who: string, names: readonly string[], hint: string): Fault {
-  const meaning = 'Nobody could change a name whose owner is no member.'
+  const meaning = 'Nobody could change a name whose owner is not a member.'
   return new Fault('input/invalid', `${who} owns ${counted(names.length, 'name')}: ${listed(names)}`, {
     meaning,
     hint,

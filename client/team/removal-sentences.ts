@@ -21,8 +21,8 @@ export const sentenceIf = (
 
 /** Edges check the publisher at each request, because a version runs with secrets (daemon/content/kept-versions.ts). */
 export const endingVersionsText = (leaver: string): string =>
-  `Previews and earlier versions that ${leaver} or an ending key published go offline. ` +
-  'A rollback to such an earlier version still works.'
+  `Previews and earlier versions that ${leaver} or a revoked key published go offline. A rollback to ` +
+  'such an earlier version still works.'
 
 export type EndingKeys = Pick<RemovalPlan, 'keys' | 'deployKeys' | 'dnsKeys'>
 
@@ -80,7 +80,7 @@ export function inheritanceWarnings(
     ...sentenceIf(
       wording,
       plan.earlierEdges,
-      list => `${list} runs release 0.3.0, which goes on accepting the signatures of ${leaver}.`,
+      list => `${list} runs release 0.3.0, which still accepts the signatures of ${leaver}.`,
     ),
     ...sentenceIf(
       wording,

@@ -158,7 +158,7 @@ export function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
   )
   if (transfers.length === 0) return
   throw new Fault('input/invalid', `the zone transfers of ${listed(transfers)} would stop`, {
-    meaning: `They use keys that ${member.name} made, which end with the removal. Nothing was changed.`,
+    meaning: `They use keys that ${member.name} created, which are revoked by the removal. Nothing was changed.`,
     hint: 'Keep each key with `inxt key dns adopt`, or give `inxt network remove` --keep-keys or --stop-transfers.',
   })
 }
@@ -172,12 +172,12 @@ export function requirePossible(
   if (choices.heir !== undefined) requirePublisher(choices.heir)
   if (choices.keepsKeys && unreadDomains.length > 0)
     throw new Fault('net/unreachable', `no edge answers with the keys of ${unreadDomains.join(', ')}`, {
-      meaning: 'They would end, although you want to keep them. Nothing was changed.',
+      meaning: 'They would be revoked, although you want to keep them. Nothing was changed.',
     })
   if (choices.keepsKeys && limitedKeys.length > 0)
     throw new Fault('input/invalid', `these keys would gain rights as yours: ${limitedKeys.join(', ')}`, {
       meaning: `They name more than ${member.name} may change, who may have copies of them. Nothing was changed.`,
-      hint: 'End each with `inxt key revoke NAME`, and make a new one if it is needed.',
+      hint: 'Revoke each with `inxt key revoke NAME`, and create a new one if it is needed.',
     })
   if (choices.keepsKeys && member.account === wallet.address.toLowerCase())
     throw new Fault('input/invalid', 'you cannot keep your keys when you remove yourself', {

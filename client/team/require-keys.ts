@@ -18,7 +18,7 @@ const consequences = [
 const earlier = {
   method: accessMethod,
   release: '0.4.0 or earlier',
-  meaning: 'Such an edge would go on showing everything to strangers.',
+  meaning: 'Such an edge would keep showing everything to non-members.',
 }
 
 /**

@@ -100,10 +100,10 @@ describe('the administration of a private network', () => {
     assert.deepEqual((await setRole(chain, ada, demotion)).endedInvitations, [id])
     assert.equal((await setRole(chain, ada, demotion)).block, undefined)
     await setRole(chain, ada, { member: 'dora', role: 'administrator' })
-    await assert.rejects(join('mallory', invitation), /the invitation has ended, because dora/)
+    await assert.rejects(join('mallory', invitation), /the invitation is no longer valid, because dora/)
     const forEdges = await invite(chain, dora, { role: 'edge', edgeDefaults: noEdgeDefaults })
     await removeMember(chain, ada, await planRemoval(chain, await member('dora')))
-    await assert.rejects(join('mallory', forEdges.invitation), /the invitation has ended/)
+    await assert.rejects(join('mallory', forEdges.invitation), /the invitation is no longer valid/)
     assert.ok((await listMembers(chain)).invitations.every(({ by }) => by !== 'dora'))
   })
 
@@ -136,8 +136,8 @@ describe('the administration of a private network', () => {
     await removeMember(chain, ada, plan, { heir: await member('cleo') })
     assert.deepEqual(await rightsOf('cleo'), ['publisher', ['blog', 'docs', 'shop', 'wiki']])
     await names(cleo).setContenthash('shop', content('d'))
-    await assert.rejects(names(key).setContenthash('shop', content('e')), /the key ci has ended/)
-    await assert.rejects(names(deployKey).setContenthash('docs', content('e')), /its maker was removed/)
+    await assert.rejects(names(key).setContenthash('shop', content('e')), /the key ci is no longer valid/)
+    await assert.rejects(names(deployKey).setContenthash('docs', content('e')), /its creator was removed/)
   })
 
   test('kept keys outlast their maker', async () => {

@@ -46,7 +46,7 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
     'Look for changes by the thief with `inxt network history`, and for rules and secrets with ' +
       '`inxt network history SITE` for each site. Do so before you set secrets: only the last change of each is kept.',
     ...about(secretsOf(exposure), list => `Get new secrets from their issuers, and set them: ${list}.`),
-    ...about(exposure.keys, list => `Revoke these keys, and make new ones: ${list}.`),
+    ...about(exposure.keys, list => `Revoke these keys, and create new ones: ${list}.`),
     ...unreadOf(exposure),
     'Replace the passwords of rules, Redis passwords, purge keys, pinning keys and the links of previews.',
     'Replace the URLs of the webhook and the heartbeat with `inxt network notify set`.',

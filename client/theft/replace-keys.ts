@@ -61,7 +61,7 @@ export function replaceKeys(request: ReplaceKeysRequest): Promise<ReplacedKeys> 
       `This replaces the keys that ${server.name} had. Sites stay online.`,
       'The edges replace each certificate from an ACME authority, and then revoke the old one.',
       'Each domain that the edges sign gets a new zone-signing key.',
-      ...invitations.map(({ id, role }) => `The invitation ${id} (${role}) ends.`),
+      ...invitations.map(({ id, role }) => `The invitation ${id} (${role}) is revoked.`),
     ]
     if (!(await request.ask?.({ kind: 'consent', details, text: 'Continue?' })))
       throw new Fault('input/declined', 'Nothing was changed.')
@@ -104,7 +104,7 @@ export function findRemovedServer(roster: Roster, typed: string | undefined) {
   const what =
     typed === undefined
       ? 'no server was removed'
-      : `${JSON.stringify(typed.slice(0, 80))} names no removed server`
+      : `${JSON.stringify(typed.slice(0, 80))} is not a removed server`
   const names = removed.map(({ name }) => name).join(', ')
   throw new Fault('input/invalid', what, {
     meaning: 'A server that is still a member would get the new keys too.',
@@ -118,7 +118,7 @@ async function revoke(chain: OpenChain, wallet: Wallet, { id, key }: ListedInvit
     kind: 'invitation',
     subject: id,
     state: 'done',
-    text: 'revoked; `inxt network invite` makes a new one',
+    text: 'revoked; `inxt network invite` creates a new one',
   }
 }
 

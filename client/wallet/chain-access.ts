@@ -125,7 +125,7 @@ export function openEndpoints(list: string, patience?: Patience): Rpc[] {
   const urls = list.split(',').map(url => url.trim())
   if (list === '') {
     throw new Fault('input/invalid', 'the profile of the network names no Ethereum endpoint', {
-      hint: 'Name your own with --rpc URL. `inxt network add PROFILE --rpc URL` keeps it for all commands.',
+      hint: 'Specify your own with --rpc URL. `inxt network add PROFILE --rpc URL` keeps it for all commands.',
     })
   }
   // The text is not quoted, because a key cannot be found in a malformed URL.

@@ -52,7 +52,7 @@ function requireDue({ state, closesAt, refundsEndAt }: Purchase, buyer: string):
       throw new Fault('input/invalid', `The sale failed, and refunds ended at ${day(refundsEndAt)} UTC.`)
     case 'none':
       throw new Fault('input/invalid', `The sale owes ${buyer} nothing.`, {
-        hint: 'Name the wallet that paid with --wallet.',
+        hint: 'Specify the wallet that paid with --wallet.',
       })
   }
 }

@@ -38,7 +38,7 @@ export function openZoneKeys(request: ZoneKeyRequest): Promise<ZoneKeys> {
 export function ringOf({ ring, apex, keys }: ZoneKeys): Keyring {
   if (ring !== undefined) return ring
   throw new Fault('config/unreadable', `${keys.folder} has no keys of ${nameText(apex)}`, {
-    hint: 'Use --keys to name the right folder, or make keys with `inxt domain zone sign`.',
+    hint: 'Use --keys to select the right folder, or create keys with `inxt domain zone sign`.',
   })
 }
 

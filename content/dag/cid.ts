@@ -177,7 +177,7 @@ export function encodeContenthash(cid: CID): Uint8Array {
 export function decodeContenthash(bytes: Uint8Array): CID {
   if (bytes.length < ipfsNamespace.length + 1) throw new Fault('bytes/malformed', 'a truncated contenthash')
   if (bytes[0] !== ipfsNamespace[0] || bytes[1] !== ipfsNamespace[1]) {
-    throw new Fault('content/unsupported', 'the content hash names no content of IPFS')
+    throw new Fault('content/unsupported', 'the content hash does not point to IPFS content')
   }
   return decodeCid(bytes.subarray(ipfsNamespace.length))
 }

@@ -69,7 +69,7 @@ export function confinedBuild(top: string, options: BuildOptions): BuildOptions 
     build.onLoad({ filter: /^/, namespace: 'empty' }, () => ({ contents: '' }))
     build.onLoad({ filter: /^/, namespace }, async ({ path }) => {
       const source = modules.sourceOf(path)
-      if (source === undefined) return { errors: [{ text: `${path} is no plain file of the folder` }] }
+      if (source === undefined) return { errors: [{ text: `${path} is not a regular file in the folder` }] }
       const contents = await readFile(source)
       const errors = await errorsIn(build, path, contents)
       return errors.length > 0 ? { errors } : { contents, loader: 'default' }

@@ -38,9 +38,9 @@ const skipReasons = {
   secret: 'it may contain secrets',
   ignored: 'it is ignored',
   imported: 'the functions contain it, and no page refers to it',
-  broken: 'the symbolic link leads to nothing',
-  outside: 'the symbolic link leads out of the folder',
-  loop: 'the symbolic link leads to a folder that contains it',
+  broken: 'the symbolic link is broken',
+  outside: 'the symbolic link points outside the folder',
+  loop: 'the symbolic link points to a folder that contains it',
   special: 'it is neither a file nor a folder',
   unnamed: 'its name is not valid UTF-8',
 } as const
@@ -74,7 +74,7 @@ export function requireFolder(folder: string): string {
   if (stats === undefined) throw new Fault('config/unreadable', `${folder}: there is no such folder`)
   if (!stats.isDirectory()) {
     throw new Fault('config/unreadable', `${folder}: is not a folder`, {
-      hint: 'Name the folder that contains it.',
+      hint: 'Specify the folder that contains it.',
     })
   }
   return realpathSync(folder)

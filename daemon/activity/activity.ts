@@ -75,7 +75,7 @@ export class Activity {
       await this.#entries.saved()
     } catch (error) {
       if (!isFault(error)) throw error
-      this.#options.log.warn({ entry, what: error.message }, 'saving an entry of the history failed')
+      this.#options.log.warn({ entry, what: error.message }, 'saving a history entry failed')
     }
   }
 

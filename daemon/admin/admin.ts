@@ -66,7 +66,7 @@ export async function openAdmin(
     return
   }
   stack.defer(() => server.close(0))
-  log.info({ address, port: server.port }, 'the admin interface listens')
+  log.info({ address, port: server.port }, 'the admin interface is listening')
 }
 
 /** Edges of a devnet have loopback addresses of their own. */
@@ -82,7 +82,7 @@ export function createAdminHandler(
   let metrics: Promise<Metrics> | undefined
   const checkThreads = async (): Promise<IngressResponse | undefined> => {
     if (lifecycle.phase !== 'serving' || (await lifecycle.collect?.(silenceMsMax)) !== false) return undefined
-    return text(503, 'a thread for HTTP or DNS does not answer')
+    return text(503, 'an HTTP or DNS thread is not responding')
   }
   const routes: Readonly<Record<string, () => IngressResponse | Promise<IngressResponse>>> = {
     '/healthz': async () => (await checkThreads()) ?? text(200, 'ok'),

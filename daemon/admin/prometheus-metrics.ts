@@ -30,10 +30,15 @@ const gauges: readonly GaugeRow[] = [
     ({ version, commit }) => [[{ version, ...(commit && { commit }) }, 1]],
     ['version', 'commit'],
   ],
-  ['inxt_problem', '1 while the edge is sick with a problem of this kind', byKind(sickKinds), ['kind']],
+  [
+    'inxt_problem',
+    '1 while the edge is unhealthy because of a problem of this kind',
+    byKind(sickKinds),
+    ['kind'],
+  ],
   [
     'inxt_warning',
-    '1 while the edge has or sees a problem of this kind, which will need a person',
+    '1 while the edge has or sees a problem of this kind, which will need attention',
     byKind(problemKinds.filter(kind => !sickKinds.includes(kind))),
     ['kind'],
   ],
@@ -53,13 +58,13 @@ const gauges: readonly GaugeRow[] = [
   ],
   [
     'inxt_certificate_expiry_timestamp_seconds',
-    'End of the 50 certificates in use that expire first',
+    'Expiry of the 50 certificates in use that expire first',
     ({ ends }) => ends?.certificates.map(({ name, endsAt }) => [{ host: name }, endsAt / 1000]) ?? null,
     ['host'],
   ],
   [
     'inxt_signature_expiry_timestamp_seconds',
-    'End of the first DNSSEC signature that edges cannot renew, for the 50 zones that expire first',
+    'Expiry of the first DNSSEC signature that edges cannot renew, for the 50 zones that expire first',
     ({ ends }) => ends?.signatures.map(({ name, endsAt }) => [{ zone: name }, endsAt / 1000]) ?? null,
     ['zone'],
   ],
@@ -67,7 +72,7 @@ const gauges: readonly GaugeRow[] = [
   ['inxt_disk_free_bytes', 'Free space on that disk', ({ disk }) => disk?.freeBytes ?? null],
   [
     'inxt_name_remaining_seconds',
-    'Time until the term of a name ends, for the 50 soonest within 30 days',
+    'Time until a name expires, for the 50 soonest within 30 days',
     ({ expiringNames }) =>
       expiringNames?.soonest.map(one => [
         { name: one.label },
@@ -81,10 +86,10 @@ const gauges: readonly GaugeRow[] = [
   ['inxt_names', 'Registered names', ({ names }) => names],
   [
     'inxt_names_expiring',
-    'Names in use whose term ends within 30 days',
+    'Names in use that expire within 30 days',
     ({ expiringNames }) => expiringNames?.count ?? null,
   ],
-  ['inxt_live_edges', 'Edges that DNS may name', ({ serving }) => serving.length],
+  ['inxt_live_edges', 'Edges that DNS may list', ({ serving }) => serving.length],
   [
     'inxt_unreachable_ports',
     'Ports that other edges cannot reach',

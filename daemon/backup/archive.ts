@@ -131,14 +131,14 @@ export async function readArchive(
     if (isFault(cause) && cause.code !== 'state/broken') throw cause
     const why = printableText((cause as Error).message.slice(0, 300))
     throw new Fault('state/broken', `${file} is not a complete backup of an edge: ${why}`, {
-      meaning: 'The file is damaged or cut off, or is another kind of file.',
+      meaning: 'The file is damaged or truncated, or is another kind of file.',
       hint,
       cause,
     })
   }
 }
 
-const hint = 'Name a file that `inxt edge backup` wrote, or copy it again. Nothing was changed.'
+const hint = 'Specify a file that `inxt edge backup` wrote, or copy it again. Nothing was changed.'
 
 /** Tells gzip by its first bytes, because browsers and deduplicating stores remove it. */
 async function sniff(source: Readable): Promise<{ isCompressed: boolean; input: Readable }> {

@@ -36,7 +36,7 @@ export async function addBackup(
   // A trial copy may have the folder of its original, and must not displace the archives there.
   const prefix = `inxt-${peer.slice(-8)}-${(await readOriginal(source.data)) ? 'copy-' : ''}`
   const names = await readdir(folder).catch(cause => {
-    throw unreadable(folder, cause, 'Name a folder that exists, or mount its disk.')
+    throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
   })
   const isOwn = (name: string): boolean =>
     name.startsWith(prefix) && /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz$/.test(name.slice(prefix.length))

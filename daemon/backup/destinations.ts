@@ -47,7 +47,7 @@ export async function requireMounted(data: string, folder: string): Promise<void
   if (before === undefined || before === now || !isInside(now, before)) return
   throw new Fault('state/unwritten', `the backup disk is not mounted at ${before}`, {
     meaning: `The backup would go to the disk of ${now} instead. Nothing was written.`,
-    hint: 'Mount the disk, and add it to /etc/fstab. If it is gone for good, name another folder.',
+    hint: 'Mount the disk, and add it to /etc/fstab. If it is permanently lost, choose another folder.',
   })
 }
 

@@ -93,7 +93,7 @@ export async function repairFromBackup(
   )
   if (own !== undefined && own.id !== theirs?.id)
     throw new Fault('input/invalid', `${archive} is the backup of another edge`, {
-      hint: 'Name a backup of this server.',
+      hint: 'Specify a backup of this server.',
     })
   const savedDamage = await findDamage(saved, { isCopy: true })
   await confirm(createdAt)

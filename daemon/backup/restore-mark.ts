@@ -18,7 +18,7 @@ export type Original = Omit<Infer<typeof schema>, 'version'>
 export const restoreMarkIn = (folder: string): string => join(folder, 'chain', 'from-backup')
 
 export const confirmationHint = (folder: string): string =>
-  `If the original is gone for good, run \`sudo inxt edge restore --original-is-gone --data ${folder}\`.`
+  `If the original is permanently lost, run \`sudo inxt edge restore --original-is-gone --data ${folder}\`.`
 
 /** Returns undefined unless the folder is a copy that has not replaced its original. Fault state/broken. */
 export async function readOriginal(folder: string): Promise<Original | undefined> {

@@ -72,7 +72,7 @@ export async function backupProblem(
     const last =
       succeededAt === undefined
         ? 'there is no good one yet'
-        : `the last good one is of ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+        : `the last good one is from ${new Date(succeededAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
     if (failure === undefined && lost !== undefined) {
       return {
         cause: `the ${period} backup does not contain ${lost}, and ${last}`,
@@ -82,10 +82,10 @@ export async function backupProblem(
     if (failure === undefined && now <= (succeededAt ?? 0) + periodsMs[period] + graceMs) return undefined
     return {
       cause: `the ${period} backup ${failure === undefined ? 'is overdue' : `failed (${failure})`}, and ${last}`,
-      hint: `Run \`${command}\` on this server. It makes a backup and repairs the timer, or names the cause.`,
+      hint: `Run \`${command}\` on this server. It makes a backup and repairs the timer, or reports the cause.`,
     }
   } catch (error) {
     if (!isFault(error)) throw error
-    return { cause: error.message, hint: 'Install the schedule of backups again on this server.' }
+    return { cause: error.message, hint: 'Install the backup schedule again on this server.' }
   }
 }

@@ -136,12 +136,12 @@ function explained(error: unknown, file: string, { data }: BackupSource): unknow
 async function requirePlace(file: string, data: string): Promise<void> {
   if (isInside(await fs.realpath(data), await fs.realpath(dirname(file)))) {
     throw new Fault('input/invalid', `${file} is in the data folder, and would be lost with it.`, {
-      hint: 'Name a file in another folder.',
+      hint: 'Specify a file in another folder.',
     })
   }
   if ((await fs.lstat(file).catch(unlessMissing))?.isFile() === false)
     throw new Fault('input/invalid', `${file} is not a regular file.`, {
-      hint: 'Name a file, a folder, or - for standard output.',
+      hint: 'Specify a file, a folder, or - for standard output.',
     })
 }
 
@@ -295,7 +295,7 @@ async function followed(path: string): Promise<Stats> {
   })
   const isPublic = target.isFile() && (target.mode & 0o004) !== 0
   if (isPublic || [0, process.getuid?.(), target.uid].includes(link.uid)) return target
-  throw new Fault('config/unreadable', `the link ${path} leads to the files of another user`, {
+  throw new Fault('config/unreadable', `the link ${path} points to the files of another user`, {
     hint: 'Remove the link. If you have made it, give its target to the user of the edge.',
   })
 }

@@ -123,7 +123,7 @@ export class AcmeAccount {
     begin: () => void,
   ): Promise<StoredCertificate> {
     const certificate = currentCertificate(host, await this.#orders!.obtain(host, old?.certId, begin))
-    this.#context.log.info({ host }, 'a certificate is issued')
+    this.#context.log.info({ host }, 'a certificate was issued')
     return certificate
   }
 
@@ -246,7 +246,7 @@ export function currentCertificate(host: string, value: unknown): StoredCertific
   const certificate = parseStored(host, value)
   if (certificate.notAfter > Date.now()) return certificate
   const end = new Date(certificate.notAfter).toISOString()
-  throw new Fault('certificate/refused', `a certificate for ${certificate.host} that ended ${end}`, {
+  throw new Fault('certificate/refused', `a certificate for ${certificate.host} that expired ${end}`, {
     hint: 'If it was issued just now, correct the clock of this machine.',
   })
 }

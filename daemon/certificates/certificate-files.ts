@@ -37,9 +37,9 @@ export async function followCertificate(
     try {
       const certificate = await readCertificate(files())
       for (const one of listeners) one.renew(certificate)
-      log.info('the TLS certificate is read again')
+      log.info('the TLS certificate was reloaded')
     } catch (error) {
-      if (isFault(error)) log.warn({ why: error.message }, 'the TLS certificate is not renewed')
+      if (isFault(error)) log.warn({ why: error.message }, 'the TLS certificate was not renewed')
       else log.error({ err: error }, 'renewing the TLS certificate failed because of a bug')
     }
   }

@@ -57,7 +57,7 @@ function createWorld() {
 test('only an edge that DNS names for a host gets its key, and the transfer is recorded', async () => {
   const { state, admitted, sharing } = createWorld()
   admitted.add('named')
-  await assert.rejects(sharing.give(host, 'other'), /DNS does not name it/)
+  await assert.rejects(sharing.give(host, 'other'), /DNS does not list it/)
   await assert.rejects(sharing.give('bank.example', 'named'), refused)
   assert.equal(state.lookUps, 0)
   assert.equal(fromUtf8(await sharing.give(host, 'named')), 'chain and key')
@@ -98,7 +98,7 @@ test('the request of an earlier edge is answered once, unless it is forged, misd
   await assert.rejects(giver.exchange.respond(host, requestOf(other)), /another key answers/)
   assert.equal(state.lookUps, 0)
   await giver.exchange.respond(host, good)
-  await assert.rejects(giver.exchange.respond(host, good), /answered before/)
+  await assert.rejects(giver.exchange.respond(host, good), /already answered/)
 })
 
 test('the response to an earlier edge is sealed for it, and signed with the time of its request', async () => {

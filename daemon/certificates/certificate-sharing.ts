@@ -41,7 +41,7 @@ export class CertificateSharing {
     const { mayHave, find, meter, date } = this.#options
     let undo = (): void => {}
     try {
-      if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not name it for this host')
+      if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not list it for this host')
       // The request counts before the first wait, because parallel requests would otherwise exceed the quota.
       undo = this.#count(host, peer)
       const text = await find(host)

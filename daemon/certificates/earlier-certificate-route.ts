@@ -43,13 +43,13 @@ export class EarlierCertificateRoute {
     const [peer = '', time, proof = ''] = request.split('~')
     const at = Number(time)
     // Cheap checks come first, because anybody may send requests.
-    if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not name it for this host')
+    if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not list it for this host')
     if (!isJustSigned('request of a peer over HTTP', at, date()))
       throw refusal(host, peer, 'its clock or ours is wrong')
     if (!verify(publicKeyOf(peer), signedText('question', host, peer, self, at), bytesOf(proof)))
       throw refusal(host, peer, 'the signature of the request is not valid')
     const id = `${peer} ${host} ${at}`
-    if (this.#answered.has(id)) throw refusal(host, peer, 'the request was answered before')
+    if (this.#answered.has(id)) throw refusal(host, peer, 'the request was already answered')
     this.#answered.set(id, true)
     await verifyAddress(peer)
     const letter = base64(seal(peer, await give(host, peer), host))

@@ -11,7 +11,7 @@ export function tlsKeyRoutes(
   parts: Parameters<typeof administratorCheck>[0],
   certificates: CertificatePart | undefined,
 ): Routes {
-  const administrators = administratorCheck(parts, tlsKeysRoot, 'Only administrators replace TLS keys.')
+  const administrators = administratorCheck(parts, tlsKeysRoot, 'Only administrators can replace TLS keys.')
   const keys = certificates?.exposedKeys
   const unshared: TlsKeys = { authority: certificates ? 'local' : 'none', removalBlock: 0, keys: [] }
   return {

@@ -315,7 +315,7 @@ export class BuiltIn implements Rpc {
     if (this.#problems?.has('clock') && needsClock({ method, params })) {
       const what = `Nothing was changed: the clock of ${copy.addressOf(this.#self)} is wrong, and invitations need it.`
       const hint = 'Start a time service there, and run the command again.'
-      const meaning = 'An invitation ends by the clock of the sequencer.'
+      const meaning = 'An invitation expires by the clock of the sequencer.'
       throw new Fault(copy.isSequencer ? 'chain/unreachable' : 'net/unreachable', what, { meaning, hint })
     }
     if (method === edgeDefaultsMethod) return this.#inTurn(client, () => this.#edgeDefaults(params))

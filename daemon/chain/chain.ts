@@ -49,7 +49,7 @@ export async function openChain(
   if (addresses === undefined) {
     const what = `chain.addresses: ${settings['chain.addresses']}: there is no such file`
     throw new Fault('config/unreadable', what, {
-      hint: 'Name the file that the deployment of the contracts wrote.',
+      hint: 'Specify the file that the deployment of the contracts wrote.',
     })
   }
   if (addresses.suffix !== settings['edge.suffix']) {

@@ -73,7 +73,7 @@ export class CurrentRights {
       `nothing was changed: this edge is cut off from ${addressList(unheard)}`,
       {
         meaning,
-        hint: 'Use an edge that reaches the sequencer. If that is gone for good, run `inxt network take-over`.',
+        hint: 'Use an edge that reaches the sequencer. If that is permanently lost, run `inxt network take-over`.',
       },
     )
   }

@@ -33,7 +33,7 @@ export async function watchChainFiles({ folder, damage, stack }: Context, copy: 
     // A take-over may have shortened the chain meanwhile.
     if (!isFault(found) && found > Math.min(before, copy.tip.number)) return damage.resolve(chainFile)
     const remedy = copy.tip.edges.length > 1 ? '; a restart of the edge fetches it again' : ''
-    damage.mark(chainFile, `${isFault(found) ? found.message : 'it is cut off'}${remedy}`)
+    damage.mark(chainFile, `${isFault(found) ? found.message : 'it is truncated'}${remedy}`)
   }
   if (damage.has(chainFile)) await verify()
   stack.defer(damage.watch(chainFile, verify))

@@ -132,7 +132,7 @@ async function updateEntry(
         if (chain.builtIn && !isRefused) retryMs = retryMsMin
         log.error(
           { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },
-          'this edge is not registered, so DNS does not name it',
+          'this edge is not registered, so DNS does not list it',
         )
       }
       await delay(retryMs, stopped.signal)

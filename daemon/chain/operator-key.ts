@@ -20,12 +20,12 @@ export async function operatorKey(
     const given = await configuredPassphrase(source)
     if (given !== undefined) return given
     throw new Fault('config/invalid', `${file} is encrypted and there is no passphrase for it`, {
-      hint: `Name a file with chain.passphraseFile, or set ${passphraseVariable}.`,
+      hint: `Specify a file with chain.passphraseFile, or set ${passphraseVariable}.`,
     })
   }
   return readWalletKey(file, { chainId, passphrase }).catch(error => {
     if (!isFault(error, 'config/unreadable')) throw error
-    log.warn({ file }, 'no wallet: this edge is not registered, so DNS does not name it')
+    log.warn({ file }, 'no wallet: this edge is not registered, so DNS does not list it')
     return undefined
   })
 }

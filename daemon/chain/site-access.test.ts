@@ -73,7 +73,7 @@ test('without the chain, known rules stay and unknown ones permit nothing', asyn
   state.isDown = true
   await assert.rejects(access.refresh(), { code: 'chain/unreachable' })
   assert.equal(isValid(), true)
-  await assert.rejects(access.require('key', 'logs', 'shop'), /cannot read the rules of access of shop/)
+  await assert.rejects(access.require('key', 'logs', 'shop'), /cannot read the access rules of shop/)
 })
 
 test('a block is confirmed only when its rules are in force', async () => {

@@ -271,7 +271,7 @@ export class SiteAccess {
       // One owner's oversized record must not stop the refresh for all others.
       if (isFault(cause, 'bytes/malformed')) return 'invalid'
       if (!isFault(cause)) throw cause
-      throw new Fault('chain/unreachable', `this edge cannot read the rules of access of ${label}`, { cause })
+      throw new Fault('chain/unreachable', `this edge cannot read the access rules of ${label}`, { cause })
     }
   }
 }
@@ -299,7 +299,7 @@ export async function openSiteAccess(
     log,
   )
   const onBug = (err: unknown): void => {
-    if (!isFault(err)) log.error({ err }, 'reading the rules of access failed because of a bug')
+    if (!isFault(err)) log.error({ err }, 'reading the access rules failed because of a bug')
   }
   const uses: KeyUses = new KeyUses(Date.now, file.restored[0]?.uses)
   const access: SiteAccess = new SiteAccess({

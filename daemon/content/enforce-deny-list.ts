@@ -88,7 +88,7 @@ export class DenyListEnforcer {
     this.#erasing.add(key)
     const { log } = this.#context
     this.#serialise('', () => erase(storage, this.denied, cid))
-      .then(blocks => blocks > 0 && log.info({ cid: key, blocks }, 'denied content is deleted'))
+      .then(blocks => blocks > 0 && log.info({ cid: key, blocks }, 'denied content was deleted'))
       .catch(error => log.error({ err: error, cid: key }, 'deleting denied content failed'))
       .finally(() => this.#erasing.delete(key))
   }

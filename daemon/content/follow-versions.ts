@@ -55,9 +55,9 @@ export async function followVersions(
         const sites = versions.labelsOf(root)
         if (isUnreachable) {
           meter.count('content.unreachable')
-          log.warn({ sites, root }, 'no other edge delivers the present version of a site')
+          log.warn({ sites, root }, 'no other edge delivers the current version of a site')
         } else if (sites.length > 0)
-          log.info({ sites, root }, 'the present version of a site is delivered again')
+          log.info({ sites, root }, 'the current version of a site is delivered again')
         network.changed()
       },
       onBug,

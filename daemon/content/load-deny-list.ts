@@ -67,11 +67,11 @@ export async function loadDenyList(
     }
     for (const what of list.errors) log.error({ what }, 'a line of a deny list is invalid and has no effect')
     await apply(list)
-    if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in force')
+    if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in effect')
   }
   const reload = (): void => {
     serialise('', load).catch(error =>
-      log.error({ what: String(error) }, 'the deny list cannot be loaded; the previous rules stay in force'),
+      log.error({ what: String(error) }, 'the deny list cannot be loaded; the previous rules stay in effect'),
     )
   }
   await serialise('', load)

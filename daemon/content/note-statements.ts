@@ -62,7 +62,7 @@ export function noteKind(rules: NoteRules, onAdded: (label: string, added: Store
       note.isPreview ? `${note.versions[0]!.root} ${branchOf(note) ?? ''}` : listSubject,
     judge(label, { owner, by, note }, known) {
       if (nameOf(label)?.owner !== owner) throw new Fault('name/invalid', `this edge serves no name ${label}`)
-      if (note.isPreview && rules.previewTtlMs === 0) throw refused('this edge serves no previews')
+      if (note.isPreview && rules.previewTtlMs === 0) throw refused('this edge does not serve previews')
       // The time of a preview decides when it expires. That of the list of kept versions only orders the lists.
       if (note.isPreview ? isAhead(rules, note) : !isPlausibleTime(note.at, now()))
         throw refused('the date is in the future: is one of the clocks wrong?')

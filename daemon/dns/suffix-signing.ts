@@ -29,7 +29,7 @@ export async function openOnlineSuffix({
   const signing = await openOnlineSigning(folder, foldCase(parseName(suffix)), log)
   if (signing === undefined) {
     throw new Fault('config/unreadable', `dns.signingKeysFolder: ${folder} has no keys of ${suffix}`, {
-      hint: `Make them with \`inxt domain zone keys --make --zone ${suffix} --keys ${folder}\`.`,
+      hint: `Create them with \`inxt domain zone keys --make --zone ${suffix} --keys ${folder}\`.`,
     })
   }
   stack.use(signing)

@@ -75,7 +75,7 @@ describe('the transports of an edge', () => {
     await using stack = new AsyncDisposableStack()
     const renewed = Promise.withResolvers<void>()
     await open([...ports, ...files], stack, line => {
-      if (line.includes('is read again')) renewed.resolve()
+      if (line.includes('was reloaded')) renewed.resolve()
     })
     assert.deepEqual(await Promise.all([tlsPort, httpsPort].map(port => nameAt(port))), ['first', 'first'])
     makeCertificate('second', `${chain}.new`, `${key}.new`)

@@ -26,7 +26,7 @@ export async function openEns(context: Context): Promise<Ens> {
   const endpoints = createRpcs(settings['ens.rpc'], { bytesMax: answerBytesMax, rateWaitMsMax: 3000 })
   for (const endpoint of endpoints) stack.defer(() => endpoint.close())
   const warn = (endpoint: string, what: string): void =>
-    log.warn({ endpoint, what }, 'an endpoint of ENS failed')
+    log.warn({ endpoint, what }, 'an ENS endpoint failed')
   return new Ens({
     pool: new EndpointPool(endpoints, Date.now, warn),
     lightClient: await finalHeaders(context, endpoints),

@@ -134,7 +134,7 @@ function stepOf(text: string): ContentPath {
 
 function busy(): Fault {
   return new Fault('net/limited', `The gateway is looking up ${runningMax} other names.`, {
-    meaning: 'It limits the look-ups that run at the same time.',
+    meaning: 'It limits concurrent lookups.',
     hint: 'Try again in a few seconds.',
   })
 }

@@ -99,7 +99,7 @@ describe('a gateway', () => {
     const rows: [host: string, path: string, expected: RegExp][] = [
       ['my-site.org', '/', /^200 text\/html.*Home/],
       ['my--site-org.ipns.gw.test', '/old', /^302 \/secret/],
-      ['my-site.org', '/api/a', /contacts no origin servers/],
+      ['my-site.org', '/api/a', /does not contact origin servers/],
       ['my-site.org', '/data/1', /^200 application\/json/],
       ['my-site.org', '/data/empty', /^200 text\/plain/],
       ['my-site.org', '/data/', /^200 text\/html.*href="\/data\/%3Cb%3E.txt">&lt;b&gt;.txt/s],

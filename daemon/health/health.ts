@@ -162,7 +162,7 @@ export class Health {
     const named = `${labels.slice(0, sitesNamedMax).join(', ')}${labels.length > sitesNamedMax ? ' and more' : ''}`
     this.problems.set(
       'stale',
-      labels.length > 0 ? `no edge delivers the present version of ${named}` : undefined,
+      labels.length > 0 ? `no edge delivers the current version of ${named}` : undefined,
     )
     this.#publish()
   }

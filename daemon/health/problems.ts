@@ -16,19 +16,19 @@ interface Kind {
 
 const texts: Record<ProblemKind, Kind> = {
   clock: {
-    effect: 'DNS does not name this edge, and it refuses to read and write values',
-    hint: 'Start a time service. The edge returns by itself when its clock is right.',
-    end: 'the clock is right again',
+    effect: 'DNS does not list this edge, and it refuses to read and write values',
+    hint: 'Start a time service. The edge recovers automatically when its clock is correct.',
+    end: 'the clock is correct again',
   },
   disk: {
     effect: 'this edge serves readers, but only other edges can store new sites and values',
-    hint: 'Free some space. The edge returns by itself.',
+    hint: 'Free some space. The edge recovers automatically.',
     end: 'the disk has free space again',
   },
   twin: {
-    effect: 'DNS does not name this edge',
+    effect: 'DNS does not list this edge',
     hint: 'Stop one of the two. If this one remains, it restores its entry within a minute.',
-    end: 'the registry names this edge again',
+    end: 'the registry lists this edge again',
   },
   changes: {
     effect: 'all sites are served, but changes wait',
@@ -41,14 +41,14 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the edges have the same chain again',
   },
   stale: {
-    effect: 'this edge serves an earlier version, or DNS does not name it for the site',
+    effect: 'this edge serves an earlier version, or DNS does not list it for the site',
     hint: 'Check that this machine can open connections to other edges.',
-    end: 'the present versions of all sites can be fetched again',
+    end: 'the current versions of all sites can be fetched again',
     isWarning: true,
   },
   endpoint: {
     effect: 'this edge accepts no uploads, keys or passwords',
-    hint: 'Check the endpoints in chain.rpc and their quota. The edge returns by itself.',
+    hint: 'Check the endpoints in chain.rpc and their quota. The edge recovers automatically.',
     end: 'the Ethereum endpoints have caught up',
     isWarning: true,
   },
@@ -59,7 +59,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   space: {
-    effect: 'a full disk stores no new sites and values',
+    effect: 'a full disk cannot store new sites and values',
     hint: 'Free some space, or enlarge the disk.',
     end: 'the disk has enough free space again',
     isWarning: true,
@@ -67,19 +67,19 @@ const texts: Record<ProblemKind, Kind> = {
   limit: {
     effect: 'requests beyond a limit are refused, and stored data is kept',
     hint: 'docs/reference/limits.md explains each limit.',
-    end: 'all limits have room again',
+    end: 'usage is below all limits again',
     isWarning: true,
   },
   certificate: {
     effect: 'browsers refuse a host without a valid certificate',
     hint: '`inxt status` shows why its orders fail.',
-    end: 'no certificate is missing or near its end',
+    end: 'no certificate is missing or about to expire',
     isWarning: true,
   },
   signature: {
     effect: 'validating resolvers refuse a zone with expired signatures',
     hint: 'Sign the zone again, and publish it.',
-    end: 'no DNSSEC signature is near its end',
+    end: 'no DNSSEC signature is about to expire',
     isWarning: true,
   },
   credential: {
@@ -91,7 +91,7 @@ const texts: Record<ProblemKind, Kind> = {
   delegation: {
     effect: 'resolvers may not reach the edges',
     hint: '`inxt doctor` shows the records that must change.',
-    end: 'the delegations are right again',
+    end: 'the delegations are correct again',
     isWarning: true,
   },
   backup: {
@@ -119,19 +119,21 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   probes: {
-    effect: 'DNS names this edge only for sites that have no other',
-    hint: 'Check any proxy in front of the edge, the certificates, and the load. The edge returns by itself.',
+    effect: 'DNS lists this edge only for sites that have no other',
+    hint: 'Check any proxy in front of the edge, the certificates, and the load. The edge recovers automatically.',
     end: 'other edges get answers from this edge again',
   },
   pages: {
-    effect: 'DNS does not name this edge for such a site',
-    hint: 'Check chain.rpc, the disk, access to origins, and any proxy or cache in front. The edge returns by itself.',
+    effect: 'DNS does not list this edge for such a site',
+    hint:
+      'Check chain.rpc, the disk, access to origins, and any proxy or cache in front. The edge recovers ' +
+      'automatically.',
     end: 'all sites work here as at other edges again',
     isWarning: true,
   },
   slow: {
-    effect: 'DNS names this edge less often',
-    hint: 'Check the bandwidth and the load of this machine. Its share returns by itself.',
+    effect: 'DNS lists this edge less often',
+    hint: 'Check the bandwidth and the load of this machine. Its share recovers automatically.',
     end: 'other edges get fast answers again',
     isWarning: true,
   },
@@ -144,7 +146,7 @@ const texts: Record<ProblemKind, Kind> = {
   damage: {
     effect: 'this edge refuses to read, change or delete that data, and older backups are kept',
     hint: repairHint,
-    end: 'no damage is unresolved',
+    end: 'all damage is resolved',
   },
   repaired: {
     effect: 'the disk may be failing',
@@ -155,14 +157,14 @@ const texts: Record<ProblemKind, Kind> = {
   webhook: {
     effect: 'notifications wait',
     hint: 'Check the receiver, or set another URL with `inxt network notify set`.',
-    end: 'the webhook takes messages again',
+    end: 'webhook delivery works again',
     isWarning: true,
   },
 }
 
 export function lostIpv6Hint(isPrivate: boolean): string {
   const repair = isPrivate ? 'run `sudo inxt edge join` on this server' : 'change edge.ipv6'
-  return `The edge uses the address again when it returns. If it is gone for good, ${repair}.`
+  return `The edge uses the address again when it returns. If it is permanently lost, ${repair}.`
 }
 
 export const effectOf = (kind: ProblemKind): string => texts[kind].effect

@@ -8,16 +8,16 @@ import { effectOf } from './problems.ts'
 
 /** The texts of these kinds contain names. */
 const causes: Partial<Record<ProblemKind, string>> = {
-  stale: 'no edge delivers the present version of a site',
-  certificate: 'a certificate is missing, near its end or expired',
-  signature: 'a DNSSEC signature is near its end or expired',
+  stale: 'no edge delivers the current version of a site',
+  certificate: 'a certificate is missing, about to expire or expired',
+  signature: 'a DNSSEC signature is about to expire or expired',
   credential: 'a key or a password expires soon or has expired',
   delegation: 'a delegation differs from the edges',
   pages: 'a site fails or is stale here, unlike at other edges',
   errors: 'a site answers with server errors',
   application: 'a service or an update of an application has failed',
   backup: 'the scheduled backup has failed or is overdue',
-  webhook: 'the webhook takes no message',
+  webhook: 'webhook delivery failed',
 }
 
 const detailsHint = '`sudo inxt doctor` on this server shows the details.'

@@ -58,7 +58,7 @@ export function watchSandboxes(
     const needsPerson = !functions.works && isWanted && findProgram('workerd') !== undefined
     problems.set('sandbox', needsPerson ? `functions ${functions.what}` : undefined, functions.hint)
   }
-  const onError = (err: unknown): void => log.error({ err }, 'trying the sandbox failed because of a bug')
+  const onError = (err: unknown): void => log.error({ err }, 'testing the sandbox failed because of a bug')
   const first = run().catch(onError)
   stack.defer(() => first)
   stack.defer(startInterval(repeatMs, run, onError))

@@ -24,7 +24,9 @@ test('only pinned blocks fill the store, and objects are warned of before they a
   assert.deepEqual(causes(), ['store.bytesMax is 80 % used (800 B of 1000 B)'])
   usage.pinnedBytes = 600
   spaces.push('shop objects')
-  assert.deepEqual(causes(), ['the part of store.bytesMax that takes objects is 80 % used (600 B of 750 B)'])
+  assert.deepEqual(causes(), [
+    'the part of store.bytesMax available for objects is 80 % used (600 B of 750 B)',
+  ])
 })
 
 test('counted refusals are reported once, and those of single clients only to a team', () => {

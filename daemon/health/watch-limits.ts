@@ -66,5 +66,5 @@ function* storeUses({ store, objects }: Content, bytesMax: number): Generator<Li
   const use = { ...blockStoreLimit, used: pinnedBytes, max: bytesMax, unit: 'bytes' } as const
   yield use
   if (objects.spaces().length > 0)
-    yield { ...use, name: 'the part of store.bytesMax that takes objects', max: pinnedShareMax * bytesMax }
+    yield { ...use, name: 'the part of store.bytesMax available for objects', max: pinnedShareMax * bytesMax }
 }

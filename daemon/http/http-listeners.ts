@@ -70,7 +70,7 @@ function trustedProxiesOf(settings: Settings): IpNetwork[] {
   if (texts.length === 0 && settings['http.proxyProtocol'] === 'on')
     throw new Fault(
       'config/invalid',
-      'http.proxyProtocol is on, and http.trustedProxies names no load balancer',
+      'http.proxyProtocol is on, and http.trustedProxies lists no load balancer',
     )
   return texts.map(text => {
     const network = parseIpNetwork(text)

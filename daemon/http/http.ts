@@ -68,7 +68,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     ...content,
     certificate: async (host, question) => {
       if (certificates !== undefined) return certificates.sealedFor(host, question)
-      throw new Fault('certificate/refused', 'this edge orders no certificates')
+      throw new Fault('certificate/refused', 'this edge does not order certificates')
     },
     invite: inviterOf(context, network),
     siteBytesMax: settings['content.siteBytesMax'],

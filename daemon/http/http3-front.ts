@@ -137,7 +137,7 @@ class Front implements AsyncDisposable {
 
   async restartForNewAddress(): Promise<void> {
     if ((await this.#presentAddresses()).every(at => this.#bound.includes(at))) return
-    if (this.#child?.kill('SIGKILL')) this.#context.log.info('restarting the HTTP/3 front for a new address')
+    if (this.#child?.kill('SIGKILL')) this.#context.log.info('restarting the HTTP/3 proxy for a new address')
   }
 
   async #presentAddresses(): Promise<ListenAddress[]> {
@@ -177,7 +177,7 @@ class Front implements AsyncDisposable {
       if (realClock.now() - startedAt > restartMs.most) this.#pauseMs = restartMs.first
       log.error(
         { program, what: lastLine, retryMs: this.#pauseMs },
-        'HTTP/3 is off, because its front has ended',
+        'HTTP/3 is off, because its proxy has exited',
       )
       this.#cancel = realClock.after(this.#pauseMs, () => this.#start())
       this.#pauseMs = Math.min(2 * this.#pauseMs, restartMs.most)

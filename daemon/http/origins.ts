@@ -106,7 +106,7 @@ export function openOrigins(
     refuses(url) {
       if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
       if (!isOff && connectTunnel !== undefined && tunnelIn(url) !== undefined) return undefined
-      return isOff ? 'this edge contacts no origin servers' : refuses(url)
+      return isOff ? 'this edge does not contact origin servers' : refuses(url)
     },
     open(url, site, connection) {
       const target = applicationIn(url)

@@ -102,7 +102,7 @@ test('both sides prove their keys, and a relay reads nothing', async t => {
   const relayed = { ...edge, httpPort: await listen(t, createServer(relayTo(edge.httpPort, seen))) }
   assert.equal(await who(relayed), peerOf())
   assert.equal(await who({ ...relayed, ownKey }), peerOf(ownKey))
-  await assert.rejects(who({ ...relayed, peerKey: keyText(ownKey) }), /does not have the key/)
+  await assert.rejects(who({ ...relayed, peerKey: keyText(ownKey) }), /does not have the expected key/)
   await assert.rejects(who({ ...relayed, peerKey: undefined, lacksKey: true }), unreachable)
   assert.equal(await keyAt(relayed), edge.peerKey)
   assert.ok(!seen.join('').includes(secret))

@@ -37,7 +37,7 @@ async function tryOwnAddress({ settings, log }: Context): Promise<boolean> {
     if (isStripped)
       log.warn(
         {},
-        'commands and edges call this edge in clear, because its front drops the Upgrade of /inxt/pinned',
+        'commands and edges call this edge unencrypted, because its proxy drops the Upgrade of /inxt/pinned',
       )
     return isStripped
   }

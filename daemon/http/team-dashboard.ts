@@ -62,7 +62,7 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
 
   const route = async (request: Parameters<Handler>[0]): Promise<IngressResponse> => {
     if (isFromOtherOrigin(request))
-      throw new Fault('access/denied', 'Only the page of the dashboard may send this request.', {
+      throw new Fault('access/denied', 'Only the dashboard page may send this request.', {
         hint: 'Open the address of the network itself.',
       })
     const url = URL.parse(request.target, 'https://suffix')

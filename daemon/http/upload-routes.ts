@@ -169,7 +169,7 @@ function createFetch({ replication, steadyNow }: UploadsOptions, quota: UploadQu
     const isFirst = !roots.has(root)
     if (isFirst && roots.size >= fetchesMax) {
       throw new Fault('publish/refused', `${roots.size} versions of ${name} are being fetched here`, {
-        hint: 'Try again when they are here.',
+        hint: 'Try again when they have arrived.',
       })
     }
     under.set(name, roots.add(root))

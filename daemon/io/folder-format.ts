@@ -17,7 +17,7 @@ export async function formatOfFolder(folder: string): Promise<number> {
   const mark = await readJson(file).then(json => (json === undefined ? { version: 1 } : json), withoutFault)
   const { version } = (mark ?? {}) as { version?: unknown }
   if (typeof version === 'number') return version
-  throw new Fault('state/broken', `${file} names no format`, {
+  throw new Fault('state/broken', `${file} does not specify a format`, {
     hint: 'Restart the edge, which writes it again.',
   })
 }

@@ -40,13 +40,13 @@ export function holdSockets(settings: Ports, log: Pick<Log, 'warn'>): void {
   const refused = 'readers are refused until the edge has started again'
   const native = nativeTcp()
   if (native === undefined) {
-    log.warn({ hint: addOnHint }, `the add-on for TCP is missing: ${refused}`)
+    log.warn({ hint: addOnHint }, `the TCP add-on is missing: ${refused}`)
     return
   }
   for (const { descriptor } of ownListeners(settings)) {
     const error = native.sendDescriptor(path, `FDSTORE=1\nFDPOLL=0\nFDNAME=${storedName}`, descriptor)
     if (error === 0) continue
-    log.warn({ what: getSystemErrorName(-error) }, `systemd took no socket: ${refused}`)
+    log.warn({ what: getSystemErrorName(-error) }, `systemd did not accept the sockets: ${refused}`)
     return
   }
 }

@@ -70,7 +70,7 @@ export async function openPortMapping({ settings, log, stack }: EdgeContext): Pr
   const localAddress = (isAny && (await addressTowards(address))) || listenAddress
   const router = await findRouter(address, localAddress)
   if (router === undefined) {
-    log.error('no router answers NAT-PMP or UPnP: configure the forwarding of the ports manually')
+    log.error('no router answers NAT-PMP or UPnP: configure port forwarding manually')
     return false
   }
   stack.defer(() => router.stop().catch(() => {}))
@@ -96,7 +96,7 @@ export async function openPortMapping({ settings, log, stack }: EdgeContext): Pr
   if (external !== undefined && external !== settings['edge.address'])
     log.warn(
       { external, address: settings['edge.address'] },
-      'the router has another address than edge.address',
+      'the address of the router differs from edge.address',
     )
   return refused.every(({ port }) => port !== settings['http.port'])
 }

@@ -17,7 +17,7 @@ export function shutdownSignal(): Promise<string> {
   return new Promise(resolve => {
     const signals = ['SIGINT', 'SIGTERM', ...(hasTerminal ? (['SIGHUP'] as const) : [])] as const
     for (const signal of signals) process.on(signal, () => resolve(signal))
-    if (process.channel) process.once('disconnect', () => resolve('the parent process ended'))
+    if (process.channel) process.once('disconnect', () => resolve('the parent process exited'))
   })
 }
 

@@ -17,9 +17,9 @@ export function leavesDns(settings: Settings, standing: Standing): boolean {
 export function endpointProblem(settings: Settings, standing: Standing): string | undefined {
   const cause = 'the Ethereum endpoints fail or lag behind other edges'
   if (standing.isIncomplete)
-    return `${cause}, and names or domains are missing, so DNS does not name this edge`
+    return `${cause}, and names or domains are missing, so DNS does not list this edge`
   if (leavesDns(settings, standing))
-    return `${cause}, and payments.credit cannot be checked, so DNS does not name this edge`
+    return `${cause}, and payments.credit cannot be checked, so DNS does not list this edge`
   if (namesFrom(settings, standing) === 'records')
     return `${cause}, so names come from the P-Grid, with block headers that other edges attest`
   return standing.isBehind ? cause : undefined

@@ -32,7 +32,7 @@ async function change(options: NotificationRouteOptions, { webhook, heartbeat }:
   const { notices, send, beat, date } = options
   const requireTaken = (receiver: string, failure: Failure | undefined): void => {
     if (failure === undefined) return
-    throw new Fault('input/invalid', `the ${receiver} did not take the trial: ${failure.why}`, {
+    throw new Fault('input/invalid', `the ${receiver} did not accept the test: ${failure.why}`, {
       meaning: 'Nothing was changed.',
       hint: 'Check the URL and its format. For a private address, set origin.privateNetworks on each edge.',
     })

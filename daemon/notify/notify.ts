@@ -68,7 +68,7 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
         network.registered().some(edge => edge.peer === peer && edge.address === settings['edge.address']),
       serves: network.self() !== undefined,
     }),
-    onWaiting: why => health.problems.set('webhook', why && `the webhook takes no message, because ${why}`),
+    onWaiting: why => health.problems.set('webhook', why && `webhook delivery failed because ${why}`),
     now: realClock.now,
     date: Date.now,
   }
@@ -82,7 +82,11 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
   return {
     routes: notificationRoutes(
       { ...options, notifier },
-      administratorCheck(parts, notificationsRoot, 'Only administrators see and change the notifications.'),
+      administratorCheck(
+        parts,
+        notificationsRoot,
+        'Only administrators can see and change the notifications.',
+      ),
     ),
     toldSubjects: kind =>
       [...notices.told().values()].find(one => one.kind === kind && one.isOpen)?.subjects ?? [],
@@ -107,7 +111,7 @@ function openReceivers(context: ServiceContext): Pick<NotifierOptions, 'send' | 
     async send({ url, format }, message) {
       const failure = await callReceiver(client, url, webhookRequest(format, message, suffix, Date.now()))
       meter.count(failure ? 'notifications.failed' : 'notifications.sent')
-      if (failure === undefined) log.info({ id: message.id }, 'the webhook has taken a message')
+      if (failure === undefined) log.info({ id: message.id }, 'webhook delivery succeeded')
       return failure
     },
     async beat(url) {

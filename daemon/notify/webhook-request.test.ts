@@ -20,7 +20,7 @@ test('Discord gets no mention, link or markup', () => {
 })
 
 test('a text cannot forge a line', () => {
-  assert.equal(bodyOf('ntfy', 'a\nOver: b\r'), 'cdn.test needs a person.\nProblem: a; Over: b\\r\n  Look.')
+  assert.equal(bodyOf('ntfy', 'a\nOver: b\r'), 'cdn.test needs attention.\nProblem: a; Over: b\\r\n  Look.')
 })
 
 test('a long message fits, and says how much is left out', () => {

@@ -67,7 +67,7 @@ const forDiscord = (line: string): string => line.replace(/[\\*_~`|<>[\]#@:]/g, 
 
 /** Hints are left out first, and then the last problems. */
 function textOf({ began, ended, isTrial }: Message, network: string, escaped: (line: string) => string) {
-  const state = began.length > 0 ? 'needs a person' : 'has recovered from a problem'
+  const state = began.length > 0 ? 'needs attention' : 'has recovered from a problem'
   const title = escaped(isTrial ? `${network} will send its notifications here.` : `${network} ${state}.`)
   const lineOf = (start: string, text: string, lengthMax = 400): string => {
     const short = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text

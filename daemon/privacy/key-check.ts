@@ -50,9 +50,9 @@ const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9
 
 /** The first hint that applies to one of the caller's keys is the most useful. */
 const hints = {
-  invitation: 'Ask for a new one: `inxt network invite` makes it.',
-  domainKey: 'A member makes a new key with `inxt key dns add`.',
-  key: 'A member makes a new key with `inxt key new`.',
+  invitation: 'Ask for a new one: `inxt network invite` creates it.',
+  domainKey: 'A member can create a new key with `inxt key dns add`.',
+  key: 'A member can create a new key with `inxt key new`.',
   member: 'Ask an administrator for a new invitation.',
   stranger:
     'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY. ' +
@@ -137,7 +137,7 @@ export class KeyCheck {
       if (!invitation.isEnded && (await isOpenInvitation(account))) return undefined
       const maker = nameOf(roster, invitation.by)
       const what = invitation.isEnded
-        ? `the invitation has ended, because ${maker} was removed or lost the role of administrator`
+        ? `the invitation is no longer valid, because ${maker} was removed or lost the role of administrator`
         : 'The invitation has expired, is used up, or was revoked.'
       return { what, hint: hints.invitation }
     }
@@ -145,7 +145,7 @@ export class KeyCheck {
     if (deployKeys.some(({ label, isRevoked }) => !isRevoked && delegatesOf(label).includes(account)))
       return undefined
     return deployKeys.length > 0
-      ? { what: `${nameOf(roster, account)} was revoked, or its maker was removed`, hint: hints.key }
+      ? { what: `${nameOf(roster, account)} was revoked, or its creator was removed`, hint: hints.key }
       : { what: `${account} is neither a member nor a key of the team`, hint: hints.stranger }
   }
 

@@ -112,7 +112,7 @@ export function openReputation(
     assessment.update(edges, [...received, ...own], now)
     if (assessment.isExcluded(self) && !wasExcluded)
       log.error(
-        'other edges received wrong data from this edge, so DNS does not name it: check disk and memory',
+        'other edges received wrong data from this edge, so DNS does not list it: check disk and memory',
       )
     applyExclusions()
     refresh()

@@ -101,7 +101,7 @@ export function startLoadExchange<Client>(
     penaltyMs = Math.max(0, ...[...loads.values()].map(({ price }) => price?.penaltyMs ?? 0))
     plan.update(loads, costMs, roundS)
   }
-  const onError = (error: unknown): void => log.error({ err: error }, 'the exchange of load failed')
+  const onError = (error: unknown): void => log.error({ err: error }, 'exchanging load reports failed')
   stack.defer(startInterval(1000 * roundS, endRound, onError, clock))
   return { answer, loadOf: peer => loads.get(peer) }
 }

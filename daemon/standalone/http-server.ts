@@ -103,7 +103,7 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   printLine(`ready: ${addresses.join(', ')}`)
   const why = await stopped
   await readers?.meters.collect()
-  log.info({ why, counts: meter.read() }, 'the HTTP server stops')
+  log.info({ why, counts: meter.read() }, 'the HTTP server is stopping')
 }
 
 /** By default, a server with a domain listens at the standard ports of all addresses, and any other on loopback. */

@@ -78,6 +78,6 @@ function printSetup(domain: string, hasWildcards: boolean): void {
 
 function withHint(error: unknown): never {
   if (!isFault(error)) throw error
-  const hint = 'Name another address with --dns, or do without wildcards: --set certificates.wildcards=off.'
+  const hint = 'Choose another address with --dns, or do without wildcards: --set certificates.wildcards=off.'
   throw new Fault(error.code, error.message, { hint, cause: error })
 }

@@ -99,7 +99,7 @@ export async function serveDnsStandalone(options: StandaloneOptions): Promise<vo
     printLine(`zone ${nameText(apex)} serial ${serial}, ${records} records`)
   printLine(`ready: ${listeners.addresses.join(', ')}`)
   transfers?.notify(listeners.dns)
-  log.info({ why: await stopped }, 'the name server stops')
+  log.info({ why: await stopped }, 'the name server is stopping')
 }
 
 /** Parses `example.com=FILE`. */
@@ -223,7 +223,7 @@ async function followSignal(
   if (encrypted.length > 0)
     stack.use(await followCertificate(() => certificateFiles(options), encrypted, log))
   const reload = (): void => {
-    log.info('SIGHUP: all files are loaded again')
+    log.info('SIGHUP: reloading all files')
     watch.reportAll()
   }
   stack.defer(onReloadSignal(reload))

@@ -80,7 +80,7 @@ export async function openSiteFolder(options: SiteOptions): Promise<ServedFolder
   const reloadOrLog = async (): Promise<void> => {
     try {
       await served.reload()
-      log.info({ root: served.root() }, 'SIGHUP: the folder is loaded again')
+      log.info({ root: served.root() }, 'SIGHUP: reloading the folder')
     } catch (error) {
       if (!isFault(error)) throw error
       log.error({ what: error.message }, 'the folder cannot be loaded: its last version is served')

@@ -11,7 +11,7 @@ export type ActionError = Error & { readonly code?: string | undefined }
 export const endedText =
   isSite || isTeamAddress
     ? 'No edge answers this page. Check your connection.'
-    : 'The program that serves this page has ended. Start it again.'
+    : 'The program that serves this page has exited. Start it again.'
 
 /** `fetch` rejects with a TypeError if no server answers. */
 function explain(error: unknown): never {

@@ -103,7 +103,7 @@ export function createDashboard(
     const response =
       !options.isTeamAddress && isFromOtherPage(request.fields)
         ? errorJson(403, {
-            what: 'only the page of the dashboard may ask',
+            what: 'only the dashboard page may send this request',
             meaning: 'The request was not carried out.',
             hint: 'Open the address that `inxt dashboard` prints.',
           })

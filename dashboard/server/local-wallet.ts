@@ -30,7 +30,7 @@ export async function unlockWallet(options: DashboardOptions, passphrase: string
   const { chainId, builtIn } = chain.addresses
   const { signInCode } = options
   if (builtIn && (signInCode === undefined || !timingSafeEqual(digestOf(signInCode), digestOf(passphrase)))) {
-    throw new Fault('wallet/locked', 'The address of this page lacks the code for signing in.', {
+    throw new Fault('wallet/locked', 'The address of this page lacks the sign-in code.', {
       hint: 'Open the whole address that `inxt dashboard` prints.',
     })
   }

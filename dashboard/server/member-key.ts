@@ -50,7 +50,7 @@ export async function joinAsGuest(
   const address = wallet.address.toLowerCase()
   if ((await members.list()).some(({ account }) => account === address)) return address
   if (typed === '')
-    throw new Fault('access/denied', `This key is no member of ${addresses.suffix}.`, { hint })
+    throw new Fault('access/denied', `This key is not a member of ${addresses.suffix}.`, { hint })
   const invitation = await requireInvitation(chain, typed)
   if (name === '')
     throw new Fault('input/invalid', 'Your name is missing.', { hint: 'Enter it, and join again.' })

@@ -42,7 +42,7 @@ export async function readPageFiles(page: 'dashboard' | 'resolver' = 'dashboard'
   const own = page === 'resolver' ? 'resolver' : '.'
   const folder = folders.find(path => existsSync(join(path, own, 'main.js')))
   if (folder === undefined)
-    throw new Fault('state/broken', 'the page of the dashboard is missing', {
+    throw new Fault('state/broken', 'the dashboard page is missing', {
       hint: 'Build it with `npm install`.',
     })
   const names = Object.keys(types)

@@ -22,7 +22,7 @@ export function walletInPage(address: string, page: Pick<Page, 'askWallet'>): Op
     cancel()
     if (typeof answer === 'string' && /^0x[0-9a-f]{64}[0-7][0-9a-f]{63}1[bc]$/.test(answer)) return answer
     throw new Fault('wallet/refused', 'The page did not sign.', {
-      hint: 'Try again, and keep the page open until the action has ended.',
+      hint: 'Try again, and keep the page open until the action has finished.',
     })
   }
   const key: KeySigner = {

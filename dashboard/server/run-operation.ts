@@ -17,7 +17,7 @@ import { dialogWith } from './page-dialog.ts'
 export function requireOperation({ name, input }: Fields): { row: Operation; input: Fields } {
   if (typeof name !== 'string' || !Object.hasOwn(operations, name))
     throw new Fault('input/invalid', `There is no operation ${JSON.stringify(`${name}`.slice(0, 40))}.`, {
-      hint: 'Load the page again.',
+      hint: 'Reload the page.',
     })
   const row: Operation = operations[name as OperationName]
   return { row, input: parse(row.input, input, 'input/invalid', `the input of ${name}`) }

@@ -144,7 +144,7 @@ export class SignIn {
     const visitor = { address: prompt.address, hasPageKey }
     if (await this.#isMember(prompt.address, now, 0)) return this.admit(visitor, now)
     if (requireInvited === undefined)
-      throw new Fault('access/denied', `${prompt.address} is no member of this network.`, {
+      throw new Fault('access/denied', `${prompt.address} is not a member of this network.`, {
         hint: invitationHint,
       })
     await requireInvited()
@@ -192,7 +192,7 @@ export class SignIn {
     )
       return visitor
     this.signOut(authorization)
-    throw new Fault('wallet/refused', 'You are no member of this network any more.', {
+    throw new Fault('wallet/refused', 'You are no longer a member of this network.', {
       meaning: 'The request was not carried out.',
       hint: invitationHint,
     })
@@ -213,7 +213,7 @@ export class SignIn {
   watch(authorization: string | undefined, check?: (rights: TeamRights | null) => void): Watch {
     const { signedOut } = this.visitorOf(authorization, Date.now())
     const ended = new AbortController()
-    const end = (): void => ended.abort(refused('The sign-in has ended.'))
+    const end = (): void => ended.abort(refused('The session has ended.'))
     signedOut.signal.addEventListener('abort', end)
     let isAsking = false
     const timer = setInterval(async () => {

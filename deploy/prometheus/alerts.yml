@@ -23,7 +23,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Other edges cannot reach {{ $value }} ports of {{ $labels.instance }}"
-          description: DNS does not name this edge. Open the ports in its firewall; `inxt doctor` names them.
+          description: DNS does not list this edge. Open the ports in its firewall; `inxt doctor` names them.
       - alert: EdgeSick
         expr: inxt_problem{kind=~"clock|disk|twin|changes|split|probes|damage"} == 1
         for: 2m

@@ -160,7 +160,8 @@ export function createSession(options: SessionOptions): Session {
     },
     async revoke({ chain, key }) {
       const url = await addressIn('revokeCert')
-      if (url === undefined) throw new Fault('certificate/refused', `${directoryUrl} offers no revocation`)
+      if (url === undefined)
+        throw new Fault('certificate/refused', `${directoryUrl} does not support revocation`)
       const payload = {
         certificate: new X509Certificate(chain).raw.toString('base64url'),
         reason: keyCompromise,

@@ -60,7 +60,7 @@ export function unsupportedFormat({
   return errorJson(status, {
     what,
     meaning: 'Supported formats are raw blocks and CARs of version 1 in the order dfs.',
-    hint: 'Use ?format=raw, or ?format=car with an Accept field that allows it.',
+    hint: 'Use ?format=raw, or ?format=car with an Accept header that allows it.',
   })
 }
 
@@ -101,7 +101,7 @@ export function unsupported({ message }: Fault): IngressResponse {
 export function malformedNode({ message }: Fault): IngressResponse {
   return errorJson(404, {
     what: `A block in the path is invalid: ${message}.`,
-    meaning: 'The hashes are correct, but the blocks form no folder or file.',
+    meaning: 'The hashes are correct, but the blocks do not form a folder or file.',
     hint: 'The content must be published again.',
   })
 }

@@ -287,7 +287,7 @@ export class Http1Connection implements Receiver, BatchedConnection {
       exchange.cut(error)
       const hasLeft = exchange.reason !== undefined
       meter.count(hasLeft ? 'http.left' : 'http.cut')
-      if (!hasLeft) log.warn({ err: error, target: head.target }, 'a response was cut')
+      if (!hasLeft) log.warn({ err: error, target: head.target }, 'a response was cut off')
       this.#socket.destroy()
     } finally {
       this.#end(request, isLast)

@@ -236,7 +236,7 @@ export class Http2Connection implements HttpConnection {
     } catch (error) {
       exchange.cut(error)
       meter.count(exchange.reason !== undefined ? 'http.left' : 'http.cut')
-      if (exchange.reason === undefined) log.warn({ err: error }, 'a response was cut')
+      if (exchange.reason === undefined) log.warn({ err: error }, 'a response was cut off')
       this.#session.reset(stream, codes.internalError)
     } finally {
       exchange.end()

@@ -86,7 +86,7 @@ export class StreamServer {
   ): Promise<IngressResponse | undefined> {
     const left = new AbortController()
     out.once('close', () => {
-      if (!out.writableFinished) left.abort(new Fault('net/unreachable', 'the client has left'))
+      if (!out.writableFinished) left.abort(new Fault('net/unreachable', 'the client disconnected'))
     })
     try {
       return await this.#handlers.get(request.socket)!({

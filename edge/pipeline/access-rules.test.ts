@@ -118,7 +118,7 @@ test('a rule that cannot be checked refuses, and the rules are not served', asyn
   const file = { 'a.txt': 'a' }
   for (const [site, why] of [
     [{ files: file, access: [{ path: '/*', passwordSecret: 'USERS' }] }, /the secret USERS is not set/],
-    [{ files: file, access: [{ path: '/*', deny: 'FR' }] }, /no database of countries/],
+    [{ files: file, access: [{ path: '/*', deny: 'FR' }] }, /no country database/],
     [{ files: { ...file, '_proxy.json': '{"acess": []}' } }, /_proxy.json is invalid/],
   ] as const) {
     const { status, text } = await (await startEdge(t, site)).send('/a.txt')

@@ -16,7 +16,7 @@ export function edgeHomepage(suffix: string): (context: RequestContext) => Promi
     if (segments.length > 0 || (method !== 'GET' && method !== 'HEAD')) return notFound()
     return errorPage({
       status: 200,
-      title: 'This is an edge of INXT',
+      title: 'This is an INXT edge',
       what: 'You opened the address of the edge itself.',
       meaning: `Sites are served under their own names, which end in .${suffix}.`,
       hint: `Open http://<name>.${suffix}/ with this port, or read /inxt/status here.`,

@@ -59,7 +59,7 @@ function notRegistered(host: string, label?: string): IngressResponse {
     status: 404,
     title: 'This name has no site yet',
     what: `The request was for ${host}.`,
-    meaning: 'Nobody has registered that name.',
+    meaning: 'That name is not registered.',
     hint: label === undefined ? 'Check the spelling.' : `To register it: inxt publish <folder> ${label}`,
   })
 }

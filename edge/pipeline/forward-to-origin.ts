@@ -81,7 +81,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     if (loops(request.fields, name)) return loopDetected()
     if (request.trace) request.trace.origin = origin.name
     if (isBackingOff())
-      return failed(request, { failure: 'down', what: 'it accepted no connection a moment ago' })
+      return failed(request, { failure: 'down', what: 'connecting to it failed a moment ago' })
     return andThen(originRequest(context, options), sent => {
       meter.count('origin.requests')
       return send(request, sent, now(), true)
@@ -202,7 +202,7 @@ export function originFailed({ failure, what, isStopped }: OriginFailure): Ingre
     title:
       failure === 'silent'
         ? 'The origin server did not respond in time'
-        : 'The origin server does not respond',
+        : 'The origin server is not responding',
     what: `the site’s origin server failed: ${what}.`,
     meaning: 'This page comes from the site’s own server, and the edge has no cached copy.',
     hint: 'Try again in a moment.',
@@ -215,8 +215,8 @@ function originRefused(what: string): IngressResponse {
     title: 'This edge may not contact the origin server',
     what: `The origin server of this site was not contacted: ${what}.`,
     meaning:
-      'An origin server needs a public address that is no edge, the port 80 or 443, ' +
-      'and all secrets that its settings name.',
+      'An origin server needs a public address that is not an edge, the port 80 or 443, and all secrets ' +
+      'that its settings name.',
     hint:
       'The owner of the site must correct the settings of the origin server. ' +
       'Operators of edges can allow more with origin.ports and origin.privateNetworks.',

@@ -25,7 +25,7 @@ export function isolateAccess(access: IngressStep, sites: Sites): IngressStep {
 
 /** Applications, tunnels and other origins have live data, and a site has one cache for all its versions. */
 export function isolateOrigins(pull: OriginPull, sites: Sites): OriginPull {
-  const what = 'this preview reaches no origin, because its key may publish only previews'
+  const what = 'this preview cannot reach an origin, because its key may publish only previews'
   return (context, target) => {
     if (!context.site?.isPreview) return pull(context, target)
     return andThen(isIsolated(sites, context), is =>

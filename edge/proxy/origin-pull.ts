@@ -48,7 +48,7 @@ export function pullByName(
   { isByHash, suffixes, atEdge }: PullHosts,
 ): OriginPull {
   return (context, target) => {
-    if (pull === undefined) return notForwarded('this edge contacts no origin servers')
+    if (pull === undefined) return notForwarded('this edge does not contact origin servers')
     const { host } = required(context, 'authority')
     if (isByHash(host)) return notForwarded('the site was requested by its CID')
     if (atEdge !== undefined && context.rules?.proxy !== undefined) return atEdge(context)

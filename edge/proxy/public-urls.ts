@@ -83,7 +83,7 @@ function endlessRedirect({ body }: IngressResponse, origin: string): IngressResp
   discard(body)
   return errorPage({
     status: 502,
-    title: 'The origin server demands HTTPS',
+    title: 'The origin server requires HTTPS',
     what: 'The origin server redirects this request to itself.',
     meaning: `The edge contacts ${origin} without TLS, so the redirect would never end.`,
     hint: 'The owner of the site must name the origin with https://, or make it trust X-Forwarded-Proto.',

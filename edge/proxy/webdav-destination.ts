@@ -53,7 +53,7 @@ export function foreignDestination(): IngressResponse {
   return errorPage({
     status: 502,
     title: 'The destination is on another server',
-    what: 'The rules of the site do not lead the destination to the same origin server.',
+    what: 'The rules of the site do not route the destination to the same origin server.',
     meaning: 'A server copies and moves only among its own paths.',
     hint: 'Download the file, and upload it to the destination.',
   })

@@ -92,7 +92,7 @@ export class AccessGuard {
   /** Returns a response if the country cannot be looked up. */
   #countryOf(client: string): string | IngressResponse | Promise<string | IngressResponse> {
     const { countryOf } = this.sources
-    if (countryOf === undefined) return closed('this server has no database of countries')
+    if (countryOf === undefined) return closed('this server has no country database')
     const known = this.#clients(client)
     const found = known.country ?? countryOf(client)
     if (!(found instanceof Promise)) return (known.country = found ?? '')

@@ -101,7 +101,7 @@ export function passwordRequired(host: string): IngressResponse {
     title: 'Password required',
     what: 'The request has no valid password.',
     meaning: 'The owner of the site protects this page.',
-    hint: 'Load the page again, and enter the user name and the password.',
+    hint: 'Reload the page, and enter the user name and the password.',
   }
   return errorPage(text, [['WWW-Authenticate', `Basic realm="${host}", charset="UTF-8"`]])
 }

@@ -20,12 +20,12 @@ export function checkProxySettings(
     { fallbacks, secretHeaders, clientCertificate, tlsName, ca, healthPath },
   ] of proxy.origins) {
     if (!redirects.origins.includes(url))
-      errors.push(`no rule of _redirects leads to ${url}: add one such as "/* ${url}/:splat 200"`)
+      errors.push(`no rule of _redirects points to ${url}: add one such as "/* ${url}/:splat 200"`)
     const plain = [url, ...fallbacks].find(name => name.startsWith('http:'))
     if (plain !== undefined && (clientCertificate ?? tlsName ?? ca) !== undefined)
       errors.push(`${plain} has no TLS, so clientCertificate, tlsName and ca cannot apply`)
     if (plain !== undefined && Object.keys(secretHeaders).length > 0)
-      notes.push(`${plain} has no TLS, so others can read its secretHeaders on the way`)
+      notes.push(`${plain} has no TLS, so others can read its secretHeaders in transit`)
     if (healthPath !== undefined && fallbacks.length === 0)
       notes.push(`the healthPath of ${url} has no effect without fallbacks`)
   }

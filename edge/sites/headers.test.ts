@@ -52,7 +52,7 @@ const wrong: [text: string, line: number, error: RegExp][] = [
   ['  X-A: b', 1, /before the first path/],
   ['*/\n  X-A: b', 1, /the path does not begin/],
   ['/*\n  X-A', 2, /neither "Name: value" nor "! Name"/],
-  ['/*\n  X A: b', 2, /no valid field name/],
+  ['/*\n  X A: b', 2, /not a valid field name/],
   ['/*\n  X-A:', 2, /has no value/],
   ['/*\n  X-A: a\u0000b', 2, /control character/],
   ['/*\n  Content-Encoding: rot13', 2, /must be br, gzip/],
@@ -73,7 +73,7 @@ test('reserved and invalid fields', () => {
 
 const reserved: [text: string, note: RegExp][] = [
   ['/*\n  Set-Cookie: a=b', /same for everybody/],
-  ['/*\n  Basic-Auth: me:secret', /everybody can read/],
+  ['/*\n  Basic-Auth: me:secret', /anyone can read/],
   ['/*\n  content-LENGTH: 1', /set by the edge only/],
   ['/*\n  Transfer-Encoding: chunked', /set by the edge only/],
   ['/*\n  ETag: "a"', /set by the edge only/],

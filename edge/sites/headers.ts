@@ -65,7 +65,7 @@ const access = 'www-authenticate basic-auth set-cookie set-cookie2'
 const forbidden: ReadonlySet<string> = new Set([framing, content, route, access].join(' ').split(' '))
 const reasons: ReadonlyMap<string, string> = new Map([
   ['set-cookie', 'a cookie from here would be the same for everybody; set it in a script'],
-  ['basic-auth', 'the password would stand in a file that everybody can read'],
+  ['basic-auth', 'the password would be in a file that anyone can read'],
   ['vary', 'an answer depends on nothing but the address and Accept-Encoding'],
 ])
 
@@ -91,7 +91,7 @@ export function parseHeaders(text: string): {
       const change = parseChange(line)
       if (typeof change === 'string') report(change)
       else if ('skipped' in change) skip(change)
-      else if (current === undefined) report('a field stands before the first path')
+      else if (current === undefined) report('a header appears before the first path')
       else current.push(change)
     } else {
       current = []
@@ -162,7 +162,8 @@ function parseChange(line: string): Change | Skipped | string {
     return `"${line.slice(0, 40)}" is neither "Name: value" nor "! Name"`
   const name = removed ?? line.slice(0, colon).trimEnd()
   // RFC 9110 §5.6.2
-  if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/.test(name)) return `"${name.slice(0, 40)}" is no valid field name`
+  if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/.test(name))
+    return `"${name.slice(0, 40)}" is not a valid field name`
   const key = name.toLowerCase()
   if (forbidden.has(key) || /^x-(inxt|ipfs)-/.test(key)) {
     const reason = reasons.get(key)

@@ -56,14 +56,14 @@ export function parseSource(text: string): Source | Skipped | string {
     return { skipped: `no site here is reached as ${host}` }
   const path = start === undefined ? text : text.slice(start.length) || '/'
   if (path.includes('?'))
-    return { skipped: 'paths contain no "?": write the query behind the path, as in id=:id' }
+    return { skipped: 'paths cannot contain "?": write the query after the path, as in id=:id' }
   if (path.split('*').length > 2)
     return { skipped: 'a path has one "*" at most: Netlify accepts more, and other hosts never match them' }
   const pattern = parsePattern(path)
   if (typeof pattern === 'string') return `the path ${pattern}`
   if (start === undefined) return { pattern }
   const hostname = URL.parse(start)?.hostname
-  if (hostname === undefined) return `"${text}" is no valid URL`
+  if (hostname === undefined) return `"${text}" is not a valid URL`
   return { pattern, origin: { scheme: scheme.toLowerCase() === 'http' ? 'http' : 'https', host: hostname } }
 }
 

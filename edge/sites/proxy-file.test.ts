@@ -42,7 +42,7 @@ test('every error names its place', () => {
     assert.match(parseProxyFile(JSON.stringify(file)).errors[0]?.what ?? '', error)
   assert.match(parseProxyFile('{\n"cache" []}').errors[0]!.what, /not JSON.*line 2/)
   const twice = '{"access": [{"path": "/", "allow": "DE"}], "cache": [], "access": []}'
-  assert.match(parseProxyFile(twice).errors[0]!.what, /"access" stands twice/)
+  assert.match(parseProxyFile(twice).errors[0]!.what, /"access" appears twice/)
 })
 
 function check(file: object, status = '200'): [errors: string, notes: string] {
@@ -56,7 +56,7 @@ function check(file: object, status = '200'): [errors: string, notes: string] {
 
 test('the file is compared with the rest of the site', () => {
   assert.deepEqual(check({ origins: { 'http://o.example': {} } }), ['', ''])
-  assert.match(check({ origins: { 'https://o.example': {} } })[0]!, /no rule of _redirects leads to https/)
+  assert.match(check({ origins: { 'https://o.example': {} } })[0]!, /no rule of _redirects points to https/)
   assert.match(check({ origins: { 'http://o.example': { clientCertificate: 'A' } } })[0]!, /has no TLS/)
   const notes = check({ access: [{ path: '/team/*', passwordSecret: 'USERS' }] })[1]!
   assert.match(notes, /need these secrets, or requests fail: USERS.*team\/a.pdf: anybody can read them/)

@@ -235,7 +235,7 @@ export function parseProxyFile(text: string): {
   }
   const repeated = repeatedKeyIn(text)
   if (repeated !== undefined)
-    return fail([`${quoted(repeated)} stands twice in one object, so the first would be lost`])
+    return fail([`${quoted(repeated)} appears twice in one object, so the first would be lost`])
   const result = v.safeParse(file, json, { message: explain })
   if (result.success) return { settings: result.output, errors: [], notes: [] }
   return fail(result.issues.map(issue => `${placeOf(issue)} ${issue.message}`))

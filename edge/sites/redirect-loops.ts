@@ -31,7 +31,7 @@ export function findRedirectLoops(
     else if (!isRewrite(rule.status) && !createRedirects([rule]).find(sampleOf(rule), rule.isForced))
       notes.push({
         line,
-        what: 'the rule has no effect: it leads to the same page, since a final slash is ignored',
+        what: 'the rule has no effect: it leads to the same page, since a trailing slash is ignored',
       })
   }
   return { errors, notes }

@@ -84,7 +84,7 @@ test('the first matching rule applies', () => {
 const wrong: [line: string, error: RegExp][] = [
   ['/a', /target is missing/],
   ['a /b', /the path does not begin with "\/"/],
-  ['/a /b 301 302', /"302" stands behind the status/],
+  ['/a /b 301 302', /"302" follows the status/],
   ['/a /b 999', /"999" is not one of 200, 301/],
   ['/a /b 500', /"500" is not one of/],
   ['/a /b 0301', /"0301" is not one of/],
@@ -92,8 +92,8 @@ const wrong: [line: string, error: RegExp][] = [
   ['/a https://me:secret@example.org/ 200', /no name and password/],
   ['/a https://me@example.org/ 200', /no name and password/],
   ['/:a https://:a.example.org/ 200', /cannot be part of a host/],
-  ['/a https://:80x/ 200', /is no address/],
-  ['/a https:// 200', /is no address/],
+  ['/a https://:80x/ 200', /is not a valid URL/],
+  ['/a https:// 200', /is not a valid URL/],
   ['/a app:My_App', /write app:NAME/],
   ['/a https://example.org/#b 200', /never sent/],
   ['/a https://example.org/:b 200', /":b" is not part of the path/],
@@ -105,7 +105,7 @@ const wrong: [line: string, error: RegExp][] = [
   ['/a /\\evil.example', /neither a path nor an http address/],
   ['/a javascript:alert(1)', /neither a path nor an http address/],
   ['/:a https://:a/ 301', /cannot be part of a host/],
-  ['/a https://:80x/', /is no address/],
+  ['/a https://:80x/', /is not a valid URL/],
   ['/a /:b', /":b" is not part of the path/],
   ['/a /x/:splat', /":splat" is not part of the path/],
   ['/a /../b', /the address to lead to has a "\." or ".." segment/],
@@ -128,7 +128,7 @@ const skipped: [line: string, note: RegExp][] = [
   ['/admin/* /admin/:splat 200! Role=admin', /"Role=admin" is not supported/],
   ['/api/* /.netlify/functions/:splat 200', /only at Netlify/],
   ['https://:project.pages.dev/* /x', /no site here is reached as :project.pages.dev/],
-  ['/page?id=1 /pages/1', /write the query behind the path/],
+  ['/page?id=1 /pages/1', /write the query after the path/],
 ]
 
 test('rules that mean nothing here are skipped, and the others apply', () => {

@@ -327,7 +327,7 @@ function parseLine(line: string, number: number): Redirect | Skipped | string | 
   if (condition !== undefined)
     return { skipped: `"${condition}" is not supported: all visitors get the same site` }
   if (to.startsWith('/.netlify/')) return { skipped: `${to} exists only at Netlify` }
-  if (more.length > 0) return `"${more[0]}" stands behind the status, where nothing is expected`
+  if (more.length > 0) return `"${more[0]}" follows the status, where nothing is expected`
   const status = statuses.find(one => String(one) === code.replace(/!$/, ''))
   if (status === undefined) return `the status "${code}" is not one of ${statuses.join(', ')}`
   const names = [
@@ -380,7 +380,7 @@ function originOf(text: string): { name: string; path: string } | { what: string
     return { what: 'the files of a site are public: no name and password in an address' }
   if (hasPlaceholder(host)) return { what: 'a placeholder cannot be part of a host' }
   const url = URL.parse(start)
-  if (url === null) return { what: `"${text}" is no address` }
+  if (url === null) return { what: `"${text}" is not a valid URL` }
   const path = text.slice(start.length)
   return { name: url.origin, path: path.startsWith('/') ? path : `/${path}` }
 }
@@ -407,11 +407,11 @@ function parseTo(
     return `"${text}" is neither a path nor an http address`
   if (isRewrite(status) && absolute !== null)
     return `status ${status} answers with a file of the site itself, not with another address`
-  if (isAtOrigin && text.includes('#')) return 'what stands behind "#" is never sent'
+  if (isAtOrigin && text.includes('#')) return 'the part after "#" is never sent'
   if (isRewrite(status) && !isAtOrigin && /[?#]/.test(text))
     return `status ${status} answers with a file, which has no "?" or "#"`
   if (absolute !== null && hasPlaceholder(absolute[1]!)) return 'a placeholder cannot be part of a host'
-  if (absolute !== null && !URL.canParse(text)) return `"${text}" is no address`
+  if (absolute !== null && !URL.canParse(text)) return `"${text}" is not a valid URL`
   const pieces: { name: string | undefined; text: string }[] = []
   let from = 0
   let name: string | undefined

@@ -21,7 +21,7 @@ export function parseRoutes(text: string): Invokes {
     if (!Array.isArray(value) || value.length > rulesMax) throw invalid(`"${name}" must be a list of paths`)
     const wrong = value.find(path => typeof path !== 'string' || !path.startsWith('/'))
     if (wrong !== undefined)
-      throw invalid(`"${name}" has ${JSON.stringify(wrong)}, which is no path such as /api/*`)
+      throw invalid(`"${name}" has ${JSON.stringify(wrong)}, which is not a path such as /api/*`)
     return value.map((path: string) => path.split('*'))
   }
   const [include, exclude] = [rules('include'), rules('exclude', [])]

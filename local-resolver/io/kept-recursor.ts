@@ -67,7 +67,7 @@ export class KeptRecursor implements AsyncDisposable {
     ])
     this.#warn = error => {
       if (!isFault(error)) throw error
-      surroundings.log.warn({ what: error.message }, 'the cache is not kept over a restart')
+      surroundings.log.warn({ what: error.message }, 'the cache is not kept across restarts')
     }
   }
 

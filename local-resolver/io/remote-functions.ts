@@ -87,7 +87,7 @@ function encryptedTo({ address, httpPort, httpsPort }: MeasuredEdge, host: strin
         timeout: connectMs,
       })
       socket.once('secureConnect', () => resolve(socket.setTimeout(0)))
-      socket.once('timeout', () => socket.destroy(new Error('no connection in time')))
+      socket.once('timeout', () => socket.destroy(new Error('the connection timed out')))
       socket.once('error', reject)
     })
   return { address, httpPort, connect: open, pool: `${host} ${address}` }

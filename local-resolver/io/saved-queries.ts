@@ -55,7 +55,7 @@ export class SavedQueries implements Disposable {
   /** With 0 `days`, the log of the last day is kept in memory. Faults: state/locked, config/unreadable. */
   static async open(file: string, days: number, log: Log): Promise<SavedQueries> {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 }).catch(() => {})
-    const onBroken = (event: object): void => log.warn(event, 'the query log was damaged, and begins anew')
+    const onBroken = (event: object): void => log.warn(event, 'the query log was damaged, and has been reset')
     const place = days === 0 ? { path: ':memory:', bytesMax: bytesMax / 8 } : { path: file, bytesMax }
     return new SavedQueries(
       await openDatabase({ ...place, schema, onBroken, mayLoseLatest: true }),

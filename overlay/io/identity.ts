@@ -98,6 +98,6 @@ export function identityOf(key: KeyObject): Identity {
 
 function broken(path: string): Fault {
   return new Fault('state/broken', `the identity file ${path} does not contain an Ed25519 private key`, {
-    hint: 'Take it from a backup with `inxt edge repair --from BACKUP`. A new key makes a new edge.',
+    hint: 'Restore it from a backup with `inxt edge repair --from BACKUP`. A new key makes a new edge.',
   })
 }

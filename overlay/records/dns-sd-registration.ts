@@ -54,10 +54,10 @@ const problems: Readonly<Record<string, string>> = {
   hosts: 'the service needs 1 to 4 IP addresses',
   port: 'the port must be 1 to 65535',
   weight: 'the weight must be 0 to 65535',
-  subtypes: 'there can be 16 subtypes of 1 to 63 characters',
+  subtypes: 'there can be at most 16 subtypes of 1 to 63 characters',
   text: 'the tags are not the data of a TXT record',
   check: 'the check must be none, tcp, udp, or http: with a path',
-  allow: 'there can be 8 networks such as 192.0.2.0/24',
+  allow: 'there can be at most 8 networks such as 192.0.2.0/24',
   admission: 'the admission of the key is not valid',
 }
 
@@ -96,7 +96,7 @@ export function registrationKey(
 ): string {
   const key = `${domainPrefix(domain)}${type}/${registrationId(value)}`
   if (!typePattern.test(type)) {
-    throw new Fault('input/invalid', `${JSON.stringify(type.slice(0, 80))} is not a type of service`, {
+    throw new Fault('input/invalid', `${JSON.stringify(type.slice(0, 80))} is not a service type`, {
       hint: 'Use a type such as _http._tcp, _ipp._tcp or _postgresql._tcp.',
     })
   }

@@ -69,7 +69,7 @@ describe('finality', () => {
     [
       'sends another bootstrap',
       { bootstrap: async () => testChain.bootstrap(start + 64, hash(1)).answer },
-      /another block/,
+      /a different block/,
     ],
     [
       'answers with garbage',

@@ -78,7 +78,10 @@ export function createLightClient(
   bootstrap: Bootstrap,
 ): LightClient {
   const { header, committee, branch, gindices } = bootstrap
-  require(equalBytes(header.root, trustedRoot), 'the node answered with another block than the checkpoint.')
+  require(equalBytes(
+    header.root,
+    trustedRoot,
+  ), 'the node answered with a different block than the checkpoint.')
   const root = ssz.altair.SyncCommittee.hashTreeRoot(committee)
   require(isBranch(
     root,

@@ -36,7 +36,7 @@ export function admitCall(admission: Admission, call: MessageCall): string | und
 }
 
 const roleHint =
-  'An administrator gives rights to a site with `inxt network role`, and `inxt key new` makes keys.'
+  'An administrator gives rights to a site with `inxt network role`, and `inxt key new` creates keys.'
 
 function denied(what: string, { hint = roleHint } = {}): Fault {
   return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
@@ -121,8 +121,8 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
     return undefined
   }
   const maker = nameOf(roster, invitation.by)
-  const what = `the invitation has ended, because ${maker} was removed or lost the role of administrator`
-  throw denied(what, { hint: 'Ask for a new one: `inxt network invite` makes it.' })
+  const what = `the invitation is no longer valid, because ${maker} was removed or lost the role of administrator`
+  throw denied(what, { hint: 'Ask for a new one: `inxt network invite` creates it.' })
 }
 
 /** A deploy key acts as itself, so the contract checks that the site still has it. */

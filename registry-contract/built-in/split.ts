@@ -46,23 +46,26 @@ export function describeSplit(own: Term, others: readonly OtherChain[]): Obstacl
     return {
       what: `the chain has split, and this edge has changes that the network has dropped (${addressList(peers)})`,
       hint:
-        `Run \`inxt network repair\` on this server: it shows these changes, and asks. ` +
-        `To keep them and drop those of the other side, run ${keepOwn} here.`,
+        'Run `inxt network repair` on this server: it shows these changes, and asks for confirmation. To ' +
+        `keep them and drop those of the other side, run ${keepOwn} here.`,
     }
   const what = `the chain has split, and other edges have changes that this one lacks (${addressList(peers)})`
   if (others.every(({ unknown }) => unknown !== undefined))
     return {
       what: `the chain has split, and a server outside this network has another one (${addressList(peers)})`,
       hint:
-        'One side comes from an old backup, or was removed. Stop that side, and remove its records from the parent ' +
-        'zone. If it is this one, let this server join the other side anew.',
+        'One side comes from an old backup, or was removed. Stop that side, and remove its records from ' +
+        'the parent zone. If it is this one, let this server join the other side again.',
     }
   if (others.some(({ knowsThisEdge }) => knowsThisEdge))
-    return { what, hint: 'Run `inxt network repair` there: it shows these changes, and asks.' }
+    return {
+      what,
+      hint: 'Run `inxt network repair` there: it shows these changes, and asks for confirmation.',
+    }
   return {
     what,
     hint:
       `That side does not know this edge. Stop it, run ${keepOwn} and \`inxt network remove ADDRESS\` ` +
-      `here, and let it join anew.`,
+      'here, and let it join again.',
   }
 }

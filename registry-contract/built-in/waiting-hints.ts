@@ -6,7 +6,7 @@ import { addressList, type Obstacle } from './split.ts'
 export function blockedPath(from: string, to: ChainPeer): Obstacle {
   return {
     what: `${from} and ${to.address} both run, but ${from} does not reach ${to.address}`,
-    hint: `If this lasts, open TCP port ${to.httpPort} of ${to.address} for ${from}, and check edge.address there.`,
+    hint: `If this persists, open TCP port ${to.httpPort} of ${to.address} for ${from}, and check edge.address there.`,
   }
 }
 
@@ -19,16 +19,16 @@ export function absentSequencerHint(
 ): string {
   const takeOver = `\`inxt network take-over${hasHeard ? '' : ` --without ${sequencer}`}\` on ${own}`
   return hasHeard && edgeCount >= 3
-    ? `Start it again. Another edge takes over when all have missed it for a minute. If none does, run ${takeOver}.`
-    : `Start it again. If it is gone for good, run ${takeOver}.`
+    ? `Start it again. Another edge takes over when none has reached it for a minute. If none does, run ${takeOver}.`
+    : `Start it again. If it is permanently lost, run ${takeOver}.`
 }
 
 /** A take-over needs the silent witnesses too. They may be healthy, while this edge is the one that is cut off. */
 export function absentEdgesHint(own: string, sequencer: string, witnesses: readonly ChainPeer[]): string {
   const takeOver = `\`inxt network take-over --without ${sequencer},${addressList(witnesses, ',')}\``
   return (
-    `No answer comes from ${addressList(witnesses)} either. Check the connection of ${own}, and start these edges. ` +
-    `If all their servers are gone for good, run ${takeOver} on ${own}.`
+    `No answer comes from ${addressList(witnesses)} either. Check the connection of ${own}, and start ` +
+    `these edges. If all their servers are permanently lost, run ${takeOver} on ${own}.`
   )
 }
 
@@ -39,8 +39,8 @@ export function absentWitnesses(own: string, witnesses: readonly ChainPeer[]): O
     what: `no second edge answers (${list})`,
     hint:
       witnesses.length === 1
-        ? `Start that edge. If its server is gone for good, run \`inxt network remove ${list}\` on ${own}.`
-        : `Check the connection of ${own}, and start one of these edges. ` +
-          'If all their servers are gone for good, follow "A burned server" in the manual.',
+        ? `Start that edge. If its server is permanently lost, run \`inxt network remove ${list}\` on ${own}.`
+        : `Check the connection of ${own}, and start one of these edges. If all their servers are ` +
+          'permanently lost, follow "A burned server" in the manual.',
   }
 }

@@ -332,7 +332,7 @@ export class Follower {
       deployedAtBlock: addresses.deployedAtBlock,
       onGap: options.onFault,
       onRange: async progress => {
-        if (this.#stopped.signal.aborted) throw new Fault('chain/unreachable', 'The edge stops.')
+        if (this.#stopped.signal.aborted) throw new Fault('chain/unreachable', 'The edge is stopping.')
         this.#progressAt = clock.now()
         options.onProgress?.(progress)
         await this.#saved.save(this.#sync.draft(), true)

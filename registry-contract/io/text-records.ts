@@ -46,7 +46,7 @@ export function setTextCall(
 ): Call {
   const to = contracts.NameResolver?.address
   if (to === undefined)
-    throw new Fault('chain/mismatch', 'the contracts of this network cannot store rules of access', {
+    throw new Fault('chain/mismatch', 'the contracts of this network cannot store access rules', {
       hint: 'They are of the first deployment. Use a network with newer contracts.',
     })
   return {

@@ -26,7 +26,7 @@ export function changeRefusal(
     return unlessAdministrator ?? roleRefusal(roster, account)
   const keys = [...roster.keys(), ...roster.deployKeys()].filter(key => key.account === account)
   if (keys.every(key => key.isRevoked))
-    return keys.length === 0 ? 'there is no such key' : 'the key has ended'
+    return keys.length === 0 ? 'there is no such key' : 'the key is no longer valid'
   const isOwn = by === account || keys.every(key => key.sponsor === by)
   return change.kind === 'revoked' && isOwn ? undefined : unlessAdministrator
 }

@@ -193,7 +193,7 @@ function partsSchema({ depthMax, namesMax, edgesMax, claimsMax }: Expected, isFi
 
 /** Returns the parts of a file whose lengths and checksum are right. */
 function parseFrame(bytes: Uint8Array, expected: Expected) {
-  if (bytes.length < frameBytes + sumBytes) broken('it is cut off')
+  if (bytes.length < frameBytes + sumBytes) broken('it is truncated')
   const frame = new Uint32Array(new Uint8Array(bytes.subarray(0, frameBytes)).buffer)
   const [number, itsVersion, jsonBytes, rows, labelBytes] = frame
   const isFirst = itsVersion === firstVersion

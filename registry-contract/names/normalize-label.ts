@@ -50,7 +50,8 @@ function refusePlain(typed: string): never {
   if (typed.length > 63)
     refuse(typed, `has ${typed.length} characters; a label has 63 at most`, 'Shorten it.')
   if (/^[a-z0-9]{2}--/.test(typed)) {
-    const hint = 'Use another character there; only encoded international labels (xn--…) have hyphens so.'
+    const hint =
+      'Use another character there; only encoded international labels (xn--…) have hyphens in that position.'
     refuse(typed, 'has hyphens in the third and fourth place, which the DNS reserves (RFC 5890)', hint)
   }
   if (/^-|-$/.test(typed)) refuse(typed, 'begins or ends with a hyphen', 'Leave that hyphen out.')

@@ -78,7 +78,7 @@ export function refusalOf(
   if (refusal === undefined || key !== target.delegate || roster.member(key)?.isRemoved) return refusal
   const made = roster.deployKey(target.label ?? '', key)
   if (made === undefined) return refusal
-  if (made.isRevoked) return `the deploy key of ${target.label} was revoked, or its maker was removed`
+  if (made.isRevoked) return `the deploy key of ${target.label} was revoked, or its creator was removed`
   return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
 }
 
@@ -90,7 +90,7 @@ export function hintForEnded(roster: Roster | undefined, account: string, now: n
     key === undefined
       ? roster?.deployKeys().findLast(one => one.account === account)?.isRevoked
       : stateOf(key, now) !== 'valid'
-  return hasEnded ? 'A member makes a new key with `inxt key new`.' : undefined
+  return hasEnded ? 'A member can create a new key with `inxt key new`.' : undefined
 }
 
 /**
@@ -148,7 +148,7 @@ export function endOfKey(roster: Roster, key: TeamKey, now: number): string | un
   if (state === 'expired') return `${who} expired on ${new Date(key.untilAt!).toISOString().slice(0, 10)}`
   if (state === 'revoked')
     return roster.member(key.sponsor)?.isRemoved
-      ? `${who} has ended, and ${nameOf(roster, key.sponsor)} was removed`
+      ? `${who} is no longer valid, and ${nameOf(roster, key.sponsor)} was removed`
       : `${who} was revoked`
   return undefined
 }
@@ -189,7 +189,7 @@ function rosterRefusal(roster: Roster, account: string, action: Action, target: 
 
 function sponsorRefusal(roster: Roster, sponsor: string, action: Action, target: Target): string | undefined {
   const refusal = memberRefusal(roster, sponsor, action, target)
-  return refusal && `a key has at most the rights of its maker, and ${refusal}`
+  return refusal && `a key has at most the rights of its creator, and ${refusal}`
 }
 
 function memberRefusal(roster: Roster, account: string, action: Action, target: Target): string | undefined {

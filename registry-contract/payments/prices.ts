@@ -28,8 +28,8 @@ export function parsePrices(text: string, source = 'payments.prices'): Prices {
       const [name = '', amount = ''] = part.split('=')
       const wei = parseAmount(amount)
       if (Object.hasOwn(quantities, name) && wei !== undefined) return [name, wei]
-      throw new Fault('config/invalid', `${source}: ${JSON.stringify(part)} is no price`, {
-        hint: `Write prices such as gb=0.01, joined by commas, for ${priceNames.join(', ')}.`,
+      throw new Fault('config/invalid', `${source}: ${JSON.stringify(part)} is not a price`, {
+        hint: `Write prices such as gb=0.01, separated by commas, for ${priceNames.join(', ')}.`,
       })
     }),
   )

@@ -52,13 +52,12 @@ export function readEvidence(text: string, file: string): Evidence {
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), text)
   if (!json.success) return refuse('is not JSON')
   const { success, output } = v.safeParse(evidenceFile, json.output)
-  if (!success) return refuse('is no evidence against an edge')
+  if (!success) return refuse('is not evidence against an edge')
   const { chainId, policy, owner, statement, signature } = output
   const { root, length, digest } = statement
   const bytes = new Uint8Array(Buffer.from(output.bytes, 'base64'))
   const served = servedRoot(bytes)
-  if (served.root !== root || bytes.length !== length)
-    return refuse('is damaged: the signed bytes are others')
+  if (served.root !== root || bytes.length !== length) return refuse('is damaged: the signed bytes differ')
   if (served.digest === digest) return refuse('proves nothing: the served bytes are the requested block')
   if (statementSigner(statement, { chainId, policy }, signature) === undefined)
     return refuse('has no valid signature')

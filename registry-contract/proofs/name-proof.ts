@@ -75,7 +75,7 @@ async function openStorage(
   const whole = [storageRoot, codeHash].every(hash => hash instanceof Uint8Array && hash.length === 32)
   if (!whole) invalid('Account: the entry is not an account.')
   if (target.codeHash !== undefined && `0x${toHex(codeHash)}` !== target.codeHash.toLowerCase())
-    invalid('Account: the contract has another code than the registry.')
+    invalid('Account: the contract has different code than the registry.')
   const slots = walkTrie('Storage', `0x${toHex(storageRoot)}`)
   slots.add(nodes.storage)
   return { accounts, slots }

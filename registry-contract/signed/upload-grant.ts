@@ -121,7 +121,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')
   if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?')
   if (untilAt! > now + grantLifeMsMax * 2)
-    return refuse('reaches too far ahead: is one of the two clocks wrong?')
+    return refuse('expires too far in the future: is one of the two clocks wrong?')
   const terms = { name, root, untilAt: untilAt!, signature }
   // No earlier release made such grants, so none may be repeated by whoever sees it.
   if (holder === undefined) return isForAll || root === valuesRoot ? refuse('has no holder') : terms

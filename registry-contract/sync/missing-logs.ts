@@ -40,8 +40,8 @@ export class Repair {
       this.#rebuiltAtBlock = height
       return (this.#tried = 'rebuild')
     }
-    const what = `Logs are missing in ${missing} places, also after reading them again.`
-    const hint = 'Set other endpoints in chain.rpc: the present ones omit logs.'
+    const what = `Logs are missing in ${missing} places, even after reading them again.`
+    const hint = 'Set other endpoints in chain.rpc: the current ones omit logs.'
     onGap?.(new Fault('bytes/malformed', what, { hint }))
     return 'none'
   }

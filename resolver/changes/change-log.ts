@@ -300,7 +300,7 @@ export class ChangeLog {
         : isSignedByKey(by, changeText(this.id, id), signed.signature) &&
           (certificate === undefined || isByOwner())
     if (!isSigned)
-      throw new Fault('access/denied', `this change is signed by nobody who may change ${this.id.domain}`)
+      throw new Fault('access/denied', `this change is not signed by anyone who may change ${this.id.domain}`)
     // The limit grows with time, so that no key can take the last sequence and block the others.
     if (sequence > date) throw new Fault('bytes/malformed', `the sequence ${sequence} is too high`)
     const written = new Set<string>()

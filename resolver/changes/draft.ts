@@ -165,7 +165,7 @@ export class Draft {
     const byName = yield* writesByName(writes)
     for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
       if (!this.#isTransfer && isMadeByEdges({ name, type }))
-        throw invalid(`the edges make ${name} ${type} themselves`, 'The NS set follows the registrar.')
+        throw invalid(`the edges generate ${name} ${type} themselves`, 'The NS set follows the registrar.')
       const problem =
         setProblem({ name, type, entries: after }) ??
         nameProblem(name, this.#typesAt(name, byName.get(name)!))

@@ -92,7 +92,7 @@ export function typedType(typed: string): string {
   const type = parseType(word)
   if (type !== undefined && type !== 0 && type !== types.OPT && (type < 128 || type > 255))
     return typeText(type)
-  throw new Fault('input/invalid', `${JSON.stringify(typed)} is not a type of record`, {
+  throw new Fault('input/invalid', `${JSON.stringify(typed)} is not a record type`, {
     hint: 'Common types are A, AAAA, CNAME, MX, TXT, SRV, CAA, SITE and ALIAS.',
   })
 }

@@ -315,7 +315,7 @@ class Iteration {
 
   *#ask(poll: ZonePoll, candidate: Candidate, isRetry: boolean): QuerySteps<boolean> {
     if (this.#left <= 0) {
-      poll.noteSilence(`more than ${questionsMax} questions are needed`)
+      poll.noteSilence(`more than ${questionsMax} queries are needed`)
       return true
     }
     this.#left--

@@ -80,7 +80,7 @@ const aheadMaxS = 366 * 86_400
 export function requireZone(ring: Keyring, zone: Name): void {
   if (ring.zone === zone) return
   throw new Fault('config/invalid', `the keys belong to ${nameText(ring.zone)}, not to ${nameText(zone)}`, {
-    hint: 'Use --keys to name the folder with the keys of this zone.',
+    hint: 'Use --keys to select the folder with the keys of this zone.',
   })
 }
 

@@ -178,7 +178,7 @@ describe('signed zone', () => {
     for (const [finding, records] of changes)
       assert.match(validateZone(records, apex, nowS).findings.join('\n'), finding)
     assert.match(validateZone(good, apex, nowS + 20 * day).findings[0]!, /expired/)
-    assert.match(validateZone(good, apex, nowS - day).findings[0]!, /future/)
+    assert.match(validateZone(good, apex, nowS - day).findings[0]!, /not valid yet/)
   })
 
   test('a zone with opt-out is valid, unless a delegation is omitted outside of it', () => {

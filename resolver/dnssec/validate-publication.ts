@@ -123,7 +123,10 @@ function timingRefusal(spans: readonly Validity[], nowS: number): ValidationResu
   }
   const early = spans.find(({ inceptionAtS }) => isBefore(nowS, inceptionAtS))
   if (early === undefined) return undefined
-  return { refusal: 'early', why: `signatures begin at ${instant(early.inceptionAtS)}; check the clock` }
+  return {
+    refusal: 'early',
+    why: `signatures are not valid before ${instant(early.inceptionAtS)}; check the clock`,
+  }
 }
 
 function instant(atS: number): string {

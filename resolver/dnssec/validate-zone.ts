@@ -132,7 +132,7 @@ function readIfValid(data: RecordData): ReturnType<typeof readSignature> | undef
 const words: Readonly<Record<Exclude<SignatureStatus, 'valid'>, string>> = {
   invalid: 'the signature is wrong',
   expired: 'the signature has expired',
-  early: 'the signature begins in the future; check the clock',
+  early: 'the signature is not valid yet; check the clock',
   foreign: 'the signature is by a key that is not in the DNSKEY set',
 }
 

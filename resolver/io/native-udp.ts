@@ -72,7 +72,7 @@ export function nativeUdp(log?: Log): NativeUdp | undefined {
   if (loaded === 'untried') loaded = loadAddOn<NativeUdp>('udp', wanted)
   if (loaded === undefined && log !== undefined && !isLogged) {
     isLogged = true
-    log.warn({ hint: addOnHint }, 'dns: the add-on for UDP is missing')
+    log.warn({ hint: addOnHint }, 'dns: the UDP add-on is missing')
   }
   return loaded
 }

@@ -39,5 +39,5 @@ const ages: Readonly<Record<Exclude<ZoneFreshness, 'fresh'>, (endsAt: string, la
   expired: (endsAt, label) =>
     `its signatures expired at ${endsAt}, so validating resolvers reject it: ${again(label)}`,
   early: () =>
-    'its signatures begin in the future: compare the clocks of this edge and of the machine that signed the zone',
+    'its signatures are not valid yet: compare the clocks of this edge and of the machine that signed the zone',
 }

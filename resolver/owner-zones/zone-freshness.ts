@@ -10,7 +10,7 @@ export const freshnessTexts: Record<Exclude<ZoneFreshness, 'fresh'>, string> = {
   warning: "a third of the lifetime of a zone's signatures is left",
   alarm: "a tenth of the lifetime of a zone's signatures is left",
   expired: 'signatures of a zone have expired, so validating resolvers reject it',
-  early: 'signatures of a zone begin in the future; check the clock',
+  early: 'signatures of a zone are not valid yet; check the clock',
 }
 
 /** An unsigned zone is `fresh` and has no `endsAt`, which is in ms since the epoch. */

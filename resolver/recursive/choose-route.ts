@@ -55,7 +55,7 @@ export function chooseRoute(findings: Findings, choices: RouteChoices): Route {
   const cause =
     forwarders === ''
       ? `this network ${first === 'silent' ? 'blocks' : 'redirects'} DNS queries to other servers`
-      : `the forwarder ${forwarders} ${first === 'silent' ? 'does not answer' : 'passes on no DNSSEC records'}`
+      : `the forwarder ${forwarders} ${first === 'silent' ? 'does not answer' : 'does not forward DNSSEC records'}`
   const since = `Since ${portalHosts === undefined ? cause : 'this network has a log-in page'}, names are resolved by`
   if (fallback === 'works') return { kind: 'fallback', text: `${since} ${fallbacks} ${validated}` }
   // Who names a forwarder does not want the network to see the names.

@@ -27,7 +27,7 @@ export function parseTsigKeys(text: string, file: string): TsigKey[] {
   )
   if (rest.trim() !== '' || keys.length === 0) {
     throw new Fault('config/invalid', `${file}: must contain only key "name" { algorithm …; secret "…"; };`, {
-      hint: 'tsig-keygen NAME makes such a file.',
+      hint: 'tsig-keygen NAME creates such a file.',
     })
   }
   return keys

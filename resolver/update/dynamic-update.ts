@@ -130,7 +130,7 @@ function requirePrerequisites(records: readonly UpdateRecord[], draft: Draft): v
 function requireRemoved({ name, type, data }: UpdateRecord, draft: Draft): void {
   const { log } = draft
   if (type !== undefined && isMadeByEdges({ name, type }))
-    throw new Fault('input/invalid', `the edges make ${name} ${type} themselves`)
+    throw new Fault('input/invalid', `the edges generate ${name} ${type} themselves`)
   const own = type === undefined ? [] : log.entriesOf(name, type)
   if (data !== undefined && own.some(entry => isSameData(type!, entry.data, data))) return
   const makerIn = (zone: Pick<Draft, 'entriesOf'>): string | undefined => {

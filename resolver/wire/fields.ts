@@ -155,7 +155,7 @@ export const period = (what: string): Field => ({
   parse(words) {
     const raw = words.next(what)
     const value = secondsOf(raw)
-    if (value === undefined) throw syntaxError(`${what} is a number of seconds, not ${shown(raw)}`)
+    if (value === undefined) throw syntaxError(`${what} must be a number of seconds, not ${shown(raw)}`)
     return octetsOf(value, 4)
   },
 })
@@ -170,7 +170,7 @@ export const instant: Field = {
       /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(raw) ?? []
     if (year === undefined) {
       const value = /^[0-9]{1,10}$/.test(raw) ? Number(raw) : 2 ** 32
-      if (value >= 2 ** 32) throw syntaxError(`a time is YYYYMMDDHHmmSS, not ${shown(raw)}`)
+      if (value >= 2 ** 32) throw syntaxError(`a time must be YYYYMMDDHHmmSS, not ${shown(raw)}`)
       return octetsOf(value, 4)
     }
     const parts = [year, month, day, hour, minute, second].map(Number)

@@ -62,7 +62,7 @@ export class Words {
   number(what: string, max: number): number {
     const raw = this.next(what)
     const value = /^[0-9]{1,10}$/.test(raw) ? Number(raw) : Number.POSITIVE_INFINITY
-    if (value > max) throw syntaxError(`${what} is a number up to ${max}, not ${shown(raw)}`)
+    if (value > max) throw syntaxError(`${what} must be a number up to ${max}, not ${shown(raw)}`)
     return value
   }
 

@@ -84,7 +84,7 @@ function targetProblem(
   return `${what} has no address in this zone${isDoubled(host, apex) ? dotHint : ''}`
 }
 
-const dotHint = '; is the closing dot missing?'
+const dotHint = '; is the trailing dot missing?'
 
 /** Returns whether the name contains the name of the zone twice, as after a forgotten closing dot. */
 function isDoubled(name: Name, apex: Name): boolean {

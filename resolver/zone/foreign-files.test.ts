@@ -98,7 +98,7 @@ example.com.\t86400\tIN\tNS\tns1.example.net.
 www.example.com.\t1\tIN\tA\t192.0.2.5 ; cf_tags=cf-proxied:true
 `,
     [soa, 'example.com. 86400 IN NS ns1.example.net.', 'www.example.com. 1 IN A 192.0.2.5'],
-    ['4:1: "example.com" has no closing dot, but is read as the name of the zone'],
+    ['4:1: "example.com" has no trailing dot, but is read as the name of the zone'],
   ],
   [
     'a program that omits all closing dots of the zone',
@@ -113,7 +113,7 @@ mail 300 IN A 192.0.2.5
       'www.example.com. 300 IN CNAME example.com.',
       'mail.example.com. 300 IN A 192.0.2.5',
     ],
-    ['1:1: "example.com" has no closing dot, but is read as the name of the zone'],
+    ['1:1: "example.com" has no trailing dot, but is read as the name of the zone'],
   ],
   [
     'cli53 for Amazon Route 53',
@@ -382,10 +382,10 @@ any MX 10 m1.any
 gc._msdcs A 192.0.2.1
 `
   assert.deepEqual(read(text).warnings, [
-    '4:1: the mail server mail.example.com.example.com. has no address in this zone; is the closing dot missing?',
+    '4:1: the mail server mail.example.com.example.com. has no address in this zone; is the trailing dot missing?',
     '5:1: the mail server 192.0.2.3.example.com. is an address: MX needs a name',
-    '6:1: the server sip.example.com.example.com. has no address in this zone; is the closing dot missing?',
-    '8:1: www.example.com.example.com. contains the name of the zone twice; is the closing dot missing?',
+    '6:1: the server sip.example.com.example.com. has no address in this zone; is the trailing dot missing?',
+    '8:1: www.example.com.example.com. contains the name of the zone twice; is the trailing dot missing?',
     '9:1: my_host.example.com. has an address, but is not a valid host name (RFC 1123 §2.1)',
     '10:1: a.*.b.example.com. has a * that is not its first label, so it is not a wildcard',
     '11:1: old.example.com. has an SPF record, which mail servers ignore: use TXT (RFC 7208 §3.1)',

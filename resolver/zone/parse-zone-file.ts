@@ -193,7 +193,7 @@ class MasterReader implements MasterFile {
   private originOf(words: Words): Name {
     if (!this.isApexWithoutDot(words.peek() ?? '')) return words.name('the origin')
     words.next('the origin')
-    this.note(words.last!, 'the origin has no closing dot, but is read as the name of the zone')
+    this.note(words.last!, 'the origin has no trailing dot, but is read as the name of the zone')
     return this.options.origin
   }
 
@@ -233,7 +233,7 @@ class MasterReader implements MasterFile {
     }
     const { type, ttlS: ownTtlS } = head
     if (type === types.SOA && raw !== undefined && this.isApexWithoutDot(raw)) {
-      this.note(first, `${shown(raw)} has no closing dot, but is read as the name of the zone`)
+      this.note(first, `${shown(raw)} has no trailing dot, but is read as the name of the zone`)
       this.omitsDots = true
       name = this.options.origin
     }
@@ -282,7 +282,7 @@ class MasterReader implements MasterFile {
 function ttlOf(raw: string): number {
   const ttlS = secondsOf(raw)
   if (ttlS === undefined || ttlS > ttlMaxS)
-    throw syntaxError(`a TTL is a number of seconds up to 2^31 − 1, not ${shown(raw)}`)
+    throw syntaxError(`a TTL must be a number of seconds up to 2^31 − 1, not ${shown(raw)}`)
   return ttlS
 }
 

@@ -81,7 +81,7 @@ class Tokenizer {
       else {
         if (code === open) opened.push(this.word(start, ++this.at))
         else if (code === close) {
-          if (opened.pop() === undefined) good = this.fail('a parenthesis closes that was not opened', start)
+          if (opened.pop() === undefined) good = this.fail('a closing parenthesis has no opening one', start)
           this.at++
         } else if (!this.readWord(entry.words)) good = false
         bytes += this.at - start

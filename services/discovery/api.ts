@@ -13,7 +13,7 @@ const serviceEntry = v.object({
   name: v.string(),
   type: v.string(),
   domain: about(v.string(), 'The part below the suffix, such as `lab.mysite`.'),
-  host: about(v.nullable(v.string()), 'It is null if `name` cannot be part of a host name.'),
+  host: about(v.nullable(v.string()), 'Null if `name` cannot be part of a host name.'),
   addresses: texts,
   port: wholeNumber,
   weight: wholeNumber,
@@ -22,16 +22,16 @@ const serviceEntry = v.object({
   check: v.string(),
   state: about(
     knownWord(['passing', 'failing', 'critical', 'maintenance', 'unreachable', 'unchecked'], 'failing'),
-    'DNS names `passing` services, and `unchecked` ones, whose check nobody runs. ' +
-      '`failing`: edges cannot reach the service. `critical`: the service reports ' +
-      'a failure. `unreachable`: edges cannot reach its local network.',
+    'DNS returns `passing` services, and `unchecked` ones, whose check nobody runs. `failing`: edges ' +
+      'cannot reach the service. `critical`: the service reports a failure. `unreachable`: edges cannot ' +
+      'reach its local network.',
   ),
-  expiresAt: about(v.number(), 'The lease ends at this time.'),
+  expiresAt: about(v.number(), 'When the lease expires.'),
   publisher: about(v.string(), 'The peer id of the key that registered the service.'),
 })
 
 const servicesResponse = v.object({
-  index: about(v.number(), 'It changes whenever the services of the site change.'),
+  index: about(v.number(), 'Changes whenever the services of the site change.'),
   edge: about(v.string(), 'The peer id of the edge that responds.'),
   client: about(v.string(), 'The address that sent the request.'),
   services: about(v.array(serviceEntry), 'The nearest service is first.'),

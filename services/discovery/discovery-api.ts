@@ -138,7 +138,8 @@ function waitForChange(
   waitS: number | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  if (changes.waiting >= waitingMax) throw new Fault('net/limited', 'too many clients wait for changes')
+  if (changes.waiting >= waitingMax)
+    throw new Fault('net/limited', 'too many clients are waiting for changes')
   return new Promise(resolve => {
     const end = (): void => {
       cancelChange()

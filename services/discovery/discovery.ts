@@ -324,7 +324,7 @@ export class Discovery {
     for (const { site, signer } of added.map(id => signers.get(id)!))
       this.#host.log.warn(
         { site, signer },
-        'services have left the answers, because their signer has lost the right',
+        'services were removed from DNS answers, because their signer has lost the right',
       )
     this.#ended = new Set(ended)
   }

@@ -171,7 +171,7 @@ test('a key of a domain ends with the rights of its maker, until a member adopts
   await propose(authorOf(bob), granting(key))
   await propose(key, adding('a TXT before'))
   remove(bob)
-  await assertRefused(key, /only while its maker may.*was removed/)
+  await assertRefused(key, /only while its creator may.*was removed/)
   await propose(authorOf(admin), granting(key))
   await propose(key, adding('a TXT after'))
   assert.deepEqual(dataAt(logs.get(claimant), 'a', 'TXT'), ['"after"', '"before"'])

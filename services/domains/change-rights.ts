@@ -73,7 +73,7 @@ export class ChangeRights {
   refusalOfKey(log: ChangeLog, keyId: string): string | undefined {
     if (!this.isOrphaned(log, keyId)) return undefined
     const maker = log.makersOf(keyId, signerOfText).at(-1)
-    return `a key is valid only while its maker may change the domain, and ${this.refusalOfAccount(log.id, maker)}`
+    return `a key is valid only while its creator may change the domain, and ${this.refusalOfAccount(log.id, maker)}`
   }
 
   /** Whether a key of the domain has ended with the rights of its makers. */

@@ -224,7 +224,7 @@ function createWarning({ log, meter }: BaseHost): (domain: string, problem: Prob
     if (reported.get(domain) === problem?.what) return
     if (problem === undefined) {
       reported.delete(domain)
-      log.info({ domain }, 'a problem with a domain is solved')
+      log.info({ domain }, 'a problem with a domain is resolved')
       return
     }
     reported.set(domain, problem.what)

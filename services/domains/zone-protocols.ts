@@ -158,7 +158,7 @@ export class ZoneProtocols {
       const name = server && log?.keys.find(({ id }) => id === server.key)?.name
       if (!name || !logs.rights.isOrphaned(log!, server.key)) return []
       const hint = `replace it, or run \`inxt key dns adopt ${domain} ${name}\``
-      return `has no transfers with ${server.address}, because the maker of the key has lost its rights: ${hint}`
+      return `has no transfers with ${server.address}, because the creator of the key has lost its rights: ${hint}`
     })
   }
 

@@ -38,7 +38,8 @@ export function codeKeyRoutes(host: Host, values: ReplicatedValues): Routes {
     ...serve(publisherApi.setCodeKey, publishers, async ({ caller: { grant }, bytes }) => {
       requireAdmitted(host, grant.name)
       const key = peers.open(await bytes(), codeKeyPurpose)
-      if (key.length !== codeKeyBytes) throw new Fault('bytes/malformed', `a key has ${codeKeyBytes} bytes`)
+      if (key.length !== codeKeyBytes)
+        throw new Fault('bytes/malformed', `a key must have ${codeKeyBytes} bytes`)
       const lasting = { metadata: undefined, expiresAt: undefined }
       await values.put(spaceFor(grant.name), keyIdOf(key), key, lasting)
       return {}

@@ -51,7 +51,7 @@ const refusal = (status: number, reason: string): BindingResponse => ({
   reason,
 })
 
-const keyTooLong = (): BindingResponse => refusal(414, `a key has at most ${keyBytesMax} bytes`)
+const keyTooLong = (): BindingResponse => refusal(414, `a key can have at most ${keyBytesMax} bytes`)
 
 /** Metadata is stored as its header field arrives, with one character for each byte of UTF-8. */
 const metadataText = (stored: string): string => Buffer.from(stored, 'latin1').toString()
@@ -94,13 +94,13 @@ async function put(
 ): Promise<BindingResponse> {
   const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
-    return refusal(413, `the metadata of a key has at most ${metadataBytesMax} bytes`)
+    return refusal(413, `the metadata of a key can have at most ${metadataBytesMax} bytes`)
   const [at, inS] = [Number(query.get('expiration') ?? 0), Number(query.get('expiration_ttl') ?? 0)]
   const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
   const bytesMax = keys.valueBytesMax ?? valueBytesMax
   const value = await collect(request.body, bytesMax).catch(error => {
     throw isFault(error, 'bytes/too-large')
-      ? new Fault(error.code, `a value has at most ${sizeText(bytesMax)}`)
+      ? new Fault(error.code, `a value can have at most ${sizeText(bytesMax)}`)
       : error
   })
   await keys.put(key, value, { metadata, expiresAt })

@@ -102,7 +102,7 @@ function isFlags(value: unknown): boolean {
 
 function cronErrors(crons: unknown): string[] {
   if (!Array.isArray(crons) || crons.length > cronsMax)
-    return [`"crons" must be a list of at most ${cronsMax} texts such as "*/15 * * * *"`]
+    return [`"crons" must be a list of at most ${cronsMax} strings such as "*/15 * * * *"`]
   return crons.flatMap(cron => {
     const what = cronError(cron)
     const example = 'minute, hour, day, month and day of the week, such as "*/15 * * * *"'
@@ -113,7 +113,7 @@ function cronErrors(crons: unknown): string[] {
 }
 
 function cronError(cron: unknown): string | undefined {
-  if (typeof cron !== 'string' || cron.length > 100) return 'it is no cron expression'
+  if (typeof cron !== 'string' || cron.length > 100) return 'it is not a cron expression'
   try {
     return parseCron(cron).nextRun() === null ? 'it is never due' : undefined
   } catch (error) {
@@ -126,7 +126,9 @@ function envErrors(env: unknown): string[] {
   if (Object.keys(env).length > valuesMax) return [`"env" has more than ${valuesMax} names`]
   return Object.keys(env).flatMap(name => {
     if (reservedEnvNames.includes(name)) return [`"env" has ${name}, a name that every function has already`]
-    return isEnvName(name) ? [] : [`"env" has "${name.slice(0, 100)}": a name has letters, digits and _`]
+    return isEnvName(name)
+      ? []
+      : [`"env" has "${name.slice(0, 100)}": a name may contain only letters, digits and _`]
   })
 }
 

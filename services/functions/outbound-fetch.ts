@@ -39,7 +39,10 @@ export function createOutbound(
     const release = await slots.take('', deadline).catch(() => undefined)
     if (release !== undefined) return release
     if (!signal.aborted) onLimit()
-    throw new Fault('function/limited', `the functions wait for ${requestsMax} other servers at once already`)
+    throw new Fault(
+      'function/limited',
+      `the functions already have ${requestsMax} concurrent outgoing requests`,
+    )
   }
   const open = (origin: string): OriginClient => {
     const server = servers.get(origin) ?? createOrigin({ url: origin, ...originTimeouts(settings), guard })
@@ -48,9 +51,9 @@ export function createOutbound(
   }
   const send: Binding = async ({ method, url, fields, body, signal }) => {
     const { origin, pathname, search } = new URL(url)
-    const refusal = /^https?:/.test(origin) ? refuses(origin) : 'only http and https are possible'
+    const refusal = /^https?:/.test(origin) ? refuses(origin) : 'only http and https are supported'
     if (refusal !== undefined)
-      throw new Fault('access/denied', `${origin} was not asked: ${refusal}`, {
+      throw new Fault('access/denied', `${origin} was not contacted: ${refusal}`, {
         meaning: 'Functions may request their own site, and public servers outside this network.',
         hint: 'Request another address.',
       })

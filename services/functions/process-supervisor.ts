@@ -347,7 +347,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     this.#nextSample.cancel()
     this.#slots.dismiss()
     for (const admit of this.#held.splice(0)) admit()
-    const cause = hasCrashed ? 'the process ended unexpectedly' : this.#fault?.message
+    const cause = hasCrashed ? 'the process exited unexpectedly' : this.#fault?.message
     if (cause !== undefined) onLog(this.site, cause)
     if (this.#finished !== this.#sent) onLog(this.site, cutOffText(cause === undefined ? this.#work : noWork))
     return this.#fault

@@ -57,11 +57,11 @@ export class SiteCalls {
         const isOwn = label === caller.label
         if (!isOwn) this.#requireRight(caller, label)
         const depth = 1 + Math.max(0, Number.parseInt(fieldValue(request.fields, depthField) ?? '', 10) || 0)
-        if (depth > depthMax) throw limited(`a request may pass through ${depthMax} service bindings`)
+        if (depth > depthMax) throw limited(`a request may pass through at most ${depthMax} service bindings`)
         if (active >= callsMax) {
           // Waiting would deadlock calls that wait for each other.
           this.#options.onLimit(caller.label)
-          throw limited(`the functions wait for ${callsMax} calls at once already`)
+          throw limited(`the functions already have ${callsMax} concurrent calls`)
         }
         const { host, protocol, pathname, search } = new URL(request.url)
         const visitor = fieldValue(request.fields, 'cf-connecting-ip')
@@ -93,7 +93,7 @@ export class SiteCalls {
   }
 
   #requireRight({ label, isPreview }: Pick<FunctionSite, 'label' | 'isPreview'>, called: string): void {
-    const refusal = isPreview ? 'a preview calls no live site' : this.#options.refusal(label, called)
+    const refusal = isPreview ? 'a preview cannot call a live site' : this.#options.refusal(label, called)
     if (refusal === undefined) return
     throw new Fault('access/denied', `the site ${called} was not called: ${refusal}`, {
       meaning: 'A service binding joins the live versions of two sites that have the same owner.',

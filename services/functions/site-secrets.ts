@@ -316,10 +316,10 @@ export function createSiteSecrets(
           counts(decode(copy?.value)),
         )
         if (found.length >= copies) return
-        const what = `${outcome}: it needs ${copies} edges, and all but ${found.length} are away or full`
+        const what = `${outcome}: it needs ${copies} edges, and all but ${found.length} are offline or full`
         throw new Fault('net/unreachable', what, {
-          meaning: 'The change would be lost with one disk.',
-          hint: 'Run the command again when more edges work. --copies 1 accepts a single copy.',
+          meaning: 'The change would be lost if one disk failed.',
+          hint: 'Run the command again when more edges are available. --copies 1 accepts a single copy.',
         })
       }
       await requireCopies(() => true, 'the secret was not stored')

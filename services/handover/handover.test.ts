@@ -46,7 +46,7 @@ test('an offer needs a recent signature of the present owner, for this network',
   const { offer, keyWith, data } = await setUp()
   await assert.rejects(offer(bob, { by: stranger }), /did not sign/)
   await assert.rejects(offer(bob, { networkId: 'other' }), /did not sign/)
-  await assert.rejects(offer(bob, { at: 0 }), /not signed just now/)
+  await assert.rejects(offer(bob, { at: 0 }), /not signed recently/)
   assert.notEqual(keyWith(bob), data)
   await assert.rejects(offer(bob), /did not sign/)
 })

@@ -38,7 +38,7 @@ export async function openHandover(host: Host): Promise<Service> {
       if (!mayOffer(host, name, signerOf(host, name, offer))) throw unsigned(name)
       if (offer.to === offer.from) throw new Fault('input/invalid', `${name} belongs to ${offer.to} already`)
       if (!isJustSigned('hand-over of data', offer.at, date()))
-        throw new Fault('access/denied', 'the offer was not signed just now: is one of the two clocks wrong?')
+        throw new Fault('access/denied', 'the offer was not signed recently: is one of the two clocks wrong?')
       offers.add(name, offer)
       // Another edge may have sent the same offer first.
       const { to, at } = offers.get(name, '') ?? {}

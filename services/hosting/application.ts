@@ -130,7 +130,7 @@ export function parseApplication(text: string): Application {
 }
 
 function malformed(what: string): Fault {
-  return new Fault('bytes/malformed', `${applicationFile} describes no application: ${what}`)
+  return new Fault('bytes/malformed', `${applicationFile} does not describe an application: ${what}`)
 }
 
 function problemOf(value: Application): string | undefined {
@@ -149,7 +149,8 @@ function problemOf(value: Application): string | undefined {
   if (!healthPattern.test(entrance.health)) return '"health" must be a path'
   if (!Array.isArray(services) || services.length < 1 || services.length > servicesMax)
     return `there must be 1 to ${servicesMax} services`
-  if (new Set(services.map(({ name }) => name)).size < services.length) return 'two services have one name'
+  if (new Set(services.map(({ name }) => name)).size < services.length)
+    return 'two services have the same name'
   const { furtherEntrances: further = [] } = value
   const isEntrance = ({ name, service, port }: FurtherEntrance): boolean =>
     isText(name) &&
@@ -194,7 +195,7 @@ export function serviceProblem(service: Service): string | undefined {
     return 'its temporary folders must be at most 16 absolute paths'
   if (!(service.unlimited ?? []).every(one => resources.includes(one))) return 'its limits are not valid'
   if (!(service.processors >= processorsMin && service.processors <= 1024))
-    return `it needs at least ${processorsMin} processors`
+    return `it needs at least ${processorsMin} CPUs`
   return isWhole(service.memoryBytes, memoryBytesMin, 2 ** 50)
     ? undefined
     : 'it needs at least 8 MiB of memory'

@@ -23,7 +23,7 @@ export function commandRoute({ self, publishers, execute }: CommandRouteOptions)
     const { grant } = caller
     // A signature has several forms, so it cannot identify the grant.
     const id = `${grant.root} ${grant.untilAt}`
-    if (used.has(id)) throw new Fault('access/denied', 'the grant was used before')
+    if (used.has(id)) throw new Fault('access/denied', 'the grant was already used')
     if (body.machine !== self) throw new Fault('access/denied', 'the command is for another machine')
     used.set(id, true)
     await caller.record('command', `started a command in ${params.name}`)

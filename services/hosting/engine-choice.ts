@@ -68,7 +68,7 @@ export class EngineChoice {
     if (this.isMove && !dropVolumes)
       throw new Fault(
         'input/invalid',
-        `the volumes ${volumes.join(', ')} cannot move from ${holder} to ${engine} by themselves`,
+        `the volumes ${volumes.join(', ')} cannot move from ${holder} to ${engine} automatically`,
         {
           hint: 'Run `inxt app volume export` for each, deploy with --drop-volumes, and then import them.',
         },

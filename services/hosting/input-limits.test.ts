@@ -23,10 +23,10 @@ const composeFiles: Record<string, readonly [text: string, outcome: RegExp]> = {
     /^services: there are 201,/,
   ],
   'many ports': [`${web}    expose: [${times(10_000, i => `${i + 100},`)}]`, /^ok$/],
-  'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /begins no valid variable/],
+  'unclosed variables': [`${web}    command: ${'${a:-'.repeat(50_000)}`, /does not start a valid variable/],
   'variables in variables': [
     `${web}    command: ${'${a:-'.repeat(20_000)}${'}'.repeat(20_000)}`,
-    /no valid variable/,
+    /does not start a valid variable/,
   ],
   'unclosed quotes': [`${web}    command: x ${'\\"'.repeat(120_000)}`, /^ok$/],
   'too large': [`#${'x'.repeat(composeBytesMax)}`, /larger than 262144 bytes/],

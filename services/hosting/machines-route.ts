@@ -139,7 +139,7 @@ function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer
   if (site === null) return peer => peers.rttMs(peer) ?? null
   const root = sites.rootOf(site)
   if (root === undefined)
-    throw new Fault('name/invalid', `${site} is no published site`, {
+    throw new Fault('name/invalid', `${site} is not a published site`, {
       meaning: unknownNameMeaning,
       hint: 'Check the name, or publish the site first.',
     })

@@ -62,7 +62,7 @@ test('a machine that does not fit says why', () => {
   }
   const needs = { processors: 0.5, memoryBytes: 2 ** 28, priceMaxInxt: 4 }
   assert.equal(misfit(machine, needs), undefined)
-  assert.match(misfit(machine, { ...needs, processors: 2 })!, /1 of 2 processors/)
+  assert.match(misfit(machine, { ...needs, processors: 2 })!, /1 of 2 CPUs/)
   assert.match(misfit(machine, { ...needs, memoryBytes: 2 ** 29 })!, /256 of 512 MiB/)
   assert.match(misfit(machine, { ...needs, priceMaxInxt: 3 })!, /3.65 INXT/)
   assert.equal(misfit(machine, { ...needs, countries: ['AT', 'DE'] }), undefined)

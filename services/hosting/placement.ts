@@ -36,7 +36,7 @@ export interface Needs {
 /** Why a machine does not fit; undefined if it does. */
 export function misfit(machine: Machine, needs: Needs): string | undefined {
   const { cpu, memoryBytes } = machine
-  if (cpu < needs.processors) return `${cpu} of ${needs.processors} processors are free`
+  if (cpu < needs.processors) return `${cpu} of ${needs.processors} CPUs are free`
   if (memoryBytes < needs.memoryBytes)
     return `${mibOf(memoryBytes)} of ${mibOf(needs.memoryBytes)} MiB of memory are free`
   const { countries = [], architecture, bytesPerS = 0 } = needs

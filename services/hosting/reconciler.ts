@@ -146,7 +146,7 @@ export class Reconciler {
   async restart(name: string, whileStopped: () => Promise<void>): Promise<void> {
     const one = this.#hosted.get(name) ?? new Hosted(name)
     while (one.isBusy) await this.#pause()
-    if (one.running === undefined) throw new Fault('app/failed', `${name} does not run here`)
+    if (one.running === undefined) throw new Fault('app/failed', `${name} is not running here`)
     const deployment = one.running
     one.isBusy = true
     try {

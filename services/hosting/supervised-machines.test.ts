@@ -310,7 +310,7 @@ test('the database runs through an update, a broken one, and a restart of the ed
     const { state, root } = machines.answerOf(1)
     assert.notDeepEqual([state, root], ['running', 'broken'])
   }
-  const why = 'the service web ended with exit code 3'
+  const why = 'the service web exited with code 3'
   assert.partialDeepStrictEqual(machines.answerOf(1), {
     state: 'running',
     root: 'second',
@@ -328,7 +328,7 @@ test('the database runs through an update, a broken one, and a restart of the ed
 test('without a version to return to, a failed service is reported and the others serve', async () => {
   const machines = await started(2, one => (one.scripts['db'] = { ends: [1, 3] }))
   await machines.pass(100_000)
-  const why = 'the service db ended with exit code 3'
+  const why = 'the service db exited with code 3'
   assert.partialDeepStrictEqual(machines.answerOf(1), {
     state: 'running',
     root: '',
@@ -397,7 +397,7 @@ test('a dead service is a problem of its machine, and a stopped one is not', asy
   assert.deepEqual(machines.problems, [])
   machines.scripts['db'] = { ends: [1, 3] }
   await machines.pass(30_000)
-  assert.deepEqual(machines.problems, ['in app, the service db ended with exit code 3'])
+  assert.deepEqual(machines.problems, ['in app, the service db exited with code 3'])
   await machines.order('stop', 'db')
   await machines.pass(10_000)
   assert.deepEqual(machines.problems, [])

@@ -37,7 +37,7 @@ const signals: Readonly<Record<number, string>> = {
 }
 
 export function endingOf({ code, isOutOfMemory }: Exit): Ending {
-  const what = `ended with exit code ${code}`
+  const what = `exited with code ${code}`
   const signal = signals[code - 128]
   if (isOutOfMemory && code !== 0) return { cause: 'memory', what: `${what}, because it ran out of memory` }
   return signal === undefined ? { cause: 'exit', what } : { cause: 'signal', what: `${what} (${signal})` }

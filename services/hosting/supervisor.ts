@@ -196,7 +196,7 @@ export class Supervisor {
       return `its port for visitors did not open within ${closedMinutesMax} minutes; it must listen at 0.0.0.0`
     const isOver =
       this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
-    return isOver ? this.problem() || 'the service for visitors has ended' : ''
+    return isOver ? this.problem() || 'the service for visitors has exited' : ''
   }
 
   #isOptional({ service: { name } }: Program): boolean {
@@ -382,7 +382,7 @@ export class Supervisor {
         this.#owner?.onExit({
           service: service.name,
           cause: 'unhealthy',
-          what: 'became unhealthy, and goes on',
+          what: 'became unhealthy, and keeps running',
         })
       this.#step()
     })

@@ -183,7 +183,7 @@ export class Versions {
     const isNew = isPublished && !isSame(one.previous, deployment)
     const failure = instance.failure()
     if (failure !== '') {
-      log.warn({ application: one.name, what: failure }, 'an application is stopped, and started again')
+      log.warn({ application: one.name, what: failure }, 'an application is being restarted')
       one.why = failure
       if (isNew) one.failedRoot = deployment.root
       one.fallsBack = isNew && one.previous !== undefined

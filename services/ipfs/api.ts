@@ -17,7 +17,7 @@ const peers = v.array(
 const pinStatus = v.object({
   requestid: v.string(),
   status: v.picklist(['queued', 'pinning', 'pinned', 'failed']),
-  created: about(v.string(), 'The time has the form of RFC 3339.'),
+  created: about(v.string(), 'The time in RFC 3339 format.'),
   pin: pinObject,
   delegates: v.array(v.string()),
   info: v.object({ status_details: v.string() }),
@@ -82,7 +82,7 @@ export const ipfsApi = defineRoutes({
   addPin: {
     ...newPin,
     path: '/inxt/pinning/<name>/pins',
-    summary: 'Publishes a CID as the site. The pin replaces the present one.',
+    summary: 'Publishes a CID as the site. The pin replaces the current one.',
   },
   getPin: {
     ...pinning,

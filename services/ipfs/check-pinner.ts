@@ -38,7 +38,7 @@ export function checkPinners(
   }
   async function withPinningKey(name: string, header: string): Promise<Pinner> {
     const refuse = (what: string): never => {
-      throw new Fault('access/denied', what, { hint: `Make a new one: inxt key pin ${name}` })
+      throw new Fault('access/denied', what, { hint: `Create a new one: inxt key pin ${name}` })
     }
     const { key, permit } = readToken(header) ?? refuse('The request has no pinning key')
     await access.caughtUp()

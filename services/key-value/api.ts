@@ -25,7 +25,7 @@ export const storeApi = defineRoutes({
     response: v.object({
       outcome: about(
         v.picklist(['intact', 'recovered', 'emptied']),
-        '`intact`: the store has a leader. `emptied`: no edge that answers has a copy.',
+        '`intact`: the store has a leader. `emptied`: no reachable edge has a copy.',
       ),
     }),
   },

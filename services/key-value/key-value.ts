@@ -103,7 +103,7 @@ export async function replicateValues(
       if (question.kind === 'list') return { keys: [] }
       throw new Fault(
         'net/unreachable',
-        `the keys of ${question.site} have a leader now: upgrade the asking edge`,
+        `the keys of ${question.site} have a leader now: upgrade the requesting edge`,
       )
     },
   )

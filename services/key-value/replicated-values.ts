@@ -282,7 +282,7 @@ export class ReplicatedValues {
           for (const { value } of await this.#askAll(site, { kind: 'get', site, key }))
             if (value !== undefined && value.version >= version) newest = value
         if (newest !== undefined && newest.version >= version) yield [key, newest]
-        else if (expiresAt === undefined) throw new Fault('net/unreachable', 'a home stopped answering')
+        else if (expiresAt === undefined) throw new Fault('net/unreachable', 'a home edge stopped answering')
       }
       after = page.next
     }

@@ -122,7 +122,7 @@ export class Billing {
     const isCopied = await copies.send(ledger, periodStart(ledger.reading?.at ?? now, periodS))
     if (until <= this.#settledUntil) return
     if (!isCopied)
-      log.warn({}, 'no other edge took a copy of the ledger: a lost disk would lose the unpaid earnings')
+      log.warn({}, 'no other edge accepted a copy of the ledger: a lost disk would lose the unpaid earnings')
     ledger.deleteBefore(from - periodS)
     await this.#collect({ now, periodS })
     this.#settledUntil = until

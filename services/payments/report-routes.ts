@@ -71,7 +71,7 @@ export function reportRoutes(parts: ReportParts): Routes {
     ...serve(paymentApi.voucher, async ({ body: { peerKey, voucher } }) => {
       const exchange = active()
       if (exchange !== undefined) return { signature: await exchange.approve(peerKey, voucher) }
-      throw new Fault('payment/refused', 'the payment contract of this network takes no vouchers', {
+      throw new Fault('payment/refused', 'the payment contract of this network does not accept vouchers', {
         hint: 'Upgrade your edge, and give it the new addresses of the network (docs/open-networks/payments.md).',
       })
     }),

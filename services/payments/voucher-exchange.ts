@@ -144,7 +144,7 @@ export class VoucherExchange {
     const owner = registered().find(edge => edge.peerKey === peerKey)?.owner
     const edge = owner === undefined ? undefined : await contracts.entryOf(peerKey, owner)
     if (edge?.entry !== entry || edge.payout !== payee)
-      throw refusal(`the entry ${entry} with the payout address ${payee} is not the present one of that edge`)
+      throw refusal(`the entry ${entry} with the payout address ${payee} is not the current one of that edge`)
     const listing = this.#sql.get`SELECT 1 FROM report1 WHERE peer = ${self} AND instr(report, ${peerKey})`
     if (listing === undefined && !neighbours().some(one => one.peerKey === peerKey))
       throw refusal('this edge has never seen that edge run')

@@ -23,7 +23,7 @@ export function checkPurgeKey(
       const account = access.accountOfToken(header.replace(/^bearer +/i, ''))
       if (account !== undefined) return { isValid: await access.require(account, 'purge', name) }
       const key = checked.get(`${name} ${header}`) ?? readPurgeKey(header, { network, name })
-      const hint = `Make a new one: inxt key purge ${name}`
+      const hint = `Create a new one: inxt key purge ${name}`
       const isValid = await access.require(key.signer, 'purge', name).catch(error => {
         if (!isFault(error, 'access/denied') && !isFault(error, 'name/invalid')) throw error
         throw new Fault('access/denied', `the purge key is not valid: ${error.message}`, { hint })

@@ -43,7 +43,7 @@ export function openProxyService(host: Host): Service {
     routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
       const { all, urls = [], prefixes = [], tags = [] } = body
       if (all || urls.length + prefixes.length + tags.length > 0) return purges.start(params.name, body)
-      throw new Fault('input/invalid', 'the purge names nothing', {
+      throw new Fault('input/invalid', 'the purge has no targets', {
         hint: 'Send JSON with urls, prefixes or tags, each a list, or with "all": true.',
       })
     }),

@@ -57,7 +57,7 @@ function requireAcceptable(
   if (known !== undefined && (known.signature === change.signature || (rule ?? known.rule) === undefined))
     return
   if (!isJustSigned('change of a rule', change.at, now))
-    throw invalid('the change was not signed just now: is one of the two clocks wrong?')
+    throw invalid('the change was not signed recently: is one of the two clocks wrong?')
   if (rule !== undefined && !isInForce(change, now)) throw invalid('the rule has expired already')
   if (known === undefined) requireRoom(label, [...stored, change], now)
   else if (rule !== undefined)

@@ -85,7 +85,7 @@ describe('zone transfer', { skip: labMissing() }, () => {
       )
       assert.equal(await dig(`@${address}`, '+short', 'www.example.com'), '192.0.2.2\n')
     }
-    const frames = (await logs()).match(/a secondary is notified/g) ?? []
+    const frames = (await logs()).match(/a secondary was notified/g) ?? []
     assert.ok(frames.length >= 3, await logs())
   })
   test('only the changes are transferred, as the logs of Knot and BIND and dig show', async () => {

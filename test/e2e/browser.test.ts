@@ -357,7 +357,7 @@ describe('a browser', { skip: missing }, () => {
     await page.evaluate('navigator.serviceWorker.ready.then(() => {})')
     await context.setOffline(true)
     await page.reload()
-    await page.getByText('serves this page has ended').waitFor()
+    await page.getByText('serves this page has exited').waitFor()
   })
 })
 

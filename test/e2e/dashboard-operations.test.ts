@@ -118,7 +118,7 @@ describe('operations of the dashboard', () => {
       onWarning: text => given.push(text),
     })
     await assert.rejects(failing, /the wallet is gone/)
-    assert.match(given.join('\n'), /no longer admitted know the present secrets/)
+    assert.match(given.join('\n'), /no longer admitted know the current secrets/)
   })
 
   test('the rules of an origin do not replace newer ones unseen', async () => {
@@ -179,7 +179,7 @@ describe('operations of the dashboard', () => {
       deployKeys: [],
       dnsKeys: [{ domain, name: 'late', servers: [] }],
     })
-    assert.match(removed.warnings.join(), /ended too: the key late, the key late of example\.test\.$/)
+    assert.match(removed.warnings.join(), /were revoked too: the key late, the key late of example\.test\.$/)
   })
 
   test('the key of a removed member is to be replaced before its DS record is added', async () => {
@@ -322,5 +322,5 @@ test('the result of a removal says that the copies of a silent edge are lost', a
   const network = { ...(await findEdges({ data: first!.data })), walletFile }
   process.kill((await lockOwner(second!.data))!, 'SIGKILL')
   const { warnings } = await removeMember({ network, member: second!.address })
-  assert.match(warnings.join('\n'), /does not answer, so what only it stores is lost/)
+  assert.match(warnings.join('\n'), /does not answer, so data stored only there is lost/)
 })

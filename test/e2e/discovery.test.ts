@@ -136,7 +136,7 @@ describe('services', { skip }, () => {
       const { stdout } = await office.run('curl', ['-sS', '-m', '10', '--cacert', authority, url])
       return stdout.includes('behind a router') || undefined
     })
-    assert.match(await elsewhere.logOf('home'), /home fails its check/)
+    assert.match(await elsewhere.logOf('home'), /home fails its health check/)
   })
 
   test('two edges carry a TCP service whose server speaks first', async () => {

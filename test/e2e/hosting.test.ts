@@ -247,7 +247,7 @@ describe('applications', { skip, concurrency: true }, () => {
       ])
       assert.match(
         broken.stderr,
-        /the service db ended with exit code 3.*db: cannot open my files.*previous version/s,
+        /the service db exited with code 3.*db: cannot open my files.*previous version/s,
       )
       assert.notEqual(broken.code, 0)
     })

@@ -96,7 +96,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     await refuse('ci', 'inxt key new more --site mysite', /the key ci is for programs/)
     await refuse('ada', 'inxt key new ci --site mysite', /there is a key with the name ci already/)
     tokens.set('cut', tokens.get('ci')!.slice(0, -2))
-    await refuse('cut', 'inxt sites', /INXT_KEY is not the whole token/)
+    await refuse('cut', 'inxt sites', /INXT_KEY is not a complete key token/)
     const { token } = await json<NewKey>('ada', 'inxt key new app --all-sites --scope secrets,values,purge')
     tokens.set('app', token)
     await succeed('app', 'echo x | inxt secret set A mysite && inxt purge mysite --all')

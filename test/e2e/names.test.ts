@@ -202,7 +202,7 @@ describe('names', () => {
     const words = ['deploy', '--rpc', network.rpc, '--wallet', network.walletFile, '--out', out]
     await fails([...words, '--preset', 'production'], /Choose where INXT comes from/)
     const supply = [...words, '--supply', '1000000', '--holder', publisher]
-    await fails(supply, /Name the accounts: --governor, --treasury/)
+    await fails(supply, /Specify the accounts: --governor, --treasury/)
     const chosen = [...supply, '--governor', publisher, '--treasury', publisher]
     await fails(chosen, /Nothing was sent/)
     const first = await inxt([...chosen, '--yes'])
@@ -269,7 +269,7 @@ describe('names', () => {
     assert.equal(first.code, 0, first.stderr)
     assert.match(
       first.stdout,
-      /leave the edge registry\s+[\d,]+\s+0\.\d+[\s\S]*Nobody names this edge[\s\S]*100 INXT/,
+      /leave the edge registry\s+[\d,]+\s+0\.\d+[\s\S]*This edge was removed from DNS[\s\S]*100 INXT/,
     )
     await until('no edge names the one that left', 60_000, async () => {
       const { stdout } = await digAt(network.edges[0]!, '+short', 'welcome.inxt', 'A')

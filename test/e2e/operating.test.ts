@@ -102,7 +102,8 @@ describe('from the documentation alone', { skip: missing }, () => {
         'the edge leaves',
         60_000,
         async () =>
-          (await readFile(join(home(host), 'log'), 'utf8')).includes('the edge shuts down') || undefined,
+          (await readFile(join(home(host), 'log'), 'utf8')).includes('the edge is shutting down') ||
+          undefined,
       )
       running.kill('SIGTERM') // skips the delay
       await ended
@@ -234,7 +235,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       return seen.every(status => status?.serving.length === operators.length) || undefined
     })
     const { stdout } = await run(1, (await commandsIn(page, 'Start')).at(-1)!)
-    assert.match(stdout, /DNS names this edge/)
+    assert.match(stdout, /DNS lists this edge/)
     t.diagnostic(`requests: ${JSON.stringify(Object.fromEntries(endpoint.counts))}`)
   })
 
@@ -299,7 +300,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     const restored = await statusOf(1)
     assert.deepEqual([restored.peer, restored.certificates.held], [peer, certificates.held])
     const [leave] = await commandsIn('open-networks/edges.md', 'Leave')
-    assert.match((await run(3, leave!)).stdout, /Nobody names this edge/)
+    assert.match((await run(3, leave!)).stdout, /This edge was removed from DNS/)
     await until(
       'DNS names two edges',
       60_000,
@@ -311,7 +312,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     await endpoint.close()
     const [doctor] = (await commandsIn('open-networks/edges.md', 'Start')).slice(-1)
     const { stdout } = await run(2, `${doctor}; test $? = 1`)
-    for (const line of [/✖ endpoint/, /✔ edge/, /DNS names this edge/, /✔ add-ons/])
+    for (const line of [/✖ endpoint/, /✔ edge/, /DNS lists this edge/, /✔ add-ons/])
       assert.match(stdout, line)
     assert.match((await run(publisher, 'inxt status')).stdout, /serving/)
     assert.match(

@@ -116,14 +116,14 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
       const state = () => run(server, `stat -c '%n %y' ${files}`)
       const before = await state()
       const text = await run(server, (await guide(section))[0]!, { invitation: invitations[0]! })
-      assert.match(text, /Nothing was changed[\s\S]*lacks no record/)
+      assert.match(text, /Nothing was changed[\s\S]*has all required records/)
       assert.equal(await state(), before)
     }
   })
 
   test('an empty server does not found a rival network', async () => {
     const text = await run(laptop, (await guide('Found the network'))[0]!, { code: 1 })
-    assert.match(text, /exists already.*inxt edge join INVITATION.*--found-anew/s)
+    assert.match(text, /already exists.*inxt edge join INVITATION.*--found-anew/s)
     await run(laptop, 'test ! -e /var/lib/inxt -a ! -e /etc/inxt')
   })
 

@@ -201,7 +201,7 @@ test('a household edits rules and clients on the page', { skip }, async t => {
   await page.getByRole('link', { name: 'Lists' }).click()
   await page.getByRole('textbox', { name: 'Your rules' }).fill('/^ads\\d\\./')
   await page.getByRole('button', { name: 'Save your rules' }).click()
-  await page.getByText('Saved and in force.').waitFor()
+  await page.getByText('Saved and applied.').waitFor()
   assert.equal(await lookUp('ads1.example'), '0.0.0.0')
   await expectAccessible(page)
 

@@ -152,7 +152,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     // All callers have one address, and so share its rate limits.
     const { code, stdout, stderr } = await until(`the edge takes inxt ${line}`, 60_000, async () => {
       const ended = await callers.run(caller, line)
-      return /too many (requests|checks of signatures)/.test(ended.stderr) ? undefined : ended
+      return /too many (requests|signature checks)/.test(ended.stderr) ? undefined : ended
     })
     const isRefused = code !== 0 && refusal.test(stderr)
     const isRight = caller.has(right) ? (ends ? ends.test(stderr) : code === 0) : isRefused
@@ -216,7 +216,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     const page = async (path: string) =>
       (await ran('curl', ['-s', '-H', `Host: ${host}`, origin + path + search])).stdout
     assert.equal(await page('/'), 'proposed')
-    assert.match(await page('/api'), /this preview reaches no origin/)
+    assert.match(await page('/api'), /this preview cannot reach an origin/)
 
     const history = async (reader: string, subject: string): Promise<string> => {
       const { changes } = await callers.json<History>(reader, `network history ${subject} --limit 200`)

@@ -283,7 +283,7 @@ test('no write is lost by updates, a failing health check, or restarts of the ed
     const broken = await deploy('shop', shop(`[/bin/sh, -c, 'printf "cannot open "; echo my files; exit 3']`))
     assert.match(
       broken.stderr,
-      /the service db ended with exit code 3.*db: cannot open my files.*previous version/s,
+      /the service db exited with code 3.*db: cannot open my files.*previous version/s,
     )
   })
   await keepsWrites(() => output(deploy('shop', shop('/bin/start-redis'))))

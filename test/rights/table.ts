@@ -243,7 +243,7 @@ export const rights: readonly Right[] = [
       'network assign shop guest --yes',
       'network remove guest --yes',
       { line: 'network replace-keys --yes', ends: /no server was removed/ },
-      { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not take the trial/ },
+      { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not accept the test/ },
       'network notify show',
       'network notify remove',
       'network require-keys --yes',

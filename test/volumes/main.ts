@@ -79,7 +79,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   },
   async 'a broken update'() {
     const { code, stderr } = await deploy('START=postgres')
-    assert.match(stderr, /db ended with exit code 1.*"root" execution of the PostgreSQL server/s)
+    assert.match(stderr, /db exited with code 1.*"root" execution of the PostgreSQL server/s)
     assert.notEqual(code, 0)
   },
   async 'a search for the password'() {

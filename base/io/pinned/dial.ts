@@ -38,7 +38,7 @@ class WrongKey extends Error {
   readonly key: string | undefined
 
   constructor(key: string | undefined) {
-    super('the server does not have the key that is known for it')
+    super('the server does not have the expected key')
     this.key = key
   }
 }
@@ -111,7 +111,7 @@ async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Pro
   ).catch(() => undefined)
   if (socket?.alpnProtocol !== pinnedProtocol) {
     socket?.destroy()
-    if (signal.aborted) throw new Error('no handshake in time')
+    if (signal.aborted) throw new Error('the handshake timed out')
     const tcp = await openTcp(address, port, signal)
     try {
       // The outer layer protects nothing, so any certificate will do.

@@ -66,5 +66,5 @@ export async function requirePlainConsent(
     const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
     note(verify(null, Buffer.from(text), key, Buffer.from(signature.slice(2), 'hex')))
   }
-  if (!consents.has(peerKey)) throw new Error('the server does not have the key that is known for it')
+  if (!consents.has(peerKey)) throw new Error('the server does not have the expected key')
 }

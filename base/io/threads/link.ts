@@ -202,7 +202,7 @@ export class Link {
 
   #close(): void {
     if (this.isClosed) return
-    const reason = new Fault('net/unreachable', 'a thread of the server has ended')
+    const reason = new Fault('net/unreachable', 'a server thread has exited')
     this.#closedBy = reason
     for (const { reject } of this.#outgoing.values()) reject(reason)
     for (const { controller } of this.#incoming.values()) controller.abort(reason)

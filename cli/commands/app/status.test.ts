@@ -21,7 +21,7 @@ test('a removed server is told apart from one that does not answer', () => {
 
 test('dropping machines is offered only while the application waits for silent ones', () => {
   const hint = lostMachinesHint('pg', { machines: [silent, waiting] })
-  assert.match(hint!.join(' '), /lost for good.*inxt app deploy FILE pg --drop-silent-machines/)
+  assert.match(hint!.join(' '), /permanently lost.*inxt app deploy FILE pg --drop-silent-machines/)
   const running = { ...silent, state: 'running' } as const
   for (const machines of [[waiting], [silent, waiting, running], [silent, { ...waiting, why: 'no room' }]])
     assert.equal(lostMachinesHint('pg', { machines }), undefined)

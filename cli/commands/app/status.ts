@@ -29,9 +29,9 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
     const full = usedBytes >= bytesMax ? ' They are full, and refuse writes.' : ''
     terminal.line(`\n  Its volumes use ${sizeText(usedBytes)} of ${sizeText(bytesMax)}.${full}`)
   }
-  if (takeover?.isPossible) terminal.line('\n  It would survive the death of its machine.')
+  if (takeover?.isPossible) terminal.line('\n  It would survive the loss of its machine.')
   else if (takeover)
-    terminal.line(`\n  It would not survive the death of its machine: ${printableText(takeover.why)}.`)
+    terminal.line(`\n  It would not survive the loss of its machine: ${printableText(takeover.why)}.`)
   const hint = lostMachinesHint(name, application)
   if (hint !== undefined) terminal.line(`\n  ${hint.join('\n  ')}`)
   terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)
@@ -67,9 +67,9 @@ export function lostMachinesHint(name: string, { machines }: Machines): string[]
   )
     return undefined
   return [
-    'It waits for the machines that do not answer. If they are lost for good, deploy its Compose file again:',
+    'It waits for the machines that do not answer. If they are permanently lost, deploy its Compose file again:',
     `  inxt app deploy FILE ${name} --drop-silent-machines`,
-    'It then goes on with the newest copy on the other machines, or with empty volumes if they have none.',
+    'It then continues with the newest copy on the other machines, or with empty volumes if they have none.',
   ]
 }
 

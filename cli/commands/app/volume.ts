@@ -32,7 +32,7 @@ export async function volumeImport(
   const ask = async (): Promise<boolean> => {
     if (options.yes) return true
     throw new Fault('input/invalid', `this replaces all data in the volume ${volume}, and restarts ${name}`, {
-      hint: `Add --yes. To keep the present data first: inxt app volume export ${name} ${volume} FILE`,
+      hint: `Add --yes. To keep the current data first: inxt app volume export ${name} ${volume} FILE`,
     })
   }
   const request = { ...(await requestFor(options)), site: name, machine: options.machine }

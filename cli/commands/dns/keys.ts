@@ -61,12 +61,17 @@ export async function keyList(domain: string, options: DnsOptions): Promise<void
   const rows = result.keys.map(key => {
     const { madeBy = '', isValid = true } = key
     const way = key.isKnownToEdges ? 'at the edges' : 'through a bridge'
-    return [key.name, isValid ? scopeText(key) : 'nothing: its maker has no right to the domain', way, madeBy]
+    return [
+      key.name,
+      isValid ? scopeText(key) : 'nothing: its creator has no right to the domain',
+      way,
+      madeBy,
+    ]
   })
   if (rows.length > 0) resultTerminal(options).table(['key', 'may change', 'RFC 2136', 'made by'], rows)
   else
     resultTerminal(options).line(
-      `  ${result.domain} has no keys. Make one: inxt key dns add ${result.domain} NAME`,
+      `  ${result.domain} has no keys. Create one: inxt key dns add ${result.domain} NAME`,
     )
 }
 
@@ -85,6 +90,6 @@ export async function keyAdopt(domain: string, name: string, options: DnsOptions
   const result = await adoptDnsKey({ ...(await domainRequest(domain, options)), name })
   printResult(result, options)
   resultTerminal(options).line(
-    '  The key is valid while you may change the domain. Its maker may still know the secret.',
+    '  The key is valid while you may change the domain. Its creator may still know the secret.',
   )
 }

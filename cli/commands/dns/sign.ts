@@ -42,7 +42,8 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
   }
   if (hasOtherProvider) print('The other provider must publish this record too:', 'DNSKEY', dnskey)
   if (security === 'secure' && ds.length === 1) return
-  if (security !== 'island') print('Add this DS record at the registrar, beside the present ones:', 'DS', ds)
+  if (security !== 'island')
+    print('Add this DS record at the registrar, alongside the existing ones:', 'DS', ds)
   else
     print(
       'To turn DNSSEC on, enter this DS record at the registrar once only edges are name servers:',

@@ -96,14 +96,14 @@ function printNextSteps(terminal: Terminal, stored: StoredImport, suffix: string
   if (stored.isDelegated) return
   if (!stored.isServed) {
     terminal.line(
-      '\n  Add this record at the present provider, so that the edges answer before the name servers change:\n',
+      '\n  Add this record at the current provider, so that the edges answer before the name servers change:\n',
     )
     terminal.line(`  ${confirmation.host}. IN TXT "${confirmation.text}"`)
   }
   // A suffix without a dot is not in the public DNS.
   if (certificates.length > 0 && suffix.includes('.')) {
     terminal.line(
-      '\n  Add these records at the present provider, so that HTTPS works from the first request on:\n',
+      '\n  Add these records at the current provider, so that HTTPS works from the first request on:\n',
     )
     for (const record of new Set(certificates.map(({ record }) => record))) terminal.line(`  ${record}`)
     for (const text of stored.certificateWarnings)

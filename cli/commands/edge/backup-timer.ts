@@ -66,7 +66,7 @@ WantedBy=timers.target
 /** Throws Fault config/invalid if this command cannot change the timer. */
 export function requireTimers(): void {
   if (!existsSync('/run/systemd/system')) {
-    throw new Fault('config/invalid', 'A schedule needs systemd, which does not run on this machine.', {
+    throw new Fault('config/invalid', 'A schedule needs systemd, which is not running on this machine.', {
       hint: 'Let cron run this command with --keep or --pipe, and without --schedule.',
     })
   }

@@ -342,14 +342,14 @@ test('root reads and mounts nothing that the user of the edge has prepared', { s
   await writeWhole(at('secret'), 'of root', { file: 0o600 })
   await fs.symlink(at('secret'), at('old/own.deny'))
   await fs.lchown(at('old/own.deny'), 1234, 1234)
-  await assert.rejects(backUp('a.tar.gz'), /leads to the files of another user/)
+  await assert.rejects(backUp('a.tar.gz'), /points to the files of another user/)
   await fs.chmod(at('secret'), 0o644)
   await backUp('a.tar.gz')
   const copies = [{ id: '0123456789abcdef', epoch: 1, index: 1, members: [] }]
   await writeWhole(at('old/hosting/volumes/shop/copies.json'), JSON.stringify({ version: 2, copies }))
   await writeWhole(at('old/hosting/volumes/shop/disk.img'), '')
   await fs.chown(at('old/hosting/volumes/shop/disk.img'), 1234, 1234)
-  await assert.rejects(backUp('a.tar.gz'), /is not a file of root/)
+  await assert.rejects(backUp('a.tar.gz'), /is not a root-owned file/)
   await fs.chown(at('old/hosting/volumes/shop/disk.img'), 0, 0)
   await fs.chown(at('old/hosting'), 1234, 1234)
   await assert.rejects(backUp('a.tar.gz'), /shop are still in the folder of an edge without root/)
@@ -401,7 +401,7 @@ test('a folder keeps the newest backups, and the edge learns of a failed or over
   const plan = { folder: at('all'), period: 'daily', keep: 2, hasContent: true } as const
   await writeSchedule(at('old'), { ...plan, command: 'again', succeededAt: 0 })
   await backUp('once.tar.gz')
-  assert.match((await problem())!.cause, /daily backup is overdue, and the last good one is of 1970/)
+  assert.match((await problem())!.cause, /daily backup is overdue, and the last good one is from 1970/)
   const [first, second, third] = [await backUp('all', 2), await backUp('all', 2), await backUp('all', 2)]
   assert.deepEqual([second.deleted, third.deleted], [[], [first.file]])
   assert.equal((await fs.readdir(at('all'))).length, 2 + others.length)

@@ -81,7 +81,7 @@ export async function edgeBackup(
   const place = isStreamed
     ? `went to ${isOutput ? 'standard output' : 'the command'}`
     : `is in ${paint('cyan', file)}`
-  const passed = isStreamed ? '' : ', and has passed its check'
+  const passed = isStreamed ? '' : ', and has been verified'
   line(
     `\n  The backup ${place} (${sizeText(bytes)})${isComplete ? passed : `, but it is ${paint('red', 'incomplete')}`}.`,
   )
@@ -101,7 +101,7 @@ function mistakeIn(typed: string | undefined, { pipe, keep, schedule }: BackupOp
   if (keep !== undefined && (isOutput || pipe !== undefined)) return '--keep needs a folder.'
   if (pipe?.trim() === '') return 'The command of --pipe is empty.'
   if (pipe !== undefined)
-    return typed && typed !== standardStream ? `--pipe contradicts the file ${typed}.` : undefined
+    return typed && typed !== standardStream ? `--pipe conflicts with the file ${typed}.` : undefined
   if (isOutput && schedule !== undefined) return '--schedule needs a folder or --pipe.'
   if (isOutput && process.stdout.isTTY) return 'Standard output is a terminal.'
   return typed ? undefined : 'The file or folder of the backup is missing.'
@@ -130,7 +130,7 @@ export async function backUpIntoCommand(pipe: string, options: BackupOptions): P
         const written = await streamBackup(write, source)
         if (written.lost.length === 0) return written
         throw new Fault('content/missing', `the backup does not contain ${written.lost.join(', and ')}`, {
-          meaning: 'The command of --pipe was killed, so that it replaces no complete backup.',
+          meaning: 'The command of --pipe was killed, so that it cannot replace a complete backup.',
           hint: `${lostHint} A backup into a file saves the rest.`,
         })
       })
@@ -181,7 +181,7 @@ async function sourceOf(options: BackupOptions): Promise<Source> {
   const { id: peer } = await identityIn(data)
   if (options.config === undefined || options.set.length > 0) {
     throw new Fault('input/invalid', 'A backup takes its settings from one file.', {
-      hint: 'Write all settings to a file, name it with --config, and leave out --set.',
+      hint: 'Write all settings to a file, pass it with --config, and omit --set.',
     })
   }
   const dropIns = data === service.data ? service.dropIns : undefined

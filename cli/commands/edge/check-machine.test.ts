@@ -9,7 +9,7 @@ test('an edge that left or lost its stake is not reported as registered', () => 
   const rows = [
     [{ stake, withdrawableAt: 0 }, 'ok', /registered with 100 INXT/],
     [{ stake, withdrawableAt: leftAt }, 'failed', /has left; its stake of 100 INXT is due on 2027-03-01/],
-    [{ stake: 0n, withdrawableAt: 0 }, 'failed', /was taken/],
+    [{ stake: 0n, withdrawableAt: 0 }, 'failed', /was slashed/],
   ] as const
   for (const [entry, state, says] of rows) {
     const result = checkStake({ owner, ...entry })

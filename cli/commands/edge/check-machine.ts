@@ -105,7 +105,7 @@ export class MachineCheck {
     if (missing !== undefined && !missing.startsWith('127.')) {
       const hint = isMember
         ? movedHint
-        : `Behind address translation, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
+        : `Behind NAT, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
       return failed(name, `this machine does not have the address ${missing}`, hint)
     }
     // Behind address translation, only other machines know the public address.
@@ -196,7 +196,7 @@ export class MachineCheck {
       return failed(
         name,
         'there is no wallet',
-        'An edge without a wallet is not registered, and DNS does not name it.',
+        'An edge without a wallet is not registered, and DNS does not list it.',
       )
     const { addresses, rpc } = chain
     const reader = createReader({ rpc, chainId: addresses.chainId, address: operator })
@@ -263,7 +263,7 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
   }
   if (stake > 0n) return ok('funds', `registered with ${inxt}`)
   const hint = 'Somebody else may have its keys. Find the cause, then start an edge in a new folder.'
-  return failed('funds', 'the stake of this edge was taken', hint)
+  return failed('funds', 'the stake of this edge was slashed', hint)
 }
 
 /** A running edge may be another installation than this command. */

@@ -15,8 +15,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { openTrialListeners } from './trial-listeners.ts'
 
-const takenHint =
-  'Stop the program that uses it, which `ss -lnptu` names, or let it listen at another address.'
+const takenHint = 'Stop the program that uses it, which `ss -lnptu` shows, or bind it to another address.'
 const resolvedHint =
   ' For systemd-resolved, set DNSStubListener=no in ' +
   '/etc/systemd/resolved.conf, link /etc/resolv.conf to /run/systemd/resolve/resolv.conf, and restart it.'

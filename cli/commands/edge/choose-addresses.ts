@@ -120,8 +120,7 @@ function privateSuccessor(old: string | undefined, machine: Machine): string {
   if (local !== undefined && isPrivateAddress(old ?? '')) return local
   const lost = old === undefined ? '' : `has lost ${old}, and `
   throw new Fault('input/invalid', `this machine ${lost}has no public IPv4 address of its own`, {
-    meaning:
-      'Behind address translation, as in most clouds, only the provider or the router knows that address.',
+    meaning: 'Behind NAT, as in most clouds, only the provider or the router knows that address.',
     hint: `Add --address with the public address.${local ? ` For a network without one, add --address ${local}` : ''}`,
   })
 }
@@ -183,7 +182,7 @@ function chooseListen(
   const lacksIpv6 = ipv6 !== '' && !hasIpv6
   if (lacksIpv6 && isFound && !canListen(machine, ipv6)) {
     throw new Fault('input/invalid', `this machine does not have the IPv6 address ${ipv6}`, {
-      meaning: 'DNS would name an address where the edge cannot listen. Nothing was changed.',
+      meaning: 'DNS would list an address where the edge cannot listen. Nothing was changed.',
       hint: `Add the address to an interface, or ${'edge.ipv6' in given ? 'leave out --ipv6' : 'add --ipv6 none'}.`,
     })
   }
@@ -191,6 +190,6 @@ function chooseListen(
   const addsIpv6 = lacksIpv6 && isOpen && canListen(machine, ipv6)
   const ipv4 = isOpen && kept.every(isIpv6) ? [isOwn ? address : (machine.source ?? '0.0.0.0')] : []
   const warning =
-    lacksIpv6 && !addsIpv6 ? `DNS names ${ipv6}, but edge.listen leaves that address out.` : undefined
+    lacksIpv6 && !addsIpv6 ? `DNS lists ${ipv6}, but edge.listen omits that address.` : undefined
   return { value: [...ipv4, ...kept, ...(addsIpv6 ? [ipv6] : [])].join(), isFound, warning }
 }

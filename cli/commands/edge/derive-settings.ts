@@ -187,7 +187,7 @@ async function requireGone(old: ChainPeer, settings: Settings): Promise<void> {
   const limits = { timeoutMs: twinMs, signal: AbortSignal.timeout(twinMs) }
   if ((await askEdge(old, 'eth_chainId', [], limits).catch(withoutFault)) === undefined) return
   throw new Fault('input/invalid', `this edge still runs at ${old.address}`, {
-    meaning: 'Two machines with one key would take the place of each other. Nothing was changed.',
+    meaning: 'Two machines with one key would keep replacing each other. Nothing was changed.',
     hint: `To move the edge to this machine, stop it there, and add --address ${settings['edge.address']} here.`,
   })
 }

@@ -53,9 +53,9 @@ export async function edge(options: EdgeOptions): Promise<void> {
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']
     const withinMs = handoverMsMax + leaveMs + node.settings['http.drainMs'] + backgroundMs + closeMs
-    log.info({ why, leaveMs, withinMs }, 'the edge shuts down; another signal skips the delay')
+    log.info({ why, leaveMs, withinMs }, 'the edge is shutting down; another signal skips the delay')
     realClock.after(withinMs, () => {
-      log.error('the edge did not shut down in time: it ends now')
+      log.error('the edge did not shut down in time; exiting now')
       process.exit(1)
     })
     const immediate = new AbortController()
@@ -83,11 +83,11 @@ async function reload(
     if (settings['log.file'] !== edge.settings['log.file']) reopen(settings['log.file'])
     logRenamed(renamed, log)
     const { applied, needRestart } = edge.reload(settings)
-    log.info({ applied, needRestart }, 'SIGHUP: log, certificates and settings are loaded again')
+    log.info({ applied, needRestart }, 'SIGHUP: reopening the log, reloading certificates and settings')
   } catch (error) {
     log.error(
       { what: error instanceof Error ? error.message : error },
-      'SIGHUP: the settings are not changed',
+      'SIGHUP: the settings were not changed',
     )
   }
 }

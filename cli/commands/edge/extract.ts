@@ -39,7 +39,7 @@ export async function edgeContents(file: string, options: { json: boolean }): Pr
   if (lost.length > 0) markFailed()
   if (options.json) return printJson({ createdAt, suffix, items, without, lost })
   const { line, table } = createTerminal()
-  const verdict = lost.length > 0 ? 'is incomplete' : 'has passed its check'
+  const verdict = lost.length > 0 ? 'is incomplete' : 'has been verified'
   line(`\n  This backup of ${suffix} from ${timeOf(createdAt)} ${verdict}.`)
   for (const part of without) line(`  It does not contain ${printableText(part)}.`)
   line()
@@ -57,7 +57,7 @@ export async function edgeExtract(
 ): Promise<void> {
   if (output === standardStream || (await lstat(output).catch(() => undefined)) !== undefined) {
     const what = output === standardStream ? 'The output cannot be a stream.' : `${output} exists already.`
-    throw new Fault('input/invalid', what, { hint: 'Name a new file or folder.' })
+    throw new Fault('input/invalid', what, { hint: 'Specify a new file or folder.' })
   }
   await using stack = new AsyncDisposableStack()
   const backup = await unpackBackup(file, kind !== 'database', stack)
@@ -84,7 +84,7 @@ export async function edgeExtract(
       `  It is ${paint('red', 'incomplete')}, and lacks ${printableText(lost.slice(0, shownMax).join(', '))}${more}.`,
     )
   }
-  line(`  A member puts it back with: ${paint('cyan', printableText(command))}\n`)
+  line(`  A member can restore it with: ${paint('cyan', printableText(command))}\n`)
 }
 
 /** The output appears when it is finished, and only its owner can read it. */

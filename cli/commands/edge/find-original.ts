@@ -21,7 +21,7 @@ export async function requireOriginalGone(folder: string, last: EdgeEndpoint, ow
   if (address === undefined || address === own) return
   throw new Fault('input/invalid', `this edge still runs at ${address}`, {
     meaning: 'This is a copy of that edge, and must not act for it. Nothing was changed.',
-    hint: 'To try a backup or take data out of it, use `inxt edge extract`. To move the edge, stop it there first.',
+    hint: 'To test a backup or take data out of it, use `inxt edge extract`. To move the edge, stop it there first.',
   })
 }
 

@@ -31,8 +31,8 @@ export async function confirmReplacing({ address }: Place, yes: boolean): Promis
   if (yes) return
   const what = `another edge is registered at ${address}, and this server would replace it`
   const meaning =
-    'That edge would be removed for good, also if it is only stopped. Its keys and invitations would end, and what ' +
-    'only it stores would be lost.'
+    'That edge would be removed permanently, even if it is only stopped. Its keys and invitations would ' +
+    'be revoked, and data stored only there would be lost.'
   const hint =
     'If that edge still exists, start it and run `sudo inxt edge join` there, so that it registers its new address. ' +
     `If it is gone, add --yes here, or run \`sudo inxt network remove ${address}\` on another server.`
@@ -49,7 +49,7 @@ export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): strin
     return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
   const keys = endedKeys.length === 0 ? '' : ` (${endedKeys.join(', ')})`
   return (
-    `${ghost} is removed. The invitations that it made or used have ended, and so have its keys${keys}. ` +
-    'What only it stored is lost, and `inxt status` names such sites'
+    `${ghost} is removed. The invitations that it made or used have been revoked, and so have its ` +
+    `keys${keys}. Data stored only there is lost, and \`inxt status\` lists such sites`
   )
 }

@@ -58,7 +58,7 @@ export async function awaitOffer(settings: Settings): Promise<Offer> {
   })
   if (typeof found === 'object') return found
   throw new Fault('app/failed', found ?? 'the network does not list the offer of this machine', {
-    meaning: 'The edge serves, but takes no applications.',
+    meaning: 'The edge serves, but does not accept applications.',
     hint: '`journalctl -u inxt-edge -u inxt-hosting` has the cause. Then run `sudo inxt edge join --hosting`.',
   })
 }

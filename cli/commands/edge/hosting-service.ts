@@ -61,7 +61,7 @@ export async function installHostingPackages(): Promise<boolean> {
     'tool/missing',
     `applications need ${missing().join(', ')}: ${problem ?? 'not found in PATH'}`,
     {
-      hint: 'Install these packages, which have these names on Debian. Then run the same command again.',
+      hint: 'Install these packages (Debian names). Then run the same command again.',
     },
   )
 }

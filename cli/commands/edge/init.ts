@@ -57,7 +57,7 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   if (addresses?.builtIn !== undefined) {
     throw new Fault(
       'input/invalid',
-      `${addresses.suffix} is a private network, which takes edges by invitation`,
+      `${addresses.suffix} is a private network, which admits edges by invitation`,
       {
         hint: 'Run `inxt edge join INVITATION` instead.',
       },
@@ -82,7 +82,7 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   terminal.line(
     isReady
       ? `\n  Start the edge: inxt edge --data ${folder} --config ${file}\n`
-      : `\n  Solve what is marked above, then run: inxt doctor --data ${folder} --config ${file}\n`,
+      : `\n  Fix the problems marked above, then run: inxt doctor --data ${folder} --config ${file}\n`,
   )
 }
 

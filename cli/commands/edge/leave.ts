@@ -119,12 +119,12 @@ function print(before: EdgeState, after: EdgeState, owner: string, transaction: 
   if (isOut) line(`\n  ${inxt} are back at ${owner}.`)
   else if (after.withdrawableAt === 0) line(`\n  The edge is registered again, with its stake of ${inxt}.`)
   else {
-    line('\n  Nobody names this edge any more.')
+    line('\n  This edge was removed from DNS.')
     const day = new Date(after.withdrawableAt).toISOString()
     line(
       `  The same command returns its stake of ${inxt} from ${day} on. --undo puts the edge back before that.`,
     )
-    line('  Stop its process when the TTL of its addresses is over.')
+    line('  Stop its process when the TTL of its addresses has expired.')
     line('  Keep its data folder: that command needs it to collect the last earnings.')
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)
@@ -143,6 +143,6 @@ async function ownState(chain: OpenChain, operator: EdgeTransactions, peerKey: s
     })
   }
   throw new Fault('input/invalid', `The edge belongs to ${owner}, and the wallet is ${operator.address}.`, {
-    hint: "Name the owner's wallet with --set chain.wallet=FILE, or its address with --account.",
+    hint: "Specify the owner's wallet with --set chain.wallet=FILE, or its address with --account.",
   })
 }

@@ -43,7 +43,7 @@ export async function findDisks(own: string, target = serviceFolder): Promise<st
     )
       throw new Fault(
         'config/unreadable',
-        `${from} is not a file of root in a folder of root, or its path has a link`,
+        `${from} is not a root-owned file in a root-owned folder, or its path has a link`,
         {
           meaning: 'Root mounts only its own disks.',
           hint: `If this edge has run applications, run \`sudo chown root ${own} ${from}\`. If not, delete it.`,

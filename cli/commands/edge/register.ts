@@ -88,7 +88,7 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
   const wallet = await chain.openWallet()
   if (wallet.address !== owner) {
     throw new Fault('input/invalid', `The edge authorized ${owner}, and the wallet is ${wallet.address}.`, {
-      hint: `Run \`inxt edge authorize ${wallet.address}\` on the server, or name another --wallet.`,
+      hint: `Run \`inxt edge authorize ${wallet.address}\` on the server, or use another --wallet.`,
     })
   }
   const account = { wallet, addresses: chain.addresses }
@@ -156,7 +156,7 @@ async function nextStep(
 export function requirePresent(format: 1 | 2): void {
   if (format !== 1) return
   throw new Fault('input/invalid', 'In these contracts the wallet on the server is the owner of the edge.', {
-    hint: 'Start the edge with the wallet that shall own it.',
+    hint: 'Start the edge with the wallet that should own it.',
   })
 }
 

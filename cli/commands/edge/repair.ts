@@ -18,12 +18,10 @@ interface RepairOptions {
   json: boolean
 }
 
-const choices = `
-  Other edges repair this by themselves if they have a copy. Otherwise, run this command again with one of:
-
-    --from BACKUP   takes only this data from a backup; stop the edge first
-    --accept-loss   goes on without this data
-`
+const choices =
+  '\n  Other edges repair this automatically if they have a copy. Otherwise, run this command again with one of:\n' +
+  '\n    --from BACKUP   restores only this data from a backup; stop the edge first\n' +
+  '    --accept-loss   continues without this data\n'
 
 const lineOf = ({ file, what }: FoundDamage): string => `    ${printableText(`${file}: ${what}`)}`
 

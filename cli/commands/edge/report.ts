@@ -31,7 +31,7 @@ export async function edgeReport(file: string, options: AccountOptions & Spendin
   requirePresent(format)
   if (evidence.chainId !== chainId || evidence.policy !== contracts.SlashPolicy.address) {
     throw new Fault('input/invalid', `${file} is evidence for another network.`, {
-      hint: 'Name the network with --network.',
+      hint: 'Specify the network with --network.',
     })
   }
   await confirmContracts(chain.rpc, chain.addresses, ['EdgeRegistry', 'SlashPolicy'])

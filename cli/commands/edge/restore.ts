@@ -114,10 +114,10 @@ export async function edgeRestore(
   if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
   for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
-  if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} go on.`)
+  if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} continue.`)
   if (command !== undefined)
     line(
-      `  The schedule of backups is off. When its destination is there, run: ${paint('cyan', printableText(command))}`,
+      `  Scheduled backups are off. When their destination is available, run: ${paint('cyan', printableText(command))}`,
     )
   if (
     existsSync(join(data, 'chain', 'role.json')) &&
@@ -151,7 +151,7 @@ async function startRestored(paths: ServicePaths): Promise<boolean> {
 /** Lets a folder that was restored earlier act for its original. */
 async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise<void> {
   if (!options.originalIsGone)
-    throw new Fault('input/invalid', 'The file of the backup is missing.', {
+    throw new Fault('input/invalid', 'The backup file is missing.', {
       hint: 'For example: `sudo inxt edge restore inxt-backup.tar.gz`.',
     })
   const data = resolve(options.data)
@@ -177,11 +177,11 @@ export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual:
   return [
     `The network had other servers: ${otherEdges.join(', ')}.`,
     'While they are down, changes, stores and applications wait for them.',
-    'Only if all of them are lost for good, run these commands while this edge runs:',
+    'Only if all of them are permanently lost, run these commands while this edge runs:',
     command(`take-over --without ${otherEdges.join(',')}`),
     ...otherEdges.map(address => command(`remove ${address}`)),
     'Then deploy each application with volumes again: inxt app deploy FILE NAME --drop-silent-machines',
-    'What only those servers had is then lost. See "All servers are lost" in the manual.',
+    'Data stored only on those servers is then lost. See "All servers are lost" in the manual.',
     '',
   ]
 }
@@ -224,7 +224,7 @@ async function requireNoEdge(data: string, config: string): Promise<void> {
       : `${taken === config ? config : serviceFolder} exists already.`,
     {
       meaning: 'A restore overwrites nothing, because the files may be the keys of another edge.',
-      hint: 'Move it away, or name other places with --data and --config.',
+      hint: 'Move it away, or choose other paths with --data and --config.',
     },
   )
 }
@@ -291,7 +291,7 @@ export async function resumeSchedule(
     return { folder, period, keep }
   } catch (error) {
     if (!isFault(error)) throw error
-    printWarning(`the timer of backups cannot be installed: ${error.message}`)
+    printWarning(`the backup timer cannot be installed: ${error.message}`)
     return undefined
   }
 }

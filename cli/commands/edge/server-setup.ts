@@ -117,7 +117,9 @@ export class ServerSetup {
     if (this.#before.exists) return
     throw new Fault('config/unreadable', `the settings of this edge are not in ${this.#paths.config}`, {
       meaning: 'The edge would start again with default settings. Nothing was changed.',
-      hint: 'Name their file with --config. If it is lost, run `sudo inxt edge join INVITATION` with a new invitation.',
+      hint:
+        'Specify their file with --config. If it is lost, run `sudo inxt edge join INVITATION` with a new ' +
+        'invitation.',
     })
   }
 
@@ -125,7 +127,7 @@ export class ServerSetup {
   foreignFolder(): Fault {
     return new Fault('chain/mismatch', `${this.data} belongs to another network, ${this.joined?.suffix}`, {
       meaning: 'A server is an edge of one network.',
-      hint: `To leave that network for good, run \`sudo inxt edge uninstall --data ${this.data}\` here.`,
+      hint: `To leave that network permanently, run \`sudo inxt edge uninstall --data ${this.data}\` here.`,
     })
   }
 
@@ -157,7 +159,9 @@ export class ServerSetup {
     if (this.#isService && (await installSandbox(settings))) this.#hasInstalled = true
     if (this.#isService && settings['functions.run'] !== 'off')
       await installForService('workerd').catch(({ message }: Fault) =>
-        printWarning(`${message}. Until it is there, this edge passes requests for functions to other edges`),
+        printWarning(
+          `${message}. Until it is installed, this edge passes requests for functions to other edges`,
+        ),
       )
     const { key } = await openIdentity(join(this.data, 'identity.pem'))
     return { ...(this.joined === undefined ? withOwnEdge(derived, peerKeyOf(key), others) : derived), key }
@@ -184,7 +188,7 @@ export class ServerSetup {
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService),
       )
       if (!hosting) return report(isChanged)
-      const offered = this.terminal.step('this machine takes applications', async () => {
+      const offered = this.terminal.step('this machine accepts applications', async () => {
         const offer = await awaitOffer(settings)
         if (usesPodman(settings)) await tryRuntime(resolve(this.data, 'hosting'))
         return offer
@@ -203,7 +207,7 @@ export class ServerSetup {
     // The edge would try its engine again only after a minute.
     const hasRefused = hosting && (await refusalOf(settings).catch(withoutFault)) !== undefined
     const isOutdated = hasNewFiles || hasNewRuntime || hasRefused || !(await runsWith(settings))
-    const isStarted = await this.terminal.step('the service inxt-edge runs', () =>
+    const isStarted = await this.terminal.step('the service inxt-edge is running', () =>
       startService(paths, isOutdated),
     )
     await serveAndReport(hasNewFiles || isStarted)

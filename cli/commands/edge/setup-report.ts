@@ -65,7 +65,7 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
   throw new Fault(
     'net/unreachable',
     problem?.what ??
-      (status ? 'DNS does not name this edge at all its addresses' : 'the edge does not answer'),
+      (status ? 'DNS does not list this edge at all its addresses' : 'the edge does not answer'),
     {
       meaning: 'The edge is set up, but does not serve yet.',
       hint: `\`inxt doctor\` looks for the cause. ${isService ? logHint : ''}`.trim(),

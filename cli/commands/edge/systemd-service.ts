@@ -39,10 +39,10 @@ export function programWords(): string[] {
 export function requireSystemd({ data, config }: ServicePaths): void {
   const without = 'With --foreground, the edge runs in this terminal instead.'
   const refuse = (what: string, hint: string): never => {
-    throw new Fault('config/invalid', what, { meaning: 'The edge runs as a service of systemd.', hint })
+    throw new Fault('config/invalid', what, { meaning: 'The edge runs as a systemd service.', hint })
   }
   requireGlibc('the service of an edge', 28)
-  if (!existsSync('/run/systemd/system')) refuse('systemd does not run on this machine', without)
+  if (!existsSync('/run/systemd/system')) refuse('systemd is not running on this machine', without)
   if (process.getuid?.() !== 0)
     refuse('only root can install the service', `Run the command with sudo. ${without}`)
   const hidden = [...programWords(), data, config].find(path => hiddenPath.test(path))
@@ -63,8 +63,8 @@ export function run(program: string, ...words: string[]): void {
   if (error !== undefined) throw new Fault('tool/missing', `${program} did not run: ${error.message}`)
   if (status === 0) return
   throw new Fault('config/invalid', `\`${program} ${words.join(' ')}\` failed: ${stderr.trim()}`, {
-    meaning: 'The service of the edge does not run.',
-    hint: `${logHint} Run the same command again when the cause is gone.`,
+    meaning: 'The edge service is not running.',
+    hint: `${logHint} Run the same command again after fixing the cause.`,
   })
 }
 

@@ -19,7 +19,7 @@ export async function edgeTransfer(file: string, options: AccountOptions & Spend
   const { owner } = await createEdgeTransactions({ wallet, addresses }).edgeState(place.peerKey)
   if (owner === undefined) {
     throw new Fault('input/invalid', `${wallet.address} does not own this edge.`, {
-      hint: "Name its owner's wallet with --wallet.",
+      hint: "Specify its owner's wallet with --wallet.",
     })
   }
   const call = offerCall(addresses, place.peerKey, to)

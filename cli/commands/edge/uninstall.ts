@@ -154,10 +154,11 @@ async function requireDiscarding(cause: Fault, { discardCopies }: UninstallOptio
   const [, , hint = ''] = cause.lines()
   if (canAsk()) {
     createTerminal(process.stderr).line(`\n  ${cause.message}\n  ${hint}\n`)
-    if (await askYesOrNo('  What only this server has would be lost for good. Delete it anyway?')) return
+    if (await askYesOrNo('  Data stored only on this server would be lost permanently. Delete it anyway?'))
+      return
   }
   throw new Fault('input/declined', cause.message, {
-    meaning: 'What only this server has would be lost for good. Nothing was deleted.',
+    meaning: 'Data stored only on this server would be lost permanently. Nothing was deleted.',
     hint: hint.includes('--discard-copies') ? hint : `${hint} --discard-copies deletes it anyway.`,
   })
 }
@@ -168,12 +169,12 @@ async function leave(
 ): Promise<RecordChanges> {
   if (addresses === undefined) {
     throw new Fault('config/unreadable', `the network of ${data} is unknown, so its edge cannot leave`, {
-      hint: 'Name the settings file of the edge with --config, and check chain.addresses there.',
+      hint: 'Specify the settings file of the edge with --config, and check chain.addresses there.',
     })
   }
   if (addresses.builtIn === undefined) {
     throw new Fault('input/invalid', `${data} may have the only key to a stake or to earnings`, {
-      hint: 'Take them out first, with `sudo inxt edge leave` and `inxt earnings claim`.',
+      hint: 'Withdraw them first, with `sudo inxt edge leave` and `inxt earnings claim`.',
     })
   }
   const peerKey = peerKeyOf((await identityIn(data)).key)

@@ -28,6 +28,8 @@ export async function askOwnEdge<T>(
     })
   return send(own, { body, timeoutMs: 120_000 }).catch(error => {
     if (!isFault(error, 'net/unreachable')) throw error
-    throw new Fault(error.code, error.message, { hint: 'The edge of this server must run. Then try again.' })
+    throw new Fault(error.code, error.message, {
+      hint: 'The edge of this server must be running. Then try again.',
+    })
   })
 }

@@ -30,7 +30,7 @@ export async function networkConvert(
         members.map(member => [member.name, member.role, sitesText(member)]),
       )
       line('\n  An edge has the rights of an administrator.')
-      line('  New previews will need a link. The present ones stay open until they expire.')
+      line('  New previews will need a link. The existing ones stay open until they expire.')
       line('  Commands of release 0.3.0 can no longer read versions with access rules.')
       line('  This cannot be undone, and no edge can return to release 0.3.0 or join with it.\n')
       await requireConsent(options.yes)

@@ -39,7 +39,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const folder = join(server.data, 'chain')
   if (joined === undefined && existsSync(folder)) {
     throw new Fault('state/broken', `${server.data} has the chain of a network, but not its contracts.json`, {
-      hint: `Restore that file from a backup or from another edge. To found a new network, move ${folder} away.`,
+      hint: `Restore that file from a backup or from another edge. To create a new network, move ${folder} away.`,
     })
   }
   const derived = await server.derive({ suffix, edges: [] })
@@ -48,7 +48,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const { settings, key } = prepared
   if (joined !== undefined) {
     return server.finish(joined, prepared, false, {
-      print: ({ line }) => line('\n  `inxt network invite` makes invitations for servers and people.'),
+      print: ({ line }) => line('\n  `inxt network invite` creates invitations for servers and people.'),
     })
   }
   const { hours, uses } = usualInvitation
@@ -112,6 +112,6 @@ function requireSuffix(typed: string): string {
   const suffix = requireDomain(typed)
   if (suffix.includes('.') && settingDefinitions['edge.suffix'].pattern.test(suffix)) return suffix
   throw new Fault('input/invalid', `--domain: ${suffix} cannot be the suffix of a network`, {
-    hint: 'Name a domain of yours with at most 180 characters, such as cdn.example.org.',
+    hint: 'Use a domain of yours with at most 180 characters, such as cdn.example.org.',
   })
 }

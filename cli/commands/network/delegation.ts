@@ -10,9 +10,10 @@ export function printDelegation({ line, paint }: Terminal, suffix: string, check
     line(`\n  ${title}\n`)
     for (const record of records) line(`    ${paint('cyan', record)}`)
   }
-  if (unclear !== undefined) line(`\n  The zone above ${suffix} could not be read: ${unclear}.`)
-  else if (missing.length + outdated.length === 0) line(`\n  The zone above ${suffix} lacks no record.`)
+  if (unclear !== undefined) line(`\n  The parent zone of ${suffix} could not be read: ${unclear}.`)
+  else if (missing.length + outdated.length === 0)
+    line(`\n  The parent zone of ${suffix} has all required records.`)
   const condition = unclear === undefined ? '' : ', unless it has them'
-  print(`Add these records to the zone above ${suffix}${condition}:`, missing)
-  print(`Remove these records from the zone above ${suffix}:`, outdated)
+  print(`Add these records to the parent zone of ${suffix}${condition}:`, missing)
+  print(`Remove these records from the parent zone of ${suffix}:`, outdated)
 }

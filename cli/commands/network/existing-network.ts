@@ -18,7 +18,7 @@ export async function requireNoNetwork(suffix: string, settings: Settings): Prom
   const found = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
   if (found.kind === 'unclear')
     printWarning(
-      `the zone above ${suffix} could not be read, so it may name an existing network: ${found.why}`,
+      `the parent zone of ${suffix} could not be read, so it may delegate to an existing network: ${found.why}`,
     )
   if (found.kind !== 'delegated') return
   const hosts = found.hosts.filter(({ name }) => isServerHost(nameText(name).replace(/\.$/, ''), suffix))
@@ -39,10 +39,10 @@ function rivalFault(suffix: string, named: readonly string[], running: readonly 
       : `Run \`sudo inxt network invite edge\` on ${other}, and \`sudo inxt edge join INVITATION\` here. ` +
         `If the sequencer is gone, first run \`sudo inxt network take-over\` on ${other}.`
   const state = other === undefined ? 'None answers' : `${other} answers`
-  return new Fault('input/invalid', `the network ${suffix} exists already`, {
+  return new Fault('input/invalid', `the network ${suffix} already exists`, {
     meaning:
       `Its parent zone names edges at ${named.join(', ') || 'no address'}. ${state}. ` +
       'A second network would deny all its sites. Nothing was changed.',
-    hint: `${way} To give that network up and start with an empty one, add --found-anew.`,
+    hint: `${way} To abandon that network and start with an empty one, add --found-anew.`,
   })
 }

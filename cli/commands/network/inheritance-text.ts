@@ -47,10 +47,12 @@ function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Partie
     ...sentenceIf(
       wording,
       plan.deployKeys,
-      list => `The deploy key of ${list} ends, with all that it signed. Run \`inxt key deploy new\` again.`,
+      list =>
+        `The deploy key of ${list} is revoked, with all that it signed. Run \`inxt key deploy new\` again.`,
     ),
     ...plan.dnsKeys.map(
-      ({ domain, name }) => `The key ${name} of ${domain} ends. Make another with \`inxt key dns add\`.`,
+      ({ domain, name }) =>
+        `The key ${name} of ${domain} is revoked. Create another with \`inxt key dns add\`.`,
     ),
     ...inheritanceWarnings(plan, { leaver, names }, wording),
   ]

@@ -30,7 +30,7 @@ export async function networkInvite(
   if (made.link !== undefined) line(`  A guest with only a browser opens: ${made.link}`)
   if (made.sites !== undefined) line(`  The guest becomes ${roleText(made)}.`)
   line(`  Keep it secret. It is valid until ${timeText(made.expiresAt)}, for ${counted(made.uses, 'use')}.`)
-  line(`  \`inxt network revoke ${made.id}\` ends it earlier.\n`)
+  line(`  \`inxt network revoke ${made.id}\` revokes it earlier.\n`)
 }
 
 export async function networkRevoke(typed: string, options: AdministrationOptions): Promise<void> {

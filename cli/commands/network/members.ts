@@ -70,7 +70,7 @@ export async function networkRole(
   line(`\n  ${after.name} is ${roleText(after)} now, and was ${roleText(before)}.`)
   line(`  The keys that ${after.name} made have at most these rights. \`inxt key list\` shows them.`)
   line('  The same holds for passwords, service registrations, and the keys of domains and zone transfers.')
-  if (endedInvitations.length > 0) line(`  These invitations have ended: ${endedInvitations.join(', ')}.`)
+  if (endedInvitations.length > 0) line(`  These invitations were revoked: ${endedInvitations.join(', ')}.`)
   line()
 }
 

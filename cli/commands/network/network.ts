@@ -98,11 +98,11 @@ export async function networkDelegation(options: NetworkOptions & { json: boolea
   const servers = nameServersOf(suffix, builtIn ? edges : edges.filter(edge => !unfit.includes(edge)))
   for (const { addresses } of unfit)
     printWarning(
-      `DNS does not name ${addresses[0]}${builtIn ? '' : ', so it is left out'}. \`inxt status\` shows why.`,
+      `DNS does not list ${addresses[0]}${builtIn ? '' : ', so it is left out'}. \`inxt status\` shows why.`,
     )
   if (options.json) return printJson({ suffix, servers })
   const { line } = createTerminal()
   if (servers.length === 0) return line(`\n  No edge of ${suffix} answers DNS at port 53 yet.\n`)
-  line(`; Delegates ${suffix} to its edges. Add this to the zone above it.`)
+  line(`; Delegates ${suffix} to its edges. Add this to the parent zone.`)
   for (const record of delegationRecords(suffix, servers)) line(record)
 }

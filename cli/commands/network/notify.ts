@@ -17,14 +17,14 @@ export async function notifySet(
   options: AdministrationOptions & { webhook?: string; heartbeat?: string; format?: WebhookFormat },
 ): Promise<void> {
   if (options.webhook === undefined && (options.heartbeat === undefined || options.format !== undefined))
-    throw new Fault('input/invalid', 'name a URL with --webhook, or only one with --heartbeat')
+    throw new Fault('input/invalid', 'specify a URL with --webhook, or only one with --heartbeat')
   if (options.webhook === '-' && options.heartbeat === '-')
     throw new Fault('input/invalid', 'only one URL can come from standard input')
   const urlOf = async (typed: string | undefined): Promise<string | undefined> =>
     typed === undefined ? undefined : receiverUrl(typed === '-' ? (await readInput()).trim() : typed)
   const [webhook, heartbeat] = [await urlOf(options.webhook), await urlOf(options.heartbeat)]
   const change = { webhook, heartbeat, format: options.format }
-  await apply(options, change, webhook ? 'The webhook has taken a trial message.' : 'The heartbeat works.')
+  await apply(options, change, webhook ? 'The webhook accepted a test message.' : 'The heartbeat works.')
 }
 
 export async function notifyRemove(

@@ -25,8 +25,8 @@ export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices)
   const { name } = plan.member
   const keys = keyTexts(plan)
   const heading = keepsKeys
-    ? `These keys go on working, as yours. ${name} may have copies of them:`
-    : `These keys end with ${name}, unless you add --keep-keys:`
+    ? `These keys keep working, as yours. ${name} may have copies of them:`
+    : `These keys are revoked when ${name} is removed, unless you add --keep-keys:`
   return [
     'Sites, their live versions, domains and data stay with the team.',
     endingVersionsText(name),
@@ -35,7 +35,8 @@ export function removalLines(plan: Removal, { heir, keepsKeys }: RemovalChoices)
       : sentenceIf(wording, plan.sites, list => `${heir.name} can change ${list}.`)),
     ...sentenceIf(wording, keys, () => heading),
     ...keys.map(text => `  ${text}`),
-    `Invitations, Redis passwords, purge keys, pinning keys and service registrations that ${name} made end.`,
+    `Invitations, Redis passwords, purge keys, pinning keys and service registrations that ${name} ` +
+      'created are revoked.',
     ...sentenceIf(
       wording,
       plan.services,

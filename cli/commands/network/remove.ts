@@ -102,7 +102,7 @@ function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object 
 
 export async function leaveNetwork(edge: Administration, options: RemoveOptions): Promise<void> {
   const own = await removeOwnEdge(edge, options)
-  if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer names it.')
+  if (!options.json) createTerminal().line('\n  This edge has left. Stop it when DNS no longer lists it.')
   const invitations = (await listMembers(edge.chain)).invitations.map(({ id }) => id)
   await reportRemoval(edge, own, { names: [], invitations }, options)
 }
@@ -141,7 +141,7 @@ async function reportRemoval(
   if (records?.delegation.unclear !== undefined && gone.peerKey !== undefined) {
     const host = hostOf(suffix, { peerKey: gone.peerKey })
     terminal.line(
-      `\n  Remove any NS, A and AAAA records that name ${host} (${gone.address}) from the parent zone.`,
+      `\n  Remove any NS, A and AAAA records that point to ${host} (${gone.address}) from the parent zone.`,
     )
   }
   if (invitations.length > 0)

@@ -13,7 +13,7 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
   const { split } = await ask()
   if (split === undefined) {
     if (options.json) return printJson({ isChanged: false })
-    return createTerminal().line('\n  No edge that answers has another chain. Nothing was changed.\n')
+    return createTerminal().line('\n  No reachable edge has a different chain. Nothing was changed.\n')
   }
   // Standard error has the question, so that it also appears with --json.
   const { line } = createTerminal(process.stderr)
@@ -31,7 +31,7 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
   if (options.json) return printJson({ isChanged: file !== undefined, ...split, file })
   createTerminal().line(
     file === undefined
-      ? '  The split has ended meanwhile. Nothing was changed.\n'
+      ? '  The split has already been resolved. Nothing was changed.\n'
       : `  This edge has the chain of ${split.edge} now. Make the lost changes again.\n` +
           `  The discarded blocks are in ${file}\n`,
   )

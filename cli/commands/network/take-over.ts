@@ -29,6 +29,8 @@ export async function networkTakeOver(options: OwnEdgeOptions & { without?: stri
       : '\n  Changes wait until a second edge answers, or no other edge is left.',
   )
   for (const address of unreachable)
-    terminal.line(`  ${address} does not answer. If it is gone for good, run: inxt network remove ${address}`)
+    terminal.line(
+      `  ${address} does not answer. If it is permanently lost, run: inxt network remove ${address}`,
+    )
   terminal.line()
 }

@@ -31,7 +31,7 @@ async function ask<T>({ page }: ControlOptions, call: (resolver: EdgeEndpoint) =
   } catch (error) {
     if (!isFault(error, 'net/unreachable')) throw error
     throw new Fault('net/unreachable', `No resolver answers at ${page}.`, {
-      hint: 'Start one with `inxt resolver`, or name the address of its page with --page (doctor: --resolver).',
+      hint: 'Start one with `inxt resolver`, or pass the address of its page with --page (doctor: --resolver).',
       cause: error,
     })
   }
@@ -72,7 +72,7 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
     terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
-  terminal.line(`  ${cache.entries} cached answers in ${megabytes} MB, ${stale} used after their time`)
+  terminal.line(`  ${cache.entries} cached answers in ${megabytes} MB, ${stale} served stale`)
   for (const list of status.lists ?? []) terminal.line(`  ${listText(list)}`)
   const time = (ms: number | null): string => (ms === null ? 'no answer' : `${ms.toFixed(1)} ms`)
   if (network !== null && network.names.length > 0) {
@@ -137,7 +137,7 @@ export async function resolverRule(name: string, isBlocked: boolean, options: Cl
   if (options.json) return printJson(saved)
   const { rule, client, exceptFor } = saved
   const terminal = createTerminal()
-  terminal.line(`  the rule ${rule} is saved and in force${client === undefined ? '' : ` for ${client}`}`)
+  terminal.line(`  the rule ${rule} is saved and active${client === undefined ? '' : ` for ${client}`}`)
   if (exceptFor.length > 0)
     terminal.line(`  it does not apply to ${exceptFor.join(', ')}; change their own rules with --client`)
 }

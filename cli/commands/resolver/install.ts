@@ -39,7 +39,7 @@ export async function resolverInstall({ server, root, service }: InstallOptions)
     server ?? (service ? '127.0.0.1' : await runningServer()),
     53,
   )
-  const done = `the system asks ${listenAddressText(address)}`
+  const done = `the system uses ${listenAddressText(address)}`
   if (desktop !== undefined) {
     const isAnswering = () => requireAnswer(address, service ? serviceStartMs : 0)
     for (const line of [...(await installOnDesktop(desktop, address, service, isAnswering)), done])

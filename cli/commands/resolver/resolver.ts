@@ -112,7 +112,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
     settings.allow.length === 0 &&
     listeners.addresses.some(address => !/^(\w+:\/\/)?(127\.|\[::1\])/.test(address))
   )
-    printLine('clients: only this machine; name other networks with --allow')
+    printLine('clients: only this machine; add other networks with --allow')
   if (listeners.page !== undefined) printLine(`page: ${listeners.page}`)
   printLine(`ready: ${listeners.addresses.join(', ')}`)
   await stopped
@@ -122,7 +122,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
 function withHint(error: unknown): never {
   if (!isFault(error, 'net/port-taken')) throw error
   throw new Fault('net/port-taken', error.message, {
-    hint: 'A resolver may run already, for example that of `inxt devnet`. Choose another address with --listen.',
+    hint: 'A resolver may already be running, for example that of `inxt devnet`. Choose another address with --listen.',
     cause: error,
   })
 }

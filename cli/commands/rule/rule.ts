@@ -41,8 +41,9 @@ export async function ruleAdd(
   if (options.json) return printJson({ name: request.site, ...added, expiresAt: rule.expiresAt })
   const end = rule.expiresAt === undefined ? '' : ` until ${timeText(rule.expiresAt)}`
   createTerminal().line(
-    `Rule ${added.id} is in force on ${counted(added.edges.length, 'edge')}${end}:\n  ${added.summary}\n` +
-      `To end it: inxt rule remove ${request.site} ${added.id}`,
+    `Rule ${added.id} is active on ${counted(added.edges.length, 'edge')}${end}:\n` +
+      `  ${added.summary}\n` +
+      `To remove it: inxt rule remove ${request.site} ${added.id}`,
   )
 }
 
@@ -51,7 +52,7 @@ export async function ruleRemove(typed: string, id: string, options: Options): P
   const removed = await removeRule({ ...request, id })
   if (options.json) return printJson({ name: request.site, ...removed })
   createTerminal().line(
-    `Rule ${removed.id} has ended on ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`,
+    `Rule ${removed.id} was removed from ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`,
   )
 }
 

@@ -80,7 +80,7 @@ function valueFields(action: string, value: string | undefined): object {
   return refuse(
     action === 'password'
       ? 'password takes no further argument: the password comes from a prompt, or from standard input'
-      : `${action} takes no further argument: name the requests with options, such as --address`,
+      : `${action} takes no further argument: select requests with options, such as --address`,
   )
 }
 

@@ -35,7 +35,7 @@ export async function teamJoin(
   const { team, code } = await makeJoinCode({ ...(await chainRequestFor(options)), team: typed })
   if (options.json) return printJson({ team, code })
   const { line } = createTerminal()
-  line('\n  Send this to an administrator of the team. It is no secret.\n')
+  line('\n  Send this to an administrator of the team. It is not secret.\n')
   line(`    inxt team add ${team} ${code} YOUR_NAME\n`)
 }
 
@@ -91,7 +91,7 @@ export async function teamMembers(
   const members = await listOpenTeamMembers({ ...(await chainRequestFor(options)), team: typed })
   if (options.json) return printJson(members)
   const terminal = createTerminal()
-  if (members.length === 0) terminal.line('\n  This wallet is in no team. `inxt team create` makes one.')
+  if (members.length === 0) terminal.line('\n  This wallet is not in a team. `inxt team create` creates one.')
   for (const [team, rows] of Map.groupBy(members, member => member.team)) {
     terminal.line(`\n  team ${team}\n`)
     terminal.table(

@@ -15,7 +15,7 @@ export function sandboxRegression(before: Health | undefined, now: Health | unde
   if (now === undefined) return 'the edge does not answer'
   for (const name of ['functions', 'stores'] as const)
     if (before?.sandbox?.[name].works && !now.sandbox?.[name].works)
-      return `${name} ${now.sandbox?.[name].what ?? 'have not been tried'}`
+      return `${name} ${now.sandbox?.[name].what ?? 'have not been tested'}`
   return undefined
 }
 
@@ -25,7 +25,7 @@ function regression(before: Health | undefined, now: Health | undefined): string
   return (
     sandboxRegression(before, now) ??
     now?.problems?.find(one => before && isFailing(one) && !known?.includes(one.kind))?.what ??
-    (isNamed(before) && !isNamed(now) ? 'DNS does not name this edge' : undefined)
+    (isNamed(before) && !isNamed(now) ? 'DNS does not list this edge' : undefined)
   )
 }
 

@@ -62,7 +62,7 @@ function noRelease(file: string): Fault {
   return new Fault('input/invalid', `${file} is neither a release archive nor the npm package`, {
     hint: file.endsWith('.deb')
       ? `Run \`${typedLine(['sudo', 'apt', 'install', file])}\`, which upgrades the edge in the same way.`
-      : `Name a file such as inxt-VERSION-linux-${process.arch}.tar.gz or inxt-VERSION.tgz.`,
+      : `Specify a file such as inxt-VERSION-linux-${process.arch}.tar.gz or inxt-VERSION.tgz.`,
   })
 }
 

@@ -35,7 +35,7 @@ export async function switchRelease({ select, restart, stop, isConverted, backup
       const second = await failureOf(select('earlier').then(restart))
       throw second === undefined
         ? fault('The earlier release runs again, with all data.', logHint)
-        : fault(`Going back to the earlier release has failed too: ${second}`, repair)
+        : fault(`Rolling back to the earlier release has failed too: ${second}`, repair)
     }
     if ((await failureOf(restart())) === undefined) return
   }

@@ -52,7 +52,7 @@ test('an upgraded edge must be steadily as healthy as before', async () => {
     [sick, () => sick, undefined],
     [good, () => sick, 'full'],
     [good, second => (second % 10 === 0 ? sick : good), 'full'],
-    [good, () => ({ ...good, serving: ['b'] }), 'DNS does not name this edge'],
+    [good, () => ({ ...good, serving: ['b'] }), 'DNS does not list this edge'],
     [good, () => ({ ...good, sandbox }), 'functions do not run'],
     [good, second => ({ ...good, startedAt: second < 10 ? 2 : 3 }), 'the edge has crashed'],
     [undefined, () => undefined, 'the edge does not answer'],

@@ -150,7 +150,7 @@ async function upgradeService(
     hasStarted = true
     const failure =
       (await awaitHealth(before, readStatus)) ??
-      (hostedBefore && !hostsApplications() ? 'the service inxt-hosting does not run' : undefined)
+      (hostedBefore && !hostsApplications() ? 'the service inxt-hosting is not running' : undefined)
     if (failure === undefined) return
     throw new Fault('edge/not-upgraded', failure, { meaning: 'The edge is not healthy.', hint: logHint })
   }
@@ -190,7 +190,7 @@ async function backUp(
     ({ message }: Fault) => {
       throw new Fault('edge/not-upgraded', message, {
         meaning: 'The edge and its data are unchanged.',
-        hint: 'Name another disk with --backup-folder. If you have a recent backup, add --skip-backup.',
+        hint: 'Choose another disk with --backup-folder. If you have a recent backup, add --skip-backup.',
       })
     },
   )
@@ -201,7 +201,7 @@ function outliveTerminal(): void {
   for (const signal of ['SIGHUP', 'SIGINT'])
     process
       .removeAllListeners(signal)
-      .on(signal, () => printWarning('the upgrade goes on until it has a result'))
+      .on(signal, () => printWarning('the upgrade continues until it has a result'))
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => {})
 }

@@ -59,7 +59,7 @@ async function start(): Promise<void> {
   const ask =
     settings.salt === undefined ? 'This site opens with its complete link, which ends with a key.' : ''
   if (linked === undefined) return open(undefined, ask)
-  return open(bytesOf(linked.replaceAll('-', '+').replaceAll('_', '/')), 'The key in this link does not fit.')
+  return open(bytesOf(linked.replaceAll('-', '+').replaceAll('_', '/')), 'The key in this link is incorrect.')
 }
 
 function report(error: unknown): void {
@@ -70,7 +70,7 @@ form.addEventListener('submit', event => {
   event.preventDefault()
   message.textContent = 'Opening …'
   keyFrom(field.value)
-    .then(key => open(key, 'This passphrase does not fit.'))
+    .then(key => open(key, 'This passphrase is incorrect.'))
     .catch(report)
 })
 addEventListener('hashchange', () => start().catch(report))

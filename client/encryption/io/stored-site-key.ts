@@ -22,7 +22,7 @@ export async function storedSiteKey(host: string): Promise<SiteKey | undefined> 
   const stored = await readJson(file, fileLimits.secret)
   if (stored === undefined) return undefined
   if (v.is(keyFile, stored)) return { key: Buffer.from(stored.key, 'base64url') }
-  throw new Fault('state/broken', `${file} contains no key of a site`, {
+  throw new Fault('state/broken', `${file} contains no site key`, {
     hint: 'Restore the file, or publish with --new-key: then readers need a new link.',
   })
 }

@@ -146,9 +146,9 @@ export class IpfsClient implements Disposable {
     if (this.options.resolveEns === undefined) {
       throw new Fault(
         'content/unsupported',
-        `${name} is an ENS name, and no endpoint of Ethereum is set for ENS`,
+        `${name} is an ENS name, and no Ethereum endpoint is set for ENS`,
         {
-          hint: 'Name an endpoint for ENS, or use the CID of the name.',
+          hint: 'Specify an endpoint for ENS, or use the CID of the name.',
         },
       )
     }

@@ -244,6 +244,6 @@ function logClosedPorts({ settings, log }: EdgeContext, ports: readonly CheckedP
   const closed = ports.map(port => `${port} (port ${numbers[port]})`).join(', ')
   log.error(
     { closed, address: settings['edge.address'] },
-    'other edges cannot reach this edge, so DNS does not name it: open the ports in the firewall and the router',
+    'other edges cannot reach this edge, so DNS does not list it: open the ports in the firewall and the router',
   )
 }

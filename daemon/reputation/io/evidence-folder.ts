@@ -45,7 +45,7 @@ export function createEvidenceFolder(
     const file = join(evidenceFolder, `${peerKey.slice(2, 18)}-${signed.servedAt}.json`)
     await writeWhole(file, writeEvidence({ ...domain, owner, statement, signature, bytes }))
     meter.count('reputation.evidence')
-    log.warn({ edge: address, file }, 'an edge signed wrong data: `inxt edge report FILE` takes its stake')
+    log.warn({ edge: address, file }, 'an edge signed wrong data: `inxt edge report FILE` slashes its stake')
     return file
   }
 }

@@ -86,7 +86,7 @@ function lookUpIn(ready: OpenDatabase | undefined, open: () => Promise<OpenDatab
   let database = ready?.database
   const openInstalled = openOnce(async (): Promise<void> => {
     database = (await open())?.database
-    if (database === undefined) throw new Fault('config/unreadable', 'this edge has no database of countries')
+    if (database === undefined) throw new Fault('config/unreadable', 'this edge has no country database')
   }, realClock.now)
   const countryOf = (client: string): string | undefined => {
     if (isLocal(client)) return undefined
@@ -114,7 +114,7 @@ async function openFile(file: string): Promise<OpenDatabase> {
   try {
     return await openMemory(memory)
   } catch (cause) {
-    throw new Fault('config/invalid', `${file} is no database in the MMDB format`, { cause })
+    throw new Fault('config/invalid', `${file} is not an MMDB database`, { cause })
   }
 }
 

@@ -25,7 +25,7 @@ export function DenyList({ server }: { readonly server: string }) {
       done="The edge applies the rule within seconds."
     >
       <p>
-        This edge answers with status 451, and deletes the content. Other edges go on serving it. If none of
+        This edge answers with status 451, and deletes the content. Other edges keep serving it. If none of
         them stores it, its owner must publish it again after you lift the rule.
       </p>
       <Field

@@ -44,7 +44,7 @@ export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAn
       <Problem text={problem} />
       {!answer && !problem && (
         <p class="none">
-          Enter a site to see the edges that DNS names, and why. Without an address, the reader is this
+          Enter a site to see the edges that DNS returns, and why. Without an address, the reader is this
           machine.
         </p>
       )}

@@ -32,7 +32,7 @@ test('a new healthy edge has no problem, and each problem is named once', () => 
   for (const [found, expected] of [
     [problems({}, { ...unknown, evidence }), /2 other edges report wrong data/],
     [problems({}, { ...unknown, score: 0.3 }), /miss answers/],
-    [problems({ isExcluded: true }, { ...unknown, evidence }), /DNS does not name/],
+    [problems({ isExcluded: true }, { ...unknown, evidence }), /DNS does not list/],
     [problems({ closedPorts: ['DNS'] }), /cannot reach DNS/],
     [problems({ chain: { healthy: false, height: 7 } }), /not followed since block 7/],
     [problems({ content: { bytes: 95, bytesMax: 100, holds: [] } }), /nearly full/],

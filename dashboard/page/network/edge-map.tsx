@@ -78,7 +78,7 @@ export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps
         })}
       </svg>
       <p class="legend">
-        <span class="dot good">named in the answer</span>
+        <span class="dot good">listed in the answer</span>
         <span class="dot accent">answers</span>
         <span class="dot bad">does not answer</span>
         <span class="soft">Select an edge to see its round trips.</span>

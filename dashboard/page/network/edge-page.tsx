@@ -78,7 +78,7 @@ export function EdgePage({ address }: { readonly address: string }) {
         )}
         <div class="stack">
           {report && (
-            <Card title="Traffic each second" note="The chart begins when this page opens.">
+            <Card title="Traffic per second" note="The chart begins when this page opens.">
               <Load address={address} />
             </Card>
           )}
@@ -144,7 +144,7 @@ function Load({ address }: { readonly address: string }) {
   if (points.length < 2) return <Loading text="Measuring…" />
   return (
     <Chart
-      label="Requests and DNS queries each second"
+      label="Requests and DNS queries per second"
       times={points.map(({ at }) => at)}
       valueText={rateText}
       series={[

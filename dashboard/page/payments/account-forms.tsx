@@ -28,11 +28,11 @@ export function AccountForms({ account: { dailyMaxWei, withdrawal }, inxtWei, on
           <AmountForm
             {...shared}
             name="set-daily-max"
-            label="INXT that edges may take a day"
+            label="INXT that edges may bill per day"
             button="Change"
             isNeeded
           >
-            All edges together take at most {inxtText(dailyMaxWei)} INXT a day now.
+            All edges together bill at most {inxtText(dailyMaxWei)} INXT a day now.
           </AmountForm>
           <AmountForm {...shared} name="withdraw" label="INXT to withdraw" button="Withdraw">
             {withdrawalText(withdrawal)}

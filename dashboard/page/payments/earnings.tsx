@@ -101,7 +101,7 @@ function Claim({ edge, onRead }: ClaimProps) {
         <button type="button" disabled={action.isRunning} onClick={() => run('claim-earnings')}>
           Collect earnings
         </button>
-        <span class="soft">The edge also collects by itself, when that is worth the gas.</span>
+        <span class="soft">The edge also collects automatically, when that is worth the gas.</span>
       </p>
       <ActionSteps action={action} />
       {isEmpty && (

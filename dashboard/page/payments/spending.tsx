@@ -67,7 +67,7 @@ function Account({ account }: { readonly account: AccountOverview }) {
           [
             'Funded until',
             fundedUntil === null ? 'not funded' : dayText(fundedUntil),
-            fundedUntil !== null && 'even if edges take all they may',
+            fundedUntil !== null && 'even if edges bill the maximum',
           ],
           ['Billed for today', `${inxtText(sumOf(spending.filter(({ day }) => day === today)))} INXT`],
           [
@@ -108,7 +108,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
         <button type="button" class="main" disabled={action.isRunning} onClick={review}>
           Show sites and edges
         </button>
-        {details && button('Choose edges anew', 'allow-edges', {})}
+        {details && button('Choose edges again', 'allow-edges', {})}
         {details?.unaccepted.map(name => button(`Pay for ${name}`, 'accept-name', { name }))}
       </p>
       <ActionSteps action={action} />

@@ -44,7 +44,7 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
       <form onSubmit={save}>
         <label class="fills">
           Name
-          <input name="name" defaultValue={client?.name} placeholder="Tablet of the children" required />
+          <input name="name" defaultValue={client?.name} placeholder="Family tablet" required />
         </label>
         <label class="fills">
           IP addresses, networks or hardware addresses

@@ -37,8 +37,8 @@ export function Lists() {
         title="Your rules"
         example={'||ads.example^\n@@||shop.example^'}
       >
-        They win against the lists. <code>||name^</code> blocks a domain, <code>@@||name^</code> allows it,
-        and <code>/^ads\d+\./</code> is a regular expression.
+        They override the lists. <code>||name^</code> blocks a domain, <code>@@||name^</code> allows it, and{' '}
+        <code>/^ads\d+\./</code> is a regular expression.
       </LinesForm>
       <LinesForm
         name="localRecords"
@@ -179,7 +179,7 @@ function LinesForm({ name, lines, title, example, children }: LinesFormProps) {
         >
           Save
         </button>
-        {isSaved && typed === undefined && <span class="good">Saved and in force.</span>}
+        {isSaved && typed === undefined && <span class="good">Saved and applied.</span>}
       </form>
       <Problem text={change.problem} />
     </section>

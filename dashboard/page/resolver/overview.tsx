@@ -47,7 +47,7 @@ export function Overview() {
       </section>
       <section>
         <h2>
-          Queries of each day, and the <span class="bad">blocked</span> ones
+          Queries per day, and the <span class="bad">blocked</span> ones
         </h2>
         <Days days={history?.days ?? []} />
       </section>

@@ -55,7 +55,7 @@ export function AddRule({ name, suggestion }: AddRuleProps) {
       operation="rule.add"
       input={values => ruleInput(name, values)}
       command={values => ruleCommand(name, values)}
-      done={({ edges }) => `The rule is in force on ${countText(edges.length, 'edge')}.`}
+      done={({ edges }) => `The rule is active on ${countText(edges.length, 'edge')}.`}
     >
       <RuleFields given={{ action, rate, expires, [flag]: value }} />
     </OperationButton>
@@ -74,8 +74,8 @@ function RuleFields({ given }: { readonly given: FormValues }) {
       </div>
       <ActionFields key={action} action={action} rate={given['rate']} />
       <p class="soft">
-        A request must match each field that you fill in. Write one value in each line. With all fields empty,
-        the rule is for the whole site.
+        A request must match each field that you fill in. Write one value per line. With all fields empty, the
+        rule is for the whole site.
       </p>
       <div class="fields">
         {list('Paths', 'path', '/admin/*')}
@@ -143,7 +143,7 @@ function ActionFields({ action, rate }: { readonly action: RuleAction; readonly 
             hint="Write user:password to require a user name too."
             required
           />
-          <Check name="copies" label="Go on even if only one edge stores the password" />
+          <Check name="copies" label="Continue even if only one edge stores the password" />
         </>
       )
     case 'redirect':

@@ -78,7 +78,7 @@ export function Databases({ site }: SiteProps) {
                       done="The database is restored."
                     >
                       <p>
-                        The database returns to its state {text}. Its present state becomes a restore point.
+                        The database returns to its state {text}. Its current state becomes a restore point.
                       </p>
                     </OperationButton>
                   </td>

@@ -111,7 +111,7 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
       {way === 'servers' ? (
         <ol class="stack">
           <li>
-            <p>If the domain has records, such as those for mail, bring them over first.</p>
+            <p>If the domain has records, such as those for mail, import them first.</p>
             <Copyable text={`inxt domain import ${domain}`} />
           </li>
           <li>

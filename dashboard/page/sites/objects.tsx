@@ -76,8 +76,8 @@ export function Objects({ site }: SiteProps) {
                   type="search"
                   name="prefix"
                   defaultValue={prefix}
-                  aria-label="Beginning of the key"
-                  placeholder="Beginning of the key"
+                  aria-label="Key prefix"
+                  placeholder="Key prefix"
                 />
                 <button type="submit">Search</button>
               </form>

@@ -194,7 +194,7 @@ function EditRules({ name, rules, digest, reload }: EditProps) {
       })}
       done="The rules are live."
     >
-      <p>{newVersion} Everybody can read the file, so name secrets in it and never write their values.</p>
+      <p>{newVersion} Anyone can read the file, so name secrets in it and never write their values.</p>
       <Field label="Rules" name="text" rows={14} value={rules || '{}'} required />
     </OperationButton>
   )
@@ -239,7 +239,7 @@ function Purge({ name }: { readonly name: string }) {
         })}
         done={purged}
       >
-        <p>Write one in each line. A path without a query stands for all its queries.</p>
+        <p>Write one per line. A path without a query stands for all its queries.</p>
         <Field label="Paths or URLs" name="urls" rows={3} placeholder="/news" />
         <Field label="Prefixes" name="prefixes" rows={2} placeholder="/blog/" />
         <Field
@@ -299,7 +299,7 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
     >
       <p>
         The edges forward every request of the site to this server.
-        {isReplaced && ' Its present files, functions and rule files go offline. You can roll that back.'}
+        {isReplaced && ' Its current files, functions and rule files go offline. You can roll that back.'}
       </p>
       {!site && <Field label="Name of the site" name="name" required />}
       <Field label="Server" name="url" placeholder="https://origin.example.com" required />

@@ -158,7 +158,7 @@ function FolderInput({ files, choose }: FolderInputProps) {
 }
 
 const owners = {
-  free: 'The name is free. Publishing registers it for you.',
+  free: 'The name is available. Publishing registers it for you.',
   yours: 'You may publish under this name.',
   taken: 'This name belongs to somebody else. Choose another one.',
   unknown: '',

@@ -99,7 +99,7 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
       <Card
         class="wide"
         title={`Records of ${domain}`}
-        note={`Unless they have address records, the domain and www lead to the site ${name}.`}
+        note={`Unless they have address records, the domain and www point to the site ${name}.`}
         tools={tools}
       >
         <Problem text={exporting.problem} />
@@ -267,7 +267,7 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
             <Field label="Health check" name="check" value={record?.check} placeholder="http:80/health" />
             <Field label="Nearest edge" name="near" value={record?.near} placeholder="203.0.113.7" />
           </div>
-          <Check name="backup" label="Name it only while all others fail" isOn={record?.isBackup} />
+          <Check name="backup" label="Use it only while all others fail" isOn={record?.isBackup} />
         </details>
       )}
     </>
@@ -301,7 +301,7 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
                   command={() => ({ command: 'domain dns undo', arguments: [domain, id.slice(0, 16)] })}
                   done="The change is undone."
                 >
-                  <p>A new change takes this one back. Later changes stay.</p>
+                  <p>A new change reverts this one. Later changes stay.</p>
                 </OperationButton>
               )}
             </td>

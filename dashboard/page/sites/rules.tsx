@@ -19,7 +19,7 @@ export function Rules({ site: { name } }: SiteProps) {
   const reading = useOperation('rule.list', { site: name }, { signs: true, isKept: false })
   const { fileRules = [], history = [] } = reading.result ?? {}
   const empty = (
-    <Empty title="No rule is in force">
+    <Empty title="No active rules">
       <p>Block visitors, ask for a password, limit a rate or show a maintenance page.</p>
     </Empty>
   )
@@ -106,7 +106,7 @@ function Row({ name, listed }: { readonly name: string; readonly listed: ListedR
           operation="rule.remove"
           input={() => ({ site: name, id })}
           command={() => ({ command: 'rule remove', arguments: [name, id] })}
-          done={({ edges }) => `The rule has ended on ${countText(edges.length, 'edge')}.`}
+          done={({ edges }) => `The rule was removed from ${countText(edges.length, 'edge')}.`}
         >
           <RuleText {...listed} />
         </OperationButton>

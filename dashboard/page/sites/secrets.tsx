@@ -48,7 +48,7 @@ export function Secrets({ site: { name, actions } }: SiteProps) {
 function OneCopy() {
   const { edges } = useNetwork()
   if (edges.length < 2) return null
-  return <Check name="oneCopy" label="Go on even if only one edge stores the change" />
+  return <Check name="oneCopy" label="Continue even if only one edge stores the change" />
 }
 
 function SecretList({ name }: { readonly name: string }) {
@@ -168,8 +168,8 @@ function DeployKey({ name }: { readonly name: string }) {
       <OperationButton
         needs="manage"
         label="New deploy key"
-        title="Make a deploy key"
-        confirm="Make the key"
+        title="Create a deploy key"
+        confirm="Create the key"
         operation="deployKey.create"
         input={({ passphrase, ...boxes }) => ({ site: name, scopes: Object.keys(boxes), passphrase })}
         command={({ passphrase: _, ...boxes }) => ({
@@ -192,7 +192,7 @@ function DeployKey({ name }: { readonly name: string }) {
       >
         <p>
           The key can publish {name}, and its code can then read the secrets and the stored values.
-          {key && ' It replaces the present key.'} It may also:
+          {key && ' It replaces the current key.'} It may also:
         </p>
         <div>
           {Object.entries(scopes).map(([scope, label]) => (
@@ -248,13 +248,13 @@ function PurgeKeys({ name }: { readonly name: string }) {
         command={() => ({ command: 'key purge', arguments: [name], options: { revoke: true } })}
         done="All purge keys are revoked."
       >
-        <p>Within ten seconds, edges refuse every purge key of {name} that was made until now.</p>
+        <p>Within ten seconds, edges refuse every purge key of {name} issued so far.</p>
       </OperationButton>
       <OperationButton
         needs="manage"
         label="New purge key"
-        title="Make a purge key"
-        confirm="Make the key"
+        title="Create a purge key"
+        confirm="Create the key"
         operation="purgeKey.create"
         input={() => ({ site: name, days: 365 })}
         command={() => ({ command: 'key purge', arguments: [name] })}
@@ -266,7 +266,7 @@ function PurgeKeys({ name }: { readonly name: string }) {
           </>
         )}
       >
-        <p>Whoever has the key can purge the cache of {name} for a year, and can do nothing else.</p>
+        <p>Anyone with the key can purge the cache of {name} for a year, and can do nothing else.</p>
       </OperationButton>
     </>
   )

@@ -137,7 +137,7 @@ function ServiceList({ name }: { readonly name: string }) {
             })}
             done="The service is removed."
           >
-            <p>DNS stops naming this service. Its machine can register it again.</p>
+            <p>DNS stops listing this service. Its machine can register it again.</p>
           </OperationButton>
         )}
       </td>

@@ -61,7 +61,7 @@ function Renew({ site: { name } }: SiteProps) {
       command={({ years }) => ({ command: 'name renew', arguments: [name], options: { years } })}
       done={`${name} is renewed.`}
     >
-      <p>The years are added to the present term. You see the rent and the fee before anything is paid.</p>
+      <p>The years are added to the current term. You see the rent and the fee before anything is paid.</p>
       <Field label="Years" name="years" type="number" min={1} value={1} required />
     </OperationButton>
   )
@@ -96,7 +96,7 @@ function Transfer({ site: { name } }: SiteProps) {
       <p>The new owner gets the name with its live version and its zone. Only they can give it back.</p>
       <p>
         They get none of its secrets. Its stored values, logs, statistics and volumes start empty and the
-        present ones are deleted later, unless you hand them over. Its encrypted functions fail until the new
+        existing ones are deleted later, unless you hand them over. Its encrypted functions fail until the new
         owner publishes.
       </p>
       {isPrivate ? (

@@ -137,7 +137,7 @@ function Requests({ statistics }: { readonly statistics: SiteStatistics | undefi
           <svg
             viewBox={`0 0 ${8 * days} 32`}
             role="img"
-            aria-label={`Requests of each day: ${counts.join(', ')}`}
+            aria-label={`Requests per day: ${counts.join(', ')}`}
           >
             {statistics.days.map(({ day, requests }, i) => {
               const height = Math.max(2, (32 * requests) / most)
@@ -175,7 +175,7 @@ function FirstSteps() {
         <section class="stack step">
           <Icon name="publish" />
           <h2>A folder of pages</h2>
-          <p class="soft">Drop a finished site on the page, look at what changes, and make it live.</p>
+          <p class="soft">Drop a built site on the page, review the changes, and make it live.</p>
           <a class="button main" href="#sites/_new">
             New site
           </a>

@@ -28,14 +28,7 @@ const cacheResults = new Map([
   ['bypass', 'never cached'],
   ['edge', 'a redirect or an error of the edge'],
 ])
-const statusClasses = [
-  '',
-  'interim',
-  'success',
-  'redirect or unchanged',
-  'error of the client',
-  'error of the server',
-]
+const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
 const regions = new Intl.DisplayNames('en', { type: 'region' })
 
 export function useTraffic(name: string, days: number) {
@@ -109,7 +102,7 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
             ]}
           />
           <Chart
-            label={`Requests and errors of each ${step}`}
+            label={`Requests and errors per ${step}`}
             step={step}
             times={points.map(({ at }) => at)}
             series={[

@@ -42,18 +42,13 @@ export function Values({ site: { name } }: SiteProps) {
       <OnChange reload={list.reload}>
         <Card class="wide" title="Stored values" note="Functions use them as env.KV." tools={add}>
           <form class="toolbar" onSubmit={search}>
-            <input
-              type="search"
-              name="prefix"
-              aria-label="Beginning of the key"
-              placeholder="Beginning of the key"
-            />
+            <input type="search" name="prefix" aria-label="Key prefix" placeholder="Key prefix" />
             <button type="submit">Search</button>
           </form>
           <Read of={list} what="keys">
             {({ keys }) =>
               keys.length === 0 ? (
-                <Empty title={prefix ? 'No key begins so' : 'The store is empty'} />
+                <Empty title={prefix ? 'No key has this prefix' : 'The store is empty'} />
               ) : (
                 <Keys name={name} keys={keys} />
               )
@@ -164,13 +159,11 @@ function Redis({ name }: { readonly name: string }) {
         command={() => ({ command: 'redis', arguments: [name], options: { revoke: true } })}
         done="All passwords are revoked."
       >
-        <p>
-          Within a minute, edges refuse every password of {name} that was made until now. The values stay.
-        </p>
+        <p>Within a minute, edges refuse every password of {name} issued so far. The values stay.</p>
       </OperationButton>
       <OperationButton
         label="New password"
-        title="Make a Redis password"
+        title="Create a Redis password"
         confirm="Show the addresses"
         operation="redis.create"
         input={({ tls }) => ({ site: name, tls: tls !== undefined })}
@@ -187,7 +180,7 @@ function Redis({ name }: { readonly name: string }) {
           </>
         )}
       >
-        <p>Whoever has the password can read and change all values of {name} for 90 days.</p>
+        <p>Anyone with the password can read and change all values of {name} for 90 days.</p>
         <Check name="tls" label="Encrypt the connection with TLS" isOn />
       </OperationButton>
     </>

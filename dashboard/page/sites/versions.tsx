@@ -40,7 +40,7 @@ export function Versions(props: SiteProps) {
           title="Previews"
           note={
             isTeam
-              ? 'Whoever has one of these links sees that preview.'
+              ? 'Anyone with one of these links can see that preview.'
               : 'They have addresses of their own, and are compared with the live version.'
           }
           tools={isTeam && <RevokeLinks name={props.site.name} />}
@@ -83,10 +83,10 @@ function RevokeLinks({ name }: { readonly name: string }) {
       operation="previewLink.revoke"
       input={() => ({ site: name })}
       command={() => ({ command: 'preview-link', arguments: [name], options: { revoke: true } })}
-      done="The links have ended."
+      done="The links were revoked."
       warningsOf={({ unconfirmed }) => lateEdgeTexts({ unconfirmedEdges: unconfirmed })}
     >
-      <p>Links that were passed on stop working. The previews stay, and this page gets new links to them.</p>
+      <p>Links that were shared stop working. The previews stay, and this page gets new links to them.</p>
     </OperationButton>
   )
 }

@@ -55,7 +55,7 @@ export function Keys() {
   )
   return (
     <OnChange reload={list.reload}>
-      <Heading title="Keys" note="Programs use them. A key has at most the rights of its maker.">
+      <Heading title="Keys" note="Programs use them. A key has at most the rights of its creator.">
         <Choice label="Keys to show" choices={views} value={hasEnded} choose={setEnded} />
         {rights && rights.role !== 'viewer' && <MakeKey sites={rights.sites} />}
       </Heading>
@@ -190,8 +190,8 @@ function MakeKey({ sites }: Pick<TeamRights, 'sites'>) {
     <OperationButton
       label="New key"
       class="main"
-      title="Make a key"
-      confirm="Make the key"
+      title="Create a key"
+      confirm="Create the key"
       operation="key.create"
       input={values => ({
         name: values['name']?.trim() ?? '',

@@ -67,8 +67,8 @@ function Invite({ server }: Pick<Powers, 'server'>) {
     <OperationButton
       label="Invite"
       class="main"
-      title="Make an invitation"
-      confirm="Make the invitation"
+      title="Create an invitation"
+      confirm="Create the invitation"
       operation={isTeam ? 'member.invite' : 'sequencer.invite'}
       input={values => ({
         role: values['role'] as MemberRole,
@@ -137,14 +137,14 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         outcomeOf(
           `The role of ${name} is saved.`,
           change,
-          textIf(change.endedInvitations, list => `These invitations have ended: ${list}.`),
+          textIf(change.endedInvitations, list => `These invitations were revoked: ${list}.`),
         )
       }
     >
       <RoleFields roles={people} present={member} hasSites />
       <p class="soft">
-        It counts at once, also for the keys that {name} made.
-        {member.role === 'administrator' && ' With a lower role, their open invitations end.'}
+        It applies immediately, also for the keys that {name} made.
+        {member.role === 'administrator' && ' With a lower role, their open invitations are revoked.'}
         {domains.length > 0 && ` The separate right to ${domains.join(', ')} ends.`}
       </p>
     </OperationButton>

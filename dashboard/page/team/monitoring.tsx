@@ -96,7 +96,7 @@ function Notifications() {
                     <Field
                       label="URL"
                       name="url"
-                      hint="An edge tries it first. Only its host is shown again."
+                      hint="An edge tests it first. Only its host is shown again."
                       required
                     />
                   </OperationButton>

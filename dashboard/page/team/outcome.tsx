@@ -17,8 +17,8 @@ export const lateEdgeTexts = ({ unconfirmedEdges = [] }: Change): string[] =>
   )
 
 export const liveVersionText = (site: string): string =>
-  `This key published the live version of ${site}, which goes on reading the secrets. ` +
-  'If you distrust the key, publish a version that you trust before you replace them.'
+  `This key published the live version of ${site}, which can still read the secrets. If you distrust the ` +
+  'key, publish a version that you trust before you replace them.'
 
 /** Returns the text alone if there is nothing to warn of, so that the dialog closes. */
 export function outcomeOf(text: string, change: Change, warnings: readonly string[] = []): ComponentChildren {

@@ -30,7 +30,7 @@ interface Shown {
   readonly reload: () => void
 }
 
-const edgeText = 'DNS stops naming this server. Remove its records from the parent zone too.'
+const edgeText = 'DNS stops listing this server. Remove its records from the parent zone too.'
 
 const signatures = 'invitations, Redis passwords, purge keys, pinning keys and service registrations'
 
@@ -110,7 +110,7 @@ function Preview({
             {transfers.length > 0 && (
               <Check
                 name="stopTransfers"
-                label={`Go on even if the zone transfers of ${transfers.join(', ')} stop`}
+                label={`Continue even if the zone transfers of ${transfers.join(', ')} stop`}
               />
             )}
             <small>Invitations of others stay open. Revoke those that {name} may know.</small>
@@ -158,7 +158,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
   const heirs = others.filter(one => one.role === 'publisher' && one.sites !== 'all')
   return (
     <>
-      <p>Sites, their live versions, domains and data stay with the team. These end:</p>
+      <p>Sites, their live versions, domains and data stay with the team. These are revoked:</p>
       <Ends
         named={[...keys, ...removal.services.map(service => `The service ${service}`)]}
         general={[
@@ -191,7 +191,7 @@ function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
   const passed = domains.map(({ domain }) => domain)
   return (
     <>
-      <p>Only a new invitation brings {name} back. These end:</p>
+      <p>Only a new invitation brings {name} back. These are revoked:</p>
       <Ends
         named={[...removal.deployKeys.map(site => `The deploy key of ${site}`), ...dnsKeyTexts(removal)]}
         general={[`The previews, Redis passwords, purge keys and service registrations of ${name}`]}

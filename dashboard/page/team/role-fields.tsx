@@ -41,7 +41,7 @@ export function SiteFields({
 }: Partial<Reach> & { readonly isOnlyNamed?: boolean }) {
   const [isNamed, setNamed] = useState(sites !== 'all')
   const choices = [
-    ['all', 'All present and future sites'],
+    ['all', 'All current and future sites'],
     ['named', 'Only some sites'],
   ] as const
   return (

@@ -73,7 +73,8 @@ function Cost({ expenses, ethMax, gweiMax, payer, balance }: CostQuestion) {
       </p>
       {gweiMax !== undefined && (
         <p>
-          Not all of the gas can be estimated yet. If more is needed, it costs at most {gweiMax} gwei a gas.
+          Not all of the gas can be estimated yet. If more is needed, it costs at most {gweiMax} gwei per unit
+          of gas.
         </p>
       )}
     </>

@@ -37,7 +37,7 @@ export async function runAction<Result>(
     if (method === consentMethod) return listeners.ask?.(params[0] as Question)
     const { key } = readSession()
     if (method === signMethod && key !== undefined) return signDigest(key, `${params[0]}`)
-    const missing = { code: 4900, message: 'The wallet with which you signed in is not there any more.' }
+    const missing = { code: 4900, message: 'The wallet with which you signed in is no longer available.' }
     return findWallet?.()?.provider.request({ method, params }) ?? Promise.reject(missing)
   }
   const run = async (): Promise<Result> => {

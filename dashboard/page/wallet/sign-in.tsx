@@ -98,7 +98,7 @@ function WalletChoices({ attempt }: { readonly attempt: Attempt }) {
       <small>
         {wallets.length === 0
           ? 'This browser has no wallet. You can install one as an extension.'
-          : 'The wallet signs a text. This sends no transaction and costs nothing.'}
+          : 'The wallet signs a message. This sends no transaction and costs nothing.'}
       </small>
     </>
   )

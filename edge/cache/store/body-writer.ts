@@ -86,7 +86,7 @@ export class BodyWriter implements Arrival {
         const isIdle = receivedBytes === this.#writtenBytes
         receivedBytes += chunk.length
         if (receivedBytes < this.#body.sizeBytes / 2 && this.#isAbandoned())
-          throw new Fault('net/unreachable', 'Nobody waits for the response any more.')
+          throw new Fault('net/unreachable', 'No client is waiting for the response any more.')
         // The next chunks arrive during a write, and share the one after it.
         this.#unwritten.push(chunk)
         if (isIdle) writing = this.#flush(descriptor)

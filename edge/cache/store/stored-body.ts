@@ -149,7 +149,9 @@ export class StoredBody {
       const isArriving = this.#followProgress()
       if (at < this.#writtenBytes) return
       if (!isArriving)
-        throw this.arrival?.error ?? new Fault('net/unreachable', 'The response of the origin broke off.')
+        throw (
+          this.arrival?.error ?? new Fault('net/unreachable', 'The response of the origin was interrupted.')
+        )
       await changed
     }
   }

@@ -164,12 +164,12 @@ class Exchange implements BodyQueueEvents {
     this.#stream = stream
     const leave = (): void => {
       this.#result.reject(signal.reason)
-      this.#fail('the client has left')
+      this.#fail('the client disconnected')
     }
     signal.addEventListener('abort', leave)
     const silence = (): void => {
       this.#result.resolve({ failure: 'silent', what: 'no response in time' })
-      this.#fail('it was silent for too long')
+      this.#fail('it timed out')
     }
     // An upload or a gRPC stream may go on for long before the response begins.
     stream.setTimeout(body === undefined ? times.headMs : times.idleMs, silence)

@@ -88,7 +88,7 @@ export class Connector {
     const dial = (host: string): Socket =>
       credentials ? connectWith(credentials, { ...to, host }, protocol, name) : connectPlain({ ...to, host })
     const attempts = new AbortController()
-    const giveUp = (): void => attempts.abort(new Error('no connection in time'))
+    const giveUp = (): void => attempts.abort(new Error('the connection timed out'))
     const timer = setTimeout(giveUp, connectMs)
     signal?.addEventListener('abort', giveUp)
     try {

@@ -161,7 +161,7 @@ export class HttpWorkers implements AsyncDisposable {
     thread.link.onClose(() => {
       if (this.#stopping !== undefined) return
       meter.count('http.workers.restarted')
-      log.error({ err: thread.error }, 'a thread of the HTTP server ended: another one takes its place')
+      log.error({ err: thread.error }, 'a thread of the HTTP server exited: starting a replacement')
       const waitMs = Math.max(0, startedAt + restartMs - performance.now())
       thread.cancelRestart = keepAliveClock.after(waitMs, () => this.#start(threadIndex))
     })

@@ -38,7 +38,7 @@ test('an answer that was changed or repeated on its way is refused', async t => 
   const changes = [{ result: 'false' }, { edges: other.url }, earlier]
   for (const change of changes) {
     edge.alter = response => ({ ...response, ...change })
-    await assert.rejects(rpc.call('eth_chainId', []), /does not have the key that is known/)
+    await assert.rejects(rpc.call('eth_chainId', []), /does not have the expected key/)
   }
   assert.equal(rpc.url, edge.url)
 })

@@ -39,7 +39,7 @@ export async function askEdge(
   const answer = error === undefined ? { result } : { refusal: error }
   if (isTextSigned(edge.peerKey, 'rpc', rpcText(body, answer, edges), signature))
     return { answer, edges: parseEdgeUrls(edges) }
-  throw new Fault('edge/failed', `${edge.address} does not have the key that is known for it`)
+  throw new Fault('edge/failed', `${edge.address} does not have the expected key`)
 }
 
 /** An edge refuses a request above its limit before it reads it, so a transaction can be repeated too. */

@@ -249,10 +249,10 @@ export class Exchange {
     if (awaited[0]!.peerKey === sequencer)
       return { what: `${own} is comparing its chain with the sequencer`, hint: 'Try again in a few seconds.' }
     return {
-      what: `${own} has started again, and ${protocolPhrases.awaitsWitness} ${addressList(awaited, ' or ')}`,
+      what: `${own} has restarted, and ${protocolPhrases.awaitsWitness} ${addressList(awaited, ' or ')}`,
       hint:
-        `Start that edge. If it is gone for good, ` +
-        `run \`inxt network remove ${awaited[0]!.address}\` on ${this.#copy.addressOf(sequencer)}.`,
+        `Start that edge. If it is permanently lost, run \`inxt network remove ${awaited[0]!.address}\` ` +
+        `on ${this.#copy.addressOf(sequencer)}.`,
     }
   }
 
@@ -461,7 +461,7 @@ export class Exchange {
         const response = openEnvelope(envelope, 'sync-response', syncResponse)
         if (response.id === id) answerer = envelope.key
         if (answerer !== (peerKey ?? envelope.key))
-          throw new Fault('edge/failed', `${place.address} does not have the key that is known for it`)
+          throw new Fault('edge/failed', `${place.address} does not have the expected key`)
         if (isKnown) whereabouts.noteRequest(peerKey, realClock.now(), true)
         return { ...response, peer: { ...peer, peerKey: envelope.key } }
       } catch (error) {
@@ -521,4 +521,4 @@ export class Exchange {
 }
 
 export const diskHint = (address: string): string =>
-  `Free some space on the disk of ${address}. The edge goes on by itself.`
+  `Free some space on the disk of ${address}. The edge resumes automatically.`

@@ -193,7 +193,7 @@ describe('the built-in chain', () => {
     const other = new TestEdge(network, 2)
     const ledger = await other.openLedger()
     const [genesis, next, later] = await edge.ledger.blocksAfter(-1)
-    await assert.rejects(ledger.adopt([{ ...genesis!, hash: next!.hash }], []), /of another network/)
+    await assert.rejects(ledger.adopt([{ ...genesis!, hash: next!.hash }], []), /belongs to another network/)
     await ledger.adopt([genesis!], [])
     const foreign = { number: 2, sequencer: other.peerKey }
     for (const [block, reason] of [
@@ -201,7 +201,7 @@ describe('the built-in chain', () => {
       [{ ...next!, signature: later!.signature }, /wrong signature/],
       [{ ...next!, time: next!.time + 1 }, /hash of its execution/],
       [{ ...next!, transactions: later!.transactions }, /is not valid/],
-      [{ ...next!, term: { ...foreign, number: 1 } }, /not of the present sequencer/],
+      [{ ...next!, term: { ...foreign, number: 1 } }, /not from the current sequencer/],
       [{ ...next!, term: foreign, signature: signText(other.key, 'block', next!.hash) }, /not an edge/],
     ] as const)
       await assert.rejects(ledger.adopt([block], []), reason)

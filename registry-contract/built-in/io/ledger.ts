@@ -236,9 +236,10 @@ export class Ledger {
       const invalid = (what: string): Fault => new Fault('proof/invalid', `block ${block.number} ${what}`)
       if (block.number !== Number(parent?.header.number ?? -1) + 1)
         throw invalid('does not follow the stored ones')
-      if (block.number === 0 && block.hash !== this.#options.genesis) throw invalid('is of another network')
+      if (block.number === 0 && block.hash !== this.#options.genesis)
+        throw invalid('belongs to another network')
       if (term !== undefined && block.term.number <= term.number && compareTerms(block.term, term) !== 0)
-        throw invalid('is not of the present sequencer')
+        throw invalid('is not from the current sequencer')
       if (!isTextSigned(block.term.sequencer, 'block', block.hash, block.signature))
         throw invalid('has a wrong signature')
       const executed = await this.#evm.execute(nodes, parent, block).catch(error => {

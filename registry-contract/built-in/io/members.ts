@@ -111,7 +111,7 @@ export class Members {
       AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values),
     )
     const { serialized } = new SigningKey(invitationKey(invitation)).sign(digest)
-    const hint = 'Ask for a new one: `inxt network invite` makes it.'
+    const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, serialized)
     const marks = (ghost === undefined ? '' : ghostMark + ghost.slice(2)) + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)

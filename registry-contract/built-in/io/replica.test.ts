@@ -75,9 +75,10 @@ describe('three copies of the built-in chain', () => {
     assert.equal(Number(await a.rpc.call('eth_blockNumber', [])), number)
     await eventually(
       'the edges notice',
-      () => /waits for 192.0.2.2, 192.0.2.3/.test(`${a.replica.obstacle()?.what}`) && !!b.replica.obstacle(),
+      () =>
+        /is waiting for 192.0.2.2, 192.0.2.3/.test(`${a.replica.obstacle()?.what}`) && !!b.replica.obstacle(),
     )
-    await refused(a, /Nothing was changed: the sequencer 192.0.2.1 has started again/)
+    await refused(a, /Nothing was changed: the sequencer 192.0.2.1 restarted/)
     await refused(b, /Nothing was changed: the sequencer 192.0.2.1 does not answer/)
     assert.equal(a.copy.tip.number, number + 1)
     isolate()

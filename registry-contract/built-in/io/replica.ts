@@ -280,7 +280,7 @@ export class Replica {
     if (copy.isTakenOver)
       return {
         what: `${sequencer} has begun to take over`,
-        hint: `If this lasts, run \`inxt network take-over\` on ${own}.`,
+        hint: `If this persists, run \`inxt network take-over\` on ${own}.`,
       }
     if (!copy.isSequencer) {
       const peer = this.#peerOf(copy.term.sequencer)
@@ -334,12 +334,10 @@ export class Replica {
     const caller = awaited.find(({ peerKey }) => exchange.isOneWay(peerKey))
     if (caller !== undefined) return blockedPath(own, exchange.locate(caller))
     return {
-      what:
-        `the sequencer ${own} has started again, and waits for ${addressList(awaited)}, ` +
-        `which may have later changes`,
+      what: `the sequencer ${own} restarted, and is waiting for ${addressList(awaited)}, which may have later changes`,
       hint:
-        `Start that edge. If it is gone for good, ` +
-        `run \`inxt network take-over --without ${addressList(awaited, ',')}\` on ${own}.`,
+        'Start that edge. If it is permanently lost, run ' +
+        `\`inxt network take-over --without ${addressList(awaited, ',')}\` on ${own}.`,
     }
   }
 
@@ -474,7 +472,10 @@ export class Replica {
       if (!(await this.#until(() => isAgreed() || isOpen(), this.#times.retryMs))) return
       if (isOpen()) await pause()
       else
-        log.warn({ edge: copy.addressOf(copy.term.sequencer) }, 'all edges miss the sequencer: taking over')
+        log.warn(
+          { edge: copy.addressOf(copy.term.sequencer) },
+          'no edge can reach the sequencer: taking over',
+        )
       const isWanted = (): boolean => !this.#stopped.signal.aborted && (isAgreed() || isOpen())
       if (!isWanted()) return
       const failure = await this.takeOver([], isWanted).then(() => undefined, asFault)

@@ -61,7 +61,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   test('a sequencer waits for every edge, and each edge names the one that is awaited', async () => {
     const hash = await rollBackSequencer(() => change(a))
     a.times.patienceMs = 100
-    for (const edge of [a, c]) await waits(edge, /waits for 192.0.2.2.*take-over --without 192.0.2.2/)
+    for (const edge of [a, c]) await waits(edge, /is waiting for 192.0.2.2.*take-over --without 192.0.2.2/)
     await assert.rejects(a.replica.takeOver([]), /needs 192.0.2.2/)
     a.times.patienceMs = c.times.patienceMs
     await b.start()
@@ -121,7 +121,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await c.start()
     await eventually('it has the block that was not confirmed', () => c.copy.tip.hash === a.copy.tip.hash)
     a.times.answerMs = 0
-    await waits(a, /192.0.2.3 has started again.*heard from 192.0.2.2/)
+    await waits(a, /192.0.2.3 has restarted.*heard from 192.0.2.2/)
     assert.equal(a.copy.confirmed.number, number)
     network.isCut = () => false
     await assertAllHave(hash)

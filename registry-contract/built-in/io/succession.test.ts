@@ -95,7 +95,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     await level(a, b, c)
     for (const edge of [c, b, a]) await edge.stop()
     await c.start()
-    await hasText(c, /If all their servers are gone for good.*take-over --without 192.0.2.1,192.0.2.2`/)
+    await hasText(c, /If all their servers are permanently lost.*take-over --without 192.0.2.1,192.0.2.2`/)
     await assert.rejects(c.replica.takeOver([a.address]), /needs 192.0.2.2/)
     await c.replica.takeOver([a.address, b.address])
     assert.ok(c.copy.isSequencer)

@@ -96,7 +96,7 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
       ? `No contact with the sequencer followed the last start of ${restarted.join(', ')}. ` +
         `If that disk was restored or rolled back, only the sequencer has the last changes.`
       : 'An edge that does not answer may have confirmed changes that no other edge has.',
-    hint: `Start it. If it is gone for good, ${step}.`,
+    hint: `Start it. If it is permanently lost, ${step}.`,
   })
 }
 

@@ -96,7 +96,7 @@ function listening(child: ChildProcess, name: string, deadlineMs: number): Promi
       const text = words.join(' ').slice(0, 300)
       if (/address already in use/i.test(text)) fail('net/port-taken', `Port ${name} is taken.`)
       else if (/load-state/i.test(text)) fail('state/broken', `anvil rejects its state file: ${text}`)
-      else fail('chain/unreachable', `anvil ended at once: ${text || 'without output'}`)
+      else fail('chain/unreachable', `anvil exited immediately: ${text || 'without output'}`)
     })
   })
 }

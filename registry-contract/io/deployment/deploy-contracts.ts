@@ -199,7 +199,7 @@ async function checkToken(wallet: Wallet, address: string): Promise<void> {
   const { chainId } = wallet
   const domain = { name: String(name), version: '1', chainId, verifyingContract: address }
   if (TypedDataEncoder.hashDomain(domain) === separator) return
-  throw new Fault('input/invalid', `The token ${address} has no permits as EIP-2612 describes them.`)
+  throw new Fault('input/invalid', `The token ${address} does not support EIP-2612 permits.`)
 }
 
 /** Returns the steps of a finished deployment, which are all done. */

@@ -122,7 +122,7 @@ describe('operator', () => {
     await expectFault(
       operator.registerEdge(other, signOther),
       'wallet/refused',
-      /stake of this edge was taken/,
+      /stake of this edge was slashed/,
     )
   })
 })

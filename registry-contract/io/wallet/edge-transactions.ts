@@ -135,7 +135,7 @@ export async function operatorKeyCall(
 /** A stake that was taken would be taken again. */
 function requireStake({ stake }: EdgeState): void {
   if (stake > 0n) return
-  throw new Fault('wallet/refused', 'The stake of this edge was taken, so it is not paid again.', {
+  throw new Fault('wallet/refused', 'The stake of this edge was slashed, so it is not paid again.', {
     hint: 'Somebody else may have its keys. Find the cause, then start an edge in a new folder.',
   })
 }

@@ -52,7 +52,10 @@ test('a wallet on another network is asked to change it, and sends nothing if it
   const asked: string[] = []
   const answers = { eth_chainId: () => '0x1', wallet_switchEthereumChain: refuse(4902) }
   const wallet = walletWith({ ...answers, wallet_addEthereumChain: () => null }, asked)
-  await assert.rejects(wallet.send(call), { code: 'wallet/refused', message: /another network than INXT/ })
+  await assert.rejects(wallet.send(call), {
+    code: 'wallet/refused',
+    message: /a different network than INXT/,
+  })
   const requests = ['wallet_switchEthereumChain', 'wallet_addEthereumChain']
   assert.deepEqual(asked, ['eth_chainId', ...requests, 'eth_chainId'])
 })

@@ -73,7 +73,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
       await request('wallet_addEthereumChain', [{ ...wanted, ...description }])
     }
     if (await isSelected()) return
-    throw new Fault('wallet/refused', `The wallet is connected to another network than ${chain.name}.`, {
+    throw new Fault('wallet/refused', `The wallet is connected to a different network than ${chain.name}.`, {
       hint: `Select the network with the chain id ${chainId} in your wallet.`,
     })
   }

@@ -47,7 +47,7 @@ export async function readFees(rpc: Rpc): Promise<Fees> {
   const maxPriorityFeePerGas = parseQuantity(tip, 'priority fee')
   const maxFeePerGas = 2 * base + maxPriorityFeePerGas
   if (maxFeePerGas > feePerGasMax) {
-    const what = `${rpc.host} reports a fee of ${maxFeePerGas} wei a gas, which cannot be right.`
+    const what = `${rpc.host} reports a fee of ${maxFeePerGas} wei per unit of gas, which cannot be right.`
     throw new Fault('chain/unreachable', what)
   }
   return { base, maxFeePerGas, maxPriorityFeePerGas, blockGas: parseQuantity(block.gasLimit, 'gas limit') }

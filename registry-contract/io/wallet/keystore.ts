@@ -116,7 +116,7 @@ export async function openKeystore(keystore: Keystore, passphrase: string, file:
     }
     throw new Fault('state/broken', `${file} is a keystore that cannot be decrypted.`, { cause })
   }
-  throw new Fault('state/broken', `${file} contains the key of another address than it states.`)
+  throw new Fault('state/broken', `${file} contains the key of a different address than it states.`)
 }
 
 /** With fewer characters, scrypt does not protect the key. */
@@ -153,7 +153,7 @@ function addressOf(read: () => string): string {
   try {
     return read()
   } catch {
-    throw new Fault('input/invalid', 'That is not a private key of secp256k1.')
+    throw new Fault('input/invalid', 'That is not a secp256k1 private key.')
   }
 }
 
@@ -167,7 +167,7 @@ export async function readSecret(text: string): Promise<string> {
     return HDNodeWallet.fromPhrase(trimmed.toLowerCase().split(/\s+/).join(' ')).privateKey
   } catch {
     // Without the cause: its message would show the secret.
-    throw new Fault('input/invalid', 'That is neither a private key nor the words of one.', {
+    throw new Fault('input/invalid', 'That is neither a private key nor a recovery phrase.', {
       hint: 'Give 64 hexadecimal digits, or the 12 to 24 words of BIP-39 separated by spaces.',
     })
   }
@@ -180,7 +180,7 @@ async function writeOnce(file: string, text: string): Promise<void> {
     const { code, message } = cause as NodeJS.ErrnoException
     assert(code !== undefined, message)
     if (code !== 'EEXIST') throw unwritten(file, cause)
-    const hint = 'Name another file. Wallets are never overwritten.'
+    const hint = 'Choose another file. Wallets are never overwritten.'
     throw new Fault('state/unwritten', `${file} exists already.`, { hint, cause })
   }
 }

@@ -178,7 +178,7 @@ describe('registrar', () => {
     const { expiresAt } = await record('term')
     const last = new Date(expiresAt + 90 * dayMs).toISOString().slice(0, 10)
     await expectFault(bob.register('term'), 'name/taken', new RegExp(`who can still renew it until ${last}`))
-    await expectFault(alice.register('term'), 'name/taken', /is yours, but its term ended on/)
+    await expectFault(alice.register('term'), 'name/taken', /is yours, but its registration expired on/)
     await alice.renew('term', 1)
     await alice.transfer('term', bob.address)
     const { node, sequence } = await record('term')

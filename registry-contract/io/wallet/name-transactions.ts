@@ -136,7 +136,9 @@ export class NameTransactions {
     if (owner === this.#wallet.address) {
       const hint = `Extend its term with \`inxt name renew ${label}\`.`
       const what =
-        now < expiresAt ? `is yours already, until ${until}` : `is yours, but its term ended on ${until}`
+        now < expiresAt
+          ? `is yours already, until ${until}`
+          : `is yours, but its registration expired on ${until}`
       throw new Fault('name/taken', `${label} ${what}.`, { hint })
     }
     const what =

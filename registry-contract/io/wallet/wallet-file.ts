@@ -16,7 +16,7 @@ import type { WalletKey } from './wallet.ts'
 /** The chain id of anvil and other development chains. */
 export const devnetChainId = 31_337
 
-const hint = 'Name a wallet with --wallet, or create one with `inxt wallet new`.'
+const hint = 'Specify a wallet with --wallet, or create one with `inxt wallet new`.'
 
 const memberHint =
   'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY.'
@@ -84,7 +84,7 @@ async function tokenIn(text: string, file: string): Promise<KeyToken | undefined
   const { keyTokenPrefix, readKeyToken } = await import('../../signed/key-token.ts')
   const token = readKeyToken(word)
   if (token !== undefined) return token
-  throw new Fault('config/invalid', `${file} is not the whole token of a key`, {
+  throw new Fault('config/invalid', `${file} is not a complete key token`, {
     hint: `Copy the line that \`inxt key new\` has printed. It begins with ${keyTokenPrefix}.`,
   })
 }

@@ -120,7 +120,7 @@ class GasBudget {
       'wallet/refused',
       'Gas costs more now than the amount that was shown. Nothing was sent.',
       {
-        hint: 'Run the same command again to see the present cost.',
+        hint: 'Run the same command again to see the current cost.',
       },
     )
   }

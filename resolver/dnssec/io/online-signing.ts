@@ -132,7 +132,7 @@ export async function signWhileServing(
   }
   if (signings.size === 0) {
     throw new Fault('config/unreadable', `${folder} has no keys of any of the zones`, {
-      hint: 'Make them with `inxt domain zone keys --make --zone ZONE --keys FOLDER`.',
+      hint: 'Create them with `inxt domain zone keys --make --zone ZONE --keys FOLDER`.',
     })
   }
   return {

@@ -51,5 +51,5 @@ test('a pipe in the place of a journal does not block', { timeout: 120_000 }, as
   const log = pino({}, { write: (line: string) => void lines.push(JSON.parse(line).why) })
   execFileSync('mkfifo', [join(folder, 'example.com.journal')])
   assert.equal(await openJournalFiles(folder, () => 'one', log).read(zoneOf(1)), undefined)
-  assert.deepEqual(lines, ['it is no file'])
+  assert.deepEqual(lines, ['it is not a file'])
 })

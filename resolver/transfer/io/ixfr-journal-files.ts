@@ -39,7 +39,7 @@ export function openJournalFiles(
       try {
         const found = await stat(file)
         // A pipe would block, and a device may never end.
-        if (!found.isFile()) throw new Error('it is no file')
+        if (!found.isFile()) throw new Error('it is not a file')
         if (found.size > bytesMax) throw new Error(`${found.size} octets are too many`)
         const { digest, ...kept } = readJournal(await readFile(file))
         return digest === digestOf(zone) ? kept : undefined

@@ -78,7 +78,7 @@ export async function notify(
   stop.removeEventListener('abort', stopped)
   clearTimeout(timer)
   socket.close()
-  if (isConfirmed) log.info(fields, 'a secondary is notified')
+  if (isConfirmed) log.info(fields, 'a secondary was notified')
   else if (!stop.aborted) log.warn(fields, 'a secondary does not answer NOTIFY')
   return isConfirmed
 }

@@ -46,7 +46,7 @@ export async function openTransfers(
   if (wanted.length === 0 && keyFile === undefined) return undefined
   if (keyFile === undefined) {
     throw new Fault('input/invalid', '--transfer needs --tsig-file: transfers require a key', {
-      hint: 'tsig-keygen NAME > FILE makes one, for both servers.',
+      hint: 'tsig-keygen NAME > FILE creates one, for both servers.',
     })
   }
   const keys = parseTsigKeys(await secretText(keyFile), keyFile)

@@ -54,7 +54,7 @@ describe('zone files', () => {
     await zones.reload(file)
     assert.notEqual(zones.zones(), before)
     assert.equal(zones.versions()[0]?.serial, 2)
-    assert.deepEqual([lines.at(-1)?.msg, lines.at(-1)?.['to']], ['a zone is replaced', 2])
+    assert.deepEqual([lines.at(-1)?.msg, lines.at(-1)?.['to']], ['a zone was replaced', 2])
   })
   test('a version with errors is logged, and the old one stays', async () => {
     const { file, zones, lines } = await opened('serial 1\n')

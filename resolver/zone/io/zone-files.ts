@@ -141,7 +141,7 @@ function logReplaced({ apex, version: old }: Entry, { serial, records }: ZoneVer
   if (old !== undefined && 2 * records < old.records) {
     log.warn({ zone, before: old.records, records }, 'a zone lost more than half of its records')
   }
-  log.info({ zone, from: old?.serial, to: serial, records }, 'a zone is replaced')
+  log.info({ zone, from: old?.serial, to: serial, records }, 'a zone was replaced')
 }
 
 function logWarnings(apex: Name, version: ZoneVersion | undefined, log: Log): void {

@@ -48,7 +48,7 @@ function checkSeal(bytes: Buffer): boolean {
   const seal = bytes.toString('latin1', 0, sealBytes)
   if (seal.startsWith('{"version":1,"domain":')) return false
   const end = Number.parseInt(seal.slice(-18, -10), 16)
-  if (bytes.length < sealBytes || end > bytes.length) throw new Fault('state/broken', 'the file is cut off')
+  if (bytes.length < sealBytes || end > bytes.length) throw new Fault('state/broken', 'the file is truncated')
   if (seal !== sealOf(end, crc32(bytes.subarray(sealBytes, end))))
     throw new Fault('state/broken', 'the checksum of the file is wrong')
   return true

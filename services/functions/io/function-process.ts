@@ -240,7 +240,7 @@ async function whenListening(
   if (failure !== undefined) {
     child.kill('SIGKILL')
     const what = /heap out of memory/.test(failure)
-      ? 'its start took too much memory'
+      ? 'it used too much memory at startup'
       : failure.slice(0, 1000)
     throw new Fault('function/failed', what || endText(child))
   }
@@ -250,8 +250,8 @@ async function whenListening(
 /** bubblewrap reports a signal as 128 plus its number. */
 function endText({ exitCode, signalCode }: ChildProcess): string {
   return signalCode === 'SIGSYS' || exitCode === 128 + constants.signals.SIGSYS
-    ? 'the runtime was ended for a forbidden system call (SIGSYS): check the SystemCallFilter of the service'
-    : `the runtime ended at once, with ${signalCode ?? `exit code ${exitCode}`}`
+    ? 'the runtime was killed for a forbidden system call (SIGSYS): check the SystemCallFilter of the service'
+    : `the runtime exited immediately with ${signalCode ?? `exit code ${exitCode}`}`
 }
 
 /** Resolves with the reason when a start takes too long. */

@@ -184,10 +184,10 @@ function withoutError(
   if (lackedMemory) {
     throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
       meaning: 'A database or store could not start. Stored data is not affected.',
-      hint: `Try again later. The site's owner finds the error in the log: inxt logs ${label}`,
+      hint: `Try again later. The site's owner can find the error in the log: inxt logs ${label}`,
     })
   }
   throw new Fault('function/failed', `a function of ${label} threw an error`, {
-    hint: `Its owner finds the error in the log: inxt logs ${label}`,
+    hint: `Its owner can find the error in the log: inxt logs ${label}`,
   })
 }

@@ -124,7 +124,7 @@ async function removeEnded(host: Host, onRemoved: (space: string) => void): Prom
     if (isFormerSpace(tenures, space)) return keptMs.sold
     return sites.ownerOf(labelOfSpace(space)) === undefined ? keptMs.expired : undefined
   }
-  host.every(3_600_000, 'deleting the objects of ended names', async () => {
+  host.every(3_600_000, 'deleting the objects of expired names', async () => {
     const ended = objects.spaces().filter(keptMsOf)
     if (!host.isClockRight() || host.damage.has('tenures.json') || ended.length + since.size === 0) return
     since = new Map(ended.map(space => [space, since.get(space) ?? date()]))

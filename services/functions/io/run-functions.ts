@@ -277,7 +277,7 @@ export class FunctionRunner {
     const open = settings['functions.sandbox'] === 'required' ? openSandbox : openSandboxIfPossible
     this.#sandbox ??= open().catch((error: Fault) => {
       const warn = ({ message: what, hint }: Fault): void =>
-        log.warn({ what, hint }, 'this edge runs no functions')
+        log.warn({ what, hint }, 'this edge does not run functions')
       if (!this.#hasWarned) {
         warn(error)
         // An upgrade with npm may need another runtime than the one that the setup installed.

@@ -39,7 +39,7 @@ export const systemsHint = 'See "Supported systems" in docs/installation.md.'
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
 export async function openSandbox(): Promise<Sandbox> {
   if (!thisPlatform.hasSandbox)
-    throw unavailable('the sandbox of functions needs Linux', 'Run this edge on Linux.')
+    throw unavailable('the function sandbox needs Linux', 'Run this edge on Linux.')
   const binary = requireRuntime()
   const systemCalls = systemCallFilter(process.arch)
   if (systemCalls === undefined)
@@ -100,8 +100,8 @@ export function requireRuntime(): string {
   if (hasInstallationFailed)
     throw unavailable(
       'workerd is not installed, because its installation with npm failed',
-      "The edge's log has the reason. Its operator can remove the cause and restart the edge, " +
-        'or copy the package from another machine, as docs/installation.md describes.',
+      "The edge's log has the reason. Its operator can fix the cause and restart the edge, or copy the " +
+        'package from another machine, as docs/installation.md describes.',
     )
   throw unavailable(
     'workerd is not installed',

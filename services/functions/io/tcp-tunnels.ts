@@ -96,7 +96,7 @@ export class TcpTunnels {
   }
 
   async #opened(socket: Socket, event: 'connect' | 'secureConnect'): Promise<Socket> {
-    const giveUp = (): void => void socket.destroy(new Error('no connection in time'))
+    const giveUp = (): void => void socket.destroy(new Error('the connection timed out'))
     const timer = setTimeout(giveUp, this.#options.settings['origin.connectMs'])
     await once(
       socket.on('error', () => {}),

@@ -179,7 +179,7 @@ function answer(json: object, content?: Content): BindingResponse {
   return { status: 200, fields, body: content === undefined ? head : joined(head, content.chunks) }
 }
 
-const notMet = (json?: object): BindingResponse => failure(412, 10031, 'A condition does not hold.', json)
+const notMet = (json?: object): BindingResponse => failure(412, 10031, 'A precondition failed.', json)
 
 function failure(status: number, v4code: number, what: string, json: object = {}): BindingResponse {
   const response = answer(json)

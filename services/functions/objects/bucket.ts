@@ -143,7 +143,7 @@ export class Bucket {
     countMax: number
   }): Promise<Listing> {
     const { delimiter, countMax } = range
-    if (countMax < 1 || countMax > 1000) throw new BucketFault(10022, 'A listing has 1 to 1000 keys.')
+    if (countMax < 1 || countMax > 1000) throw new BucketFault(10022, 'A listing must have 1 to 1000 keys.')
     const base = objectKey(this.#name, '')
     const prefix = base + checkedKey(range.prefix)
     const objects: Listing['objects'][number][] = []
@@ -197,7 +197,8 @@ export class Bucket {
     await this.#change(id, async () => {
       const { entry, upload } = await this.#upload(key, id)
       const parts = [...upload.parts.filter(one => one.number !== number), added]
-      if (parts.length > partsMax) throw new BucketFault(10048, `An upload has at most ${partsMax} parts.`)
+      if (parts.length > partsMax)
+        throw new BucketFault(10048, `An upload can have at most ${partsMax} parts.`)
       return replaceEntries(this.#space.keys, [[entry, { ...upload, parts }]])
     })
     return added.etag
@@ -295,14 +296,14 @@ export class Bucket {
 
 function checkedKey(key: string): string {
   if (Buffer.byteLength(key) <= keyBytesMax) return key
-  throw new BucketFault(10020, `The name of an object has at most ${keyBytesMax} bytes.`)
+  throw new BucketFault(10020, `The name of an object can have at most ${keyBytesMax} bytes.`)
 }
 
 function checkedMetadata(key: string, { httpFields = {}, customFields = [] }: Metadata): Metadata {
   checkedKey(key)
   const texts = [customFields.flatMap(({ k, v }) => [k, v]), Object.values(httpFields)]
   if (texts.every(list => list.join('').length <= metadataBytesMax)) return { httpFields, customFields }
-  throw new BucketFault(10012, `The metadata of an object has at most ${metadataBytesMax} bytes.`)
+  throw new BucketFault(10012, `The metadata of an object can have at most ${metadataBytesMax} bytes.`)
 }
 
 function checkedParts(upload: Upload, chosen: readonly { part: number; etag: string }[]): Upload['parts'] {
@@ -318,8 +319,8 @@ function checkedParts(upload: Upload, chosen: readonly { part: number; etag: str
     })
   const others = parts.slice(0, -1)
   if (others.some(({ size }) => size < partBytesMin))
-    throw new BucketFault(10011, `Each part but the last has at least ${partBytesMin} bytes.`)
+    throw new BucketFault(10011, `Each part but the last must have at least ${partBytesMin} bytes.`)
   if (others.some(({ size }) => size !== parts[0]!.size || size < parts.at(-1)!.size))
-    throw new BucketFault(10048, 'All parts have the same size, and only the last one may be smaller.')
+    throw new BucketFault(10048, 'All parts must have the same size, and only the last one may be smaller.')
   return parts
 }

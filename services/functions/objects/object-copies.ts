@@ -246,7 +246,7 @@ export class ObjectCopies implements ObjectSpace {
     }
     const spares = edges.ranked().slice(edges.homesMax, edges.homesMax + sparesMax)
     const isAlone = edges.live().every(peer => peer === edges.self)
-    let why = isAlone ? 'the other edges do not answer' : 'the other edges have full disks or are away'
+    let why = isAlone ? 'the other edges do not answer' : 'the other edges have full disks or are offline'
     for (const group of [this.#homesNow(), ...spares.map(peer => [peer])]) {
       try {
         return await Promise.any(group.filter(peer => peer !== edges.self).map(copyTo))
@@ -257,9 +257,13 @@ export class ObjectCopies implements ObjectSpace {
         }
       }
     }
-    throw new Fault('net/unreachable', `the object was not stored, because no second edge took it: ${why}`, {
-      hint: '`inxt status` shows which edges are down or full.',
-    })
+    throw new Fault(
+      'net/unreachable',
+      `the object was not stored, because no second edge accepted it: ${why}`,
+      {
+        hint: '`inxt status` shows which edges are down or full.',
+      },
+    )
   }
 
   async #download(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
@@ -275,7 +279,7 @@ export class ObjectCopies implements ObjectSpace {
         if (!isFault(error)) throw error
       }
     }
-    throw new Fault('content/missing', 'no edge that answers has the content of the object')
+    throw new Fault('content/missing', 'no reachable edge has the content of the object')
   }
 }
 

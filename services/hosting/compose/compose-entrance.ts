@@ -44,7 +44,7 @@ export function findEntrance(
   if (!isPort(found.port)) {
     const only = all.length > 0 ? ' for visitors' : ''
     problems.push(
-      `services: none publishes a port${only}. Name the port that answers HTTP: x-inxt: { port: 8080 }`,
+      `services: none publishes a port${only}. Specify the port that answers HTTP: x-inxt: { port: 8080 }`,
     )
   }
   if (name !== undefined && !services.some(service => service.name === name))
@@ -78,7 +78,7 @@ export function findFurtherEntrances(
       problems.push(`x-inxt.entrances.${name}: the service ${service} does not exist or start`)
     else if (ports.length !== 1 || !isPort(ports[0]!))
       problems.push(
-        `x-inxt.entrances.${name}: name the port that answers HTTP, such as "${service}:${declared[0] ?? 8080}"`,
+        `x-inxt.entrances.${name}: specify the port that answers HTTP, such as "${service}:${declared[0] ?? 8080}"`,
       )
     return { name, service, port: ports[0] ?? 0 }
   })

@@ -105,7 +105,7 @@ services:
     ['- 1', /no services/],
     ['services: { a: { ports: [80] } }', /"image" or "build" is missing/],
     ['services: { a: { image: x } }', /none publishes a port/],
-    ['services: { a: { image: x, ports: ["53:53/udp"] } }', /no port of TCP/],
+    ['services: { a: { image: x, ports: ["53:53/udp"] } }', /not a TCP port/],
     ['services: { a: { image: x, ports: ["5432:5432"] } }', /none publishes a port for visitors/],
     ['services: { a: { image: x, ports: [80], env_file: a.env } }', /there is no file a.env/],
     ['services: { a: { image: x, ports: [80], dns: [192.0.2.1] } }', /dns: .*remove this key/],
@@ -114,7 +114,7 @@ services:
     ['services: { a: { image: x, ports: [80], depends_on: [b] } }', /b does not exist/],
     [
       'services: { a: { image: x, ports: [80], links: [b] }, b: { image: y, depends_on: [a] } }',
-      /a, b wait for/,
+      /a, b depend on/,
     ],
     ['services: { a: { build: { ssh: [default] }, ports: [80] } }', /build.ssh: this key is not supported/],
     [
@@ -258,8 +258,8 @@ test('a choice among several entrances is noted with its services', () => {
   assert.deepEqual([several.notes, several.services.map(one => one.isEntrance)], [[], [true, false]])
   for (const [entrances, problem] of [
     [{ api: 'none' }, /entrances.api: the service none does not exist/],
-    [{ api: 'two' }, /entrances.api: name the port .* "two:80"/],
-    [{ api: 'web:0' }, /entrances.api: name the port/],
+    [{ api: 'two' }, /entrances.api: specify the port .* "two:80"/],
+    [{ api: 'web:0' }, /entrances.api: specify the port/],
     [{ 'A.b': 'web' }, /entrances: it must be short names/],
     [['web'], /entrances: it must be short names/],
   ] as const)

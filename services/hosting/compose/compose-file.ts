@@ -128,7 +128,7 @@ function withLinks(services: readonly ComposeService[], { problems }: ComposePro
     for (const [name, waitsFor] of blocked)
       if (!waitsFor.some(({ service }) => blocked.has(service))) blocked.delete(name)
   }
-  if (blocked.size > 0) problems.push(`services: ${[...blocked.keys()].join(', ')} wait for each other`)
+  if (blocked.size > 0) problems.push(`services: ${[...blocked.keys()].join(', ')} depend on each other`)
   return linked
 }
 
@@ -144,7 +144,7 @@ function findArchitecture(services: readonly unknown[], problems: string[]): str
     isObject(service) ? (textOf(service['platform']) ?? []) : [],
   )
   const found = new Set(platforms.map(platform => /^linux\/([a-z0-9]+)(\/|$)/.exec(platform)?.[1]))
-  if (found.has(undefined)) problems.push('services: a platform must be such as linux/amd64')
+  if (found.has(undefined)) problems.push('services: a platform must look like linux/amd64')
   if (found.size > 1) problems.push('services: all must have the same platform, as they run on one machine')
   return [...found][0]
 }

@@ -48,7 +48,7 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
       ? longForm(entry, report)
       : shortForm(`${entry}`)
     const { driver = 'local', driver_opts, external } = tableOf(tableOf(project.root['volumes'])[source])
-    if (!path.startsWith('/')) report('volumes', `${path} is no absolute path`)
+    if (!path.startsWith('/')) report('volumes', `${path} is not an absolute path`)
     else if (type === 'tmpfs') addTmpfs('volumes', path, tmpfsWordsOf(tableOf(entry)))
     else if (type === 'bind' && machinePaths.test(source) && !timeZoneFiles.includes(source))
       report('volumes', `${source} belongs to the machine`)

@@ -66,7 +66,7 @@ const defaults = { processors: 0.25, memoryBytes: 256 * 1024 ** 2, stopMs: 10_00
 
 /** These keys would reach the machine itself, or other programs on it. */
 const refused = new Map([
-  ['privileged', 'no privileges are given'],
+  ['privileged', 'privileged containers are not allowed'],
   ['devices', 'devices of the machine cannot be used'],
   ['device_cgroup_rules', 'devices of the machine cannot be used'],
   ['gpus', 'devices of the machine cannot be used'],
@@ -210,7 +210,7 @@ export class ServiceReader {
     const value = this.#keys[key]
     if (value === undefined || value === null) return undefined
     const words = typeof value === 'string' ? wordsOf(value) : listOf(value)
-    if (words === undefined) this.#report(key, 'it must be a list, or a text whose quotes are closed')
+    if (words === undefined) this.#report(key, 'it must be a list, or a string with balanced quotes')
     return words
   }
 
@@ -283,7 +283,10 @@ export class ServiceReader {
     const words = isOn(disable) ? ['NONE'] : typeof test === 'string' ? ['CMD-SHELL', test] : listOf(test)
     const command = words && healthCommand(words)
     if (test !== undefined && command === undefined)
-      this.#report('healthcheck.test', 'it must be a text, or a list that begins with CMD, CMD-SHELL or NONE')
+      this.#report(
+        'healthcheck.test',
+        'it must be a string, or a list that begins with CMD, CMD-SHELL or NONE',
+      )
     const all = {
       command,
       intervalMs: this.#duration('healthcheck.interval', interval),
@@ -323,7 +326,7 @@ export class ServiceReader {
       entriesOf(this.#keys[key]).map(name => `${name}`.toUpperCase().replace(/^CAP_/, '')),
     ) as [string[], string[]]
     for (const name of added)
-      if (!grantedCapabilities.some(one => one === name)) this.#report('cap_add', `${name} is not given`)
+      if (!grantedCapabilities.some(one => one === name)) this.#report('cap_add', `${name} is not granted`)
     return grantedCapabilities.filter(
       name => added.includes(name) || !(dropped.includes(name) || dropped.includes('ALL')),
     )
@@ -337,9 +340,9 @@ export class ServiceReader {
       const [inner, outer = ''] = text.split(':').reverse()
       const [, number, transport = 'tcp'] = /^(\d+)(?:-\d+)?(?:\/(\w+))?$/.exec(inner!) ?? []
       const port = Number(number)
-      if (!(port > 0 && port <= 65_535)) this.#report(key, `${text} is no port`)
+      if (!(port > 0 && port <= 65_535)) this.#report(key, `${text} is not a port`)
       else if (transport === 'tcp') return { port, published: key === 'ports' ? outer : undefined }
-      else if (key === 'ports') this.#report(key, `${text} is no port of TCP`)
+      else if (key === 'ports') this.#report(key, `${text} is not a TCP port`)
       return []
     })
   }

@@ -77,7 +77,7 @@ export class Interpolation {
       else {
         const [start, end] = [at, closingBrace(text, at)]
         if (braced === undefined || end < 0 || (operator === undefined && end > start) || depth > depthMax) {
-          this.#report(`${found[0]} begins no valid variable: write $$ for a dollar sign`)
+          this.#report(`${found[0]} does not start a valid variable: write $$ for a dollar sign`)
           return text
         }
         const word = (): string => this.#inText(text.slice(start, end), lookUp, depth + 1)

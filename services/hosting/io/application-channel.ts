@@ -49,7 +49,7 @@ export function acceptApplicationStreams(
   const accept = (from: string, target: string): ((stream: Duplex) => void) => {
     const { name, entrance } = splitTarget(target)
     const path = local()?.socketOf(name)
-    if (path === undefined) throw new Fault('app/failed', `${name} does not run here`)
+    if (path === undefined) throw new Fault('app/failed', `${name} is not running here`)
     return stream => {
       const application = connectLocally(entranceSocket(path, entrance))
       stream.pipe(application).pipe(stream)

@@ -48,7 +48,7 @@ export class ClusterApi {
       else this.#config.loadFromFile(kubeconfig)
     } catch (error) {
       // The message of a parser would quote lines with keys.
-      const why = (error as { code?: string }).code ?? 'it is no kubeconfig'
+      const why = (error as { code?: string }).code ?? 'it is not a kubeconfig'
       throw new Fault('config/invalid', `hosting.kubeconfig: ${kubeconfig} cannot be read: ${why}`)
     }
     if (!this.#config.getCurrentCluster()?.server.startsWith('https://'))

@@ -64,7 +64,7 @@ export async function runCommand(api: ClusterApi, execution: Execution): Promise
 }
 
 function exitCodeOf(status: string): number {
-  if (status === '') throw new Fault('app/failed', 'the connection to the command has broken off')
+  if (status === '') throw new Fault('app/failed', 'the connection to the command was interrupted')
   const { status: outcome, reason, details, message } = JSON.parse(status)
   if (outcome === 'Success') return 0
   if (reason === 'NonZeroExitCode') return Number(details.causes[0].message)

@@ -125,7 +125,7 @@ export class ClusterInstance implements Instance {
   placeOf(service: string): Place {
     const pod = podOf(this.#pods, service)
     if (!containerOf(pod)?.state?.running)
-      throw new Fault('app/failed', `the service ${service} does not run`)
+      throw new Fault('app/failed', `the service ${service} is not running`)
     return { namespace: this.#options.namespace.name, pod: pod!.metadata!.name!, container: idOf(service) }
   }
 

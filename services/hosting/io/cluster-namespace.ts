@@ -52,7 +52,7 @@ export class ClusterNamespace {
       await this.#removeAll(kind)
       const haveEnded = async () => (await this.#api.list(kind, this.name, own)).length === 0
       if (!(await poll({ withinMs: endsAt - performance.now(), pauseMs: pollMs }, haveEnded)))
-        throw new Fault('app/failed', 'its earlier pods in the cluster have not ended')
+        throw new Fault('app/failed', 'its earlier pods in the cluster have not terminated')
     }
   }
 

@@ -156,7 +156,7 @@ export class CopyExchange {
 
 async function next(stream: Duplex): Promise<Uint8Array> {
   const message = await readMessage(stream, messageBytesMax).catch(cause => {
-    throw new Fault('net/unreachable', `the copy has broken off: ${cause.message}`, { cause })
+    throw new Fault('net/unreachable', `the copy was interrupted: ${cause.message}`, { cause })
   })
   if (message.isError) throw faultIn(message, 'the other machine')
   return message.payload

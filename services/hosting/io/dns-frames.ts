@@ -23,7 +23,7 @@ export function readExactly(socket: Socket, bytes: number): Promise<Buffer> {
       if (found === null && !socket.destroyed && !socket.readableEnded) return
       socket.off('readable', read).off('close', read).off('end', read)
       if (found?.length === bytes) resolve(found)
-      else reject(new RangeError('the connection has ended'))
+      else reject(new RangeError('the connection was closed'))
     }
     socket.on('readable', read).on('close', read).on('end', read)
     read()

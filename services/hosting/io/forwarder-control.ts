@@ -70,7 +70,7 @@ export class Forwarder implements Disposable {
 
   /** Fault app/failed. */
   async follow(plan: Forwarding): Promise<void> {
-    if (!this.isOpen) throw failure('its forwarder has ended')
+    if (!this.isOpen) throw failure('its forwarder has exited')
     this.#ways = plan.ways
     this.#control.write(`${JSON.stringify(plan)}\n`)
     const answer = await new Promise<string>(resolve => this.#answers.push(resolve))
@@ -87,7 +87,7 @@ export class Forwarder implements Disposable {
   [Symbol.dispose](): void {
     this.#control.destroy()
     for (const socket of this.#open) socket.destroy()
-    for (const answer of this.#answers.splice(0)) answer('its forwarder has ended')
+    for (const answer of this.#answers.splice(0)) answer('its forwarder has exited')
   }
 
   #fetchOutgoing(): void {

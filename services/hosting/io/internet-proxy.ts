@@ -86,7 +86,7 @@ function forward(internet: Internet, request: IncomingMessage, response: ServerR
   }
   const parsed = URL.parse(request.url ?? '')
   const url = parsed?.protocol === 'http:' ? parsed : null
-  const why = url === null ? 'a proxy needs a whole URL' : refusal(internet, url)
+  const why = url === null ? 'a proxy needs an absolute URL' : refusal(internet, url)
   if (url === null || why !== undefined) {
     refuse(url === null ? 400 : 403, why!)
     return

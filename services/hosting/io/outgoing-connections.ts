@@ -106,7 +106,7 @@ async function passQueries(
     const answer =
       answerServiceName(asked, hosts) ?? (outgoing && (await lookUp(outgoing.nameServers(), ask, query)))
     if (answer === undefined)
-      report(`a name was not looked up: ${outgoing ? 'no resolver of the machine answers' : closedText}`)
+      report(`a DNS lookup failed: ${outgoing ? 'no resolver of the machine answers' : closedText}`)
     if (!socket.write(framed(answer ?? failureFor(query)))) await once(socket, 'drain')
   }
 }

@@ -159,7 +159,7 @@ describe('an application in a pod', { skip }, () => {
 
   test('returns from a failed update in the same way', async () => {
     assert.ok(await deploy([db, service('web', 'exit 3', { isEntrance: true })]))
-    assert.match(running!.instance.supervisor!.startFailure(), /web ended with exit code 3/)
+    assert.match(running!.instance.supervisor!.startFailure(), /web exited with code 3/)
     assert.ok(await deploy([db, web('1')], true))
     assert.equal(await visit(), firstAnswer)
   })

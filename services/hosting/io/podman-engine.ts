@@ -79,7 +79,7 @@ export class PodmanEngine implements Engine {
         await instance.adopt()
         adopted.set(version.deployment.name, { ...version.deployment, instance, pod })
       } catch (err) {
-        this.#host.log.warn({ err, application: version.deployment.name }, 'an application starts anew')
+        this.#host.log.warn({ err, application: version.deployment.name }, 'an application is restarting')
         this.#instances.delete(pod)
         leftovers.push(pod)
       }

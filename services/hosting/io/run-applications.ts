@@ -176,7 +176,7 @@ export class Runner {
 
   #running(name: string): Running {
     const running = this.#reconciler.running(name)
-    if (running === undefined) throw new Fault('app/failed', `${name} does not run here`)
+    if (running === undefined) throw new Fault('app/failed', `${name} is not running here`)
     return running
   }
 

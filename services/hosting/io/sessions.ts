@@ -42,7 +42,7 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
   const tickets = new LRUCache<string, Ticket>({ max: ticketsMax, ttl: ticketMs })
   const redeem = (peer: string | undefined, ticket: string): ((stream: Duplex) => void) => {
     const found = peer === undefined ? undefined : tickets.get(`${peer} ${ticket}`)
-    if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was used before')
+    if (found === undefined) throw new Fault('access/denied', 'the ticket is unknown, or was already used')
     tickets.delete(`${peer} ${ticket}`)
     requireValid(found)
     return stream => {
@@ -90,7 +90,7 @@ async function runSession(stream: Duplex, run: ReturnType<PrepareSession>): Prom
   void receive()
     .catch(() => {})
     .finally(() => {
-      if (!input.writableEnded) input.destroy(new Fault('net/unreachable', 'the session has broken off'))
+      if (!input.writableEnded) input.destroy(new Fault('net/unreachable', 'the session was interrupted'))
       gone.abort()
     })
   const send: Session['send'] = async (kind, source) => {

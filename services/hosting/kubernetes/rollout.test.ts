@@ -45,21 +45,21 @@ test('services start when what they wait for is healthy or has finished', () => 
   assert.deepEqual([rollout.isReady, rollout.failure], [true, ''])
   // The kubelet has stopped it after failed checks.
   assert.deepEqual(rollout.advance([pod('db', { state: ended(0) }), web], 8000).finished, [])
-  assert.deepEqual([rollout.problem(), rollout.failure], ['the service db ended with exit code 0', ''])
+  assert.deepEqual([rollout.problem(), rollout.failure], ['the service db exited with code 0', ''])
 })
 
 const failures: [Partial<FullService>, object, RegExp][] = [
-  [{}, { ...running, lastState: ended(3) }, /db ended with exit code 3$/],
+  [{}, { ...running, lastState: ended(3) }, /db exited with code 3$/],
   [{}, { state: ended(137, 'OOMKilled') }, /more memory than its mem_limit/],
   [{ restart: 'always' }, { state: ended(1), restartCount: 2 }, /^$/],
-  [{ restart: 'always' }, { state: ended(1), restartCount: 3 }, /exit code 1$/],
+  [{ restart: 'always' }, { state: ended(1), restartCount: 3 }, /exited with code 1$/],
   [
     {},
     { state: { waiting: { reason: 'ImagePullBackOff', message: 'private' } } },
     /cluster: ImagePullBackOff$/,
   ],
   [{ health }, { ...running, started: false }, /fails its health check/],
-  [{}, { state: ended(0) }, /all services have ended/],
+  [{}, { state: ended(0) }, /all services have exited/],
 ]
 for (const [fields, status, expected] of failures)
   test(`a start ends with ${expected} for ${JSON.stringify(status)}`, () => {

@@ -66,7 +66,7 @@ export class Rollout {
     )
     for (const program of start) program.phase = 'applied'
     const isUp = ({ isHealthy, running }: Program): boolean => isHealthy && now >= running!.at + settleMs
-    if (programs.every(({ phase }) => phase === 'done')) this.failure ||= 'all services have ended'
+    if (programs.every(({ phase }) => phase === 'done')) this.failure ||= 'all services have exited'
     else if (this.failure === '') this.isReady ||= programs.every(one => one.phase === 'done' || isUp(one))
     const finished = applied.filter(({ phase }) => phase === 'done')
     return { start: start.map(one => one.service.name), finished: finished.map(one => one.service.name) }
@@ -98,7 +98,7 @@ export class Rollout {
     if (exit?.exitCode === 0 && restart !== 'always' && mayFinish) program.phase = 'done'
     else if (exit !== undefined && (!state.running || (restart === 'no' && !this.isReady))) {
       const cause = exit.reason === 'OOMKilled' ? ', because it needs more memory than its mem_limit' : ''
-      report(`ended with exit code ${exit.exitCode}${cause}`, restart === 'no' || restartCount >= restartsMax)
+      report(`exited with code ${exit.exitCode}${cause}`, restart === 'no' || restartCount >= restartsMax)
     } else if (program.running === undefined) {
       const reason = waitingReasonOf(pod)
       if (reason !== undefined || this.isReady)

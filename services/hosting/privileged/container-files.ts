@@ -44,7 +44,7 @@ export async function addCopies(
     // Podman would follow a link, and mount a file of the machine.
     const found = await lstat(join(draft, `${entry}`)).catch(() => undefined)
     if (!found?.isFile() && !found?.isDirectory())
-      throw new Fault('bytes/malformed', `the copy ${entry} of the application is no file or folder`)
+      throw new Fault('bytes/malformed', `the copy ${entry} of the application is not a file or folder`)
     const words = [...asRootOf(users.pid), 'sh', '-c', modeScripts[writable], `./${entry}`]
     await promisify(execFile)('nsenter', words, { cwd: draft }).catch(cause => {
       throw new Fault('app/failed', `the copy ${entry} of the application cannot be made readable`, { cause })

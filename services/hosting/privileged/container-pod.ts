@@ -189,7 +189,7 @@ export class Pod {
   }
 
   async check(): Promise<string> {
-    if ((await this.holder()) === undefined) return 'its pod has ended'
+    if ((await this.holder()) === undefined) return 'its pod has exited'
     const { hasDisk, writtenBytesMax } = await this.#live()
     if (hasDisk || writtenBytesMax === undefined) return ''
     const layers = [...(await this.#records()).values()].flatMap(({ layer }) => layer ?? [])
@@ -391,13 +391,13 @@ export class Pod {
 
   async #processOf(container: string): Promise<KnownProcess> {
     const found = identify(Number((await this.#podman.inspect(container, 'State.Pid'))[0]))
-    if (found === undefined) throw new Fault('app/failed', 'a container has ended before its start')
+    if (found === undefined) throw new Fault('app/failed', 'a container exited before it started')
     return found
   }
 
   async #live(): Promise<PodRecord> {
     const record = await this.#read<PodRecord>('pod.json')
-    if (!isRunning(record?.holder)) throw new Fault('app/failed', 'its pod has ended')
+    if (!isRunning(record?.holder)) throw new Fault('app/failed', 'its pod has exited')
     return record!
   }
 

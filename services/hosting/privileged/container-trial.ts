@@ -79,7 +79,7 @@ async function awaitAnswer(call: Runtime['call']): Promise<void> {
     const { exit } = await call(operations.state, { pod, service })
     if (exit === undefined) return undefined
     const log = await call(operations.readLog, { pod, service })
-    throw new Fault('app/failed', `its program ended with exit code ${exit.code}: ${lastWords(log.text)}`)
+    throw new Fault('app/failed', `its program exited with code ${exit.code}: ${lastWords(log.text)}`)
   })
   if (!hasAnswered) throw new Fault('app/failed', 'its port does not answer')
 }

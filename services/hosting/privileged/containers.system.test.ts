@@ -236,7 +236,7 @@ describe('a pod', { skip }, () => {
         { pod, copies: [{ entry, id: hashOf(entry), writable: 'nothing' }] },
         { input: createReadStream(`${files}.tar`) },
       )
-    await assert.rejects(add(1), /the copy 1 of the application is no file or folder/)
+    await assert.rejects(add(1), /the copy 1 of the application is not a file or folder/)
     await add(0)
     const copies = [{ id: hashOf(0), path: '/file', isReadOnly: true }]
     await create('reader', 3, 'cat /file; echo', { copies, user: '1000' })
@@ -282,7 +282,7 @@ describe('a pod', { skip }, () => {
 
   test('is removed by the next runtime once its processes have ended, as after a reboot', async () => {
     await podman('pod', 'kill', pod)
-    await until(async () => (await call(operations.check, { pod })) === 'its pod has ended')
+    await until(async () => (await call(operations.check, { pod })) === 'its pod has exited')
     await restartRuntime()
     assert.deepEqual(await call(operations.list, {}), [])
     assert.doesNotMatch(await podman('ps', '--all', '--quiet'), /\w/)

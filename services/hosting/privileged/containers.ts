@@ -38,7 +38,7 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
     if ((await podOf(name).holder()) === undefined)
       await podOf(name)
         .remove()
-        .catch(err => context.log.warn({ err, pod: name }, 'a pod that has ended could not be removed'))
+        .catch(err => context.log.warn({ err, pod: name }, 'an exited pod could not be removed'))
 
   const handlers = handle(containerOperations, {
     // Imports measure the free space of the disk, so they take turns. No pod has this name.

@@ -25,6 +25,6 @@ try {
 } catch (error) {
   if (!isFault(error)) throw error
   // The caller reports the last words.
-  console.error(`the containers cannot be ended: ${error.message}`)
+  console.error(`the containers cannot be stopped: ${error.message}`)
   process.exit(1)
 }

@@ -61,7 +61,7 @@ async function answer(socket: Socket, find: FindHandler, signal: AbortSignal, lo
     const handler = await find(name)
     if (handler === undefined)
       throw new Fault('app/failed', `the hosting runtime has no operation ${name}`, {
-        hint: 'It runs another version than the edge. Run `sudo systemctl restart inxt-hosting`.',
+        hint: 'It runs a different version than the edge. Run `sudo systemctl restart inxt-hosting`.',
       })
     const { operation, run } = handler
     const checked = parse(operation.request, request, 'bytes/malformed', `the request of ${name}`)

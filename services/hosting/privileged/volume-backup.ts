@@ -58,7 +58,7 @@ async function requireOwnDisk(path: string): Promise<void> {
   const stats = await lstat(path).catch(unlessMissing)
   if (stats === undefined) throw new Fault('app/failed', `${diskFile} is missing`)
   if (stats.isFile() && [0, process.getuid?.()].includes(stats.uid)) return
-  throw new Fault('config/unreadable', `${path} is not a file of root, and is not mounted`, {
+  throw new Fault('config/unreadable', `${path} is not a root-owned file, and is not mounted`, {
     hint: `If this edge has run applications, run \`sudo chown root ${path}\`. Otherwise delete its folder.`,
   })
 }

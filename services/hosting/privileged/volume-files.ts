@@ -106,7 +106,7 @@ export async function receiveSubvolume(folder: string, parts: AsyncIterable<Uint
   if (sent.status === 'rejected' && isFault(sent.reason)) throw sent.reason
   if (received.status === 'rejected') throw received.reason
   if (sent.status === 'rejected')
-    throw new Fault('app/failed', 'the copy has broken off', { cause: sent.reason })
+    throw new Fault('app/failed', 'the copy was interrupted', { cause: sent.reason })
 }
 
 export function btrfs(...words: readonly string[]): Promise<string> {

@@ -17,9 +17,13 @@ const partBytesMax = 256 * 1024
 const jsonBytesMax = 16 * 1024 * 1024
 
 export function brokenOff(cause?: unknown): Fault {
-  return new Fault('net/unreachable', 'the connection between the edge and the hosting runtime broke off', {
-    cause,
-  })
+  return new Fault(
+    'net/unreachable',
+    'the connection between the edge and the hosting runtime was interrupted',
+    {
+      cause,
+    },
+  )
 }
 
 /** Fault net/unreachable. */

@@ -42,7 +42,7 @@ function inputOf(bytes: Buffer) {
   try {
     return JSON.parse(bytes.toString())
   } catch {
-    throw new SqlError('the request is no JSON')
+    throw new SqlError('the request is not valid JSON')
   }
 }
 

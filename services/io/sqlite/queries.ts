@@ -33,7 +33,7 @@ export class Queries {
   /** Call it in a transaction. */
   run(input: unknown, asObjects: boolean): string {
     const all = [input].flat()
-    if (!all.every(isQuery)) throw new SqlError('the request is no list of queries')
+    if (!all.every(isQuery)) throw new SqlError('the request is not a list of queries')
     const queries = all.filter(({ sql }) => fromFirstStatement(sql) !== '')
     if (queries.length === 0) throw new SqlError('No SQL statements detected.')
     this.#roomBytes = messageBytesMax

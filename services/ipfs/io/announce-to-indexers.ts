@@ -54,7 +54,7 @@ export async function announceToIndexers(
     )
     if (what === undefined) Object.assign(indexer, { head, at: clock.now() })
     else if (!indexer.hasFailed)
-      log.warn({ indexer: indexer.url, what }, 'an announcement failed; it is repeated')
+      log.warn({ indexer: indexer.url, what }, 'an announcement failed; it will be retried')
     indexer.hasFailed = what !== undefined
   }
 

@@ -47,7 +47,7 @@ export class GroupFlush {
       this.#hasFailed = false
     } catch (cause) {
       this.#hasFailed = true
-      throw new Fault('net/unreachable', `the disk refuses to write: ${(cause as Error).message}`, { cause })
+      throw new Fault('net/unreachable', `writing to disk failed: ${(cause as Error).message}`, { cause })
     }
   }
 }

@@ -42,7 +42,8 @@ export function openEngines(
     )
   })
   const openSql = async (options: EngineOptions): Promise<Engine> => {
-    if (settings['functions.run'] === 'off') throw new Fault('net/limited', 'this edge runs no functions')
+    if (settings['functions.run'] === 'off')
+      throw new Fault('net/limited', 'this edge does not run functions')
     const release = takeSqlSlot(options.space)
     const opening = databases.open(options)
     opening.then(engine => engine.closed).then(release, release)
@@ -119,7 +120,7 @@ async function findWorking(
   try {
     const program = await findEngine(wanted)
     if (program === undefined)
-      throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is no program`)
+      throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
     const account = fixedAccount(settings['functions.storeBytesMax'])
     const trial = await startRedis(host, program, account, {
       space: 'trial',

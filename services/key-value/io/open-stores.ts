@@ -164,7 +164,7 @@ function recoveryRoute(host: Host, stores: SiteStores): Routes {
       if (!isJustSigned('recovery of a store', at, date()))
         throw new Fault(
           'access/denied',
-          'the request was not signed just now: is one of the two clocks wrong?',
+          'the request was not signed recently: is one of the two clocks wrong?',
         )
       // The text names one address of this edge. With any other, the signature yields an account that nobody has.
       const accounts = addresses.announced.map(address =>

@@ -127,7 +127,7 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   })
   const until = async (attempt: () => Promise<unknown>): Promise<void> => {
     while (await attempt().then(() => false, isPassing)) {
-      if (hasEnded) throw new Error('it has ended')
+      if (hasEnded) throw new Error('it has exited')
       await delay(pollMs)
     }
   }
@@ -137,7 +137,7 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
     await delay(pollMs)
     await rename(join(data, 'socket'), socket)
   })
-  if (!(await lstat(socket)).isSocket()) throw new Error('it has opened no socket')
+  if (!(await lstat(socket)).isSocket()) throw new Error('it has not opened a socket')
   let control!: EngineClient
   await until(async () => (control = await connectEngine(socket)))
   await control.send(['AUTH', '_edge', process.password])

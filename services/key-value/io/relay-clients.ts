@@ -86,7 +86,7 @@ export class ClientRelay {
     const [site = '', owner = '', epoch] = subject.split(' ')
     const space = spaceIn(this.#host, { site, owner })
     if (!this.#context.edgesOf(space).admitted.includes(from))
-      throw new Fault('access/denied', 'the asking edge does not serve this site')
+      throw new Fault('access/denied', 'the requesting edge does not serve this site')
     const leader = this.#stores.local.leaderOf(space)
     if (`${leader?.epoch}` !== epoch) throw new Fault('net/unreachable', 'this edge does not lead the store')
     return stream => {

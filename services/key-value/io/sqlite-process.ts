@@ -59,7 +59,7 @@ let sandboxWords: Promise<string[]> | undefined
 /** Returns the arguments of `bwrap`. Fault function/unavailable. */
 async function findSandbox(): Promise<string[]> {
   if (!thisPlatform.hasSandbox || systemCallFilter(process.arch) === undefined)
-    throw new Fault('function/unavailable', 'the sandbox of databases needs Linux on x64 or arm64')
+    throw new Fault('function/unavailable', 'the database sandbox needs Linux on x64 or arm64')
   await tryNamespaces('function/unavailable')
   const libraries = await librariesOf(process.execPath).catch((cause: Error) => {
     throw new Fault('function/unavailable', `the libraries of Node.js are unknown: ${cause.message}`, {
@@ -182,7 +182,7 @@ class SqliteProcess implements SqlProcess {
 
   reply(timeoutMs: number): Promise<Reply> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    const timer = setTimeout(() => this.#fail(`the SQL was ended after ${timeoutMs / 1000} s`), timeoutMs)
+    const timer = setTimeout(() => this.#fail(`the query timed out after ${timeoutMs / 1000} s`), timeoutMs)
     this.#waiting = Promise.withResolvers()
     return this.#waiting.promise.finally(() => clearTimeout(timer))
   }

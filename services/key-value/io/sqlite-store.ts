@@ -40,7 +40,7 @@ const cleaningInterval = 100
 const removedMax = 1000
 const diskRefuses = {
   meaning: "The edge's disk is full or broken.",
-  hint: 'Make room on it, and run the command again.',
+  hint: 'Free some space on it, and run the command again.',
 }
 const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(octet_length(metadata), 0)'
 

@@ -19,7 +19,7 @@ export async function tryEngine(wanted: string): Promise<string> {
   try {
     const program = await findEngine(wanted)
     if (program === undefined)
-      throw new Error(wanted === 'auto' ? 'no engine is installed' : `${wanted} is no program`)
+      throw new Error(wanted === 'auto' ? 'no engine is installed' : `${wanted} is not an executable`)
     const failure = await failureOf(program)
     if (failure === undefined) return program.path
     // The sandbox may be the cause, and has the better hint then.

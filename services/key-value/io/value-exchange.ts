@@ -26,14 +26,14 @@ export function createValueExchange(
   const respond = async (bytes: Uint8Array, from: string): Promise<Uint8Array> => {
     const question = decodeQuestion(bytes)
     if (serves(question.site, from, question.kind)) return encodeMessage(await answer(question))
-    throw new Fault('access/denied', `the asking edge does not serve ${question.site}`)
+    throw new Fault('access/denied', `the requesting edge does not serve ${question.site}`)
   }
   const requests = new PeerRequests(peers.channel, {
     name: 'values',
     bytesMax: messageBytesMax,
     timeoutMs: answerMs,
     answer: respond,
-    onBug: err => log.error({ err }, 'a question about values failed because of a bug'),
+    onBug: err => log.error({ err }, 'a request for values failed because of a bug'),
   })
   return {
     async ask(peer, question) {

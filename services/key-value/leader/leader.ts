@@ -129,7 +129,7 @@ export class Leader implements Leading {
     let running: RunningEngine | undefined
     const onEnd = (why: string): void => {
       if (running === undefined || running !== this.#running) return
-      this.#context.log.warn({ site: space, why }, 'the engine of a store ended')
+      this.#context.log.warn({ site: space, why }, 'the engine of a store exited')
       this.#stopEngine()
     }
     const onChange = (): void => running?.afterCommit(() => {})

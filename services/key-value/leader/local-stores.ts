@@ -79,7 +79,7 @@ export class LocalStores {
     const { admitted } = this.#context.edgesOf(space)
     const isForMembers = request.kind === 'find' || request.kind === 'point'
     if (this.#isClosed || !(isForMembers ? this.mayTakePart(from, space) : admitted.includes(from)))
-      throw new Fault('access/denied', 'the asking edge does not serve this site')
+      throw new Fault('access/denied', 'the requesting edge does not serve this site')
     switch (request.kind) {
       case 'find':
         return this.#report(space, request.wakes)

@@ -228,7 +228,7 @@ export class SiteStores {
       const startedAt = clock.now()
       why = 'this edge does not serve the site'
       if (edgesOf(space).admitted.includes(self)) {
-        why = 'this edge reaches no majority of the edges that store the site'
+        why = 'this edge cannot reach a majority of the edges that store the site'
         const before = this.#context.logs.of(space).pointer
         const survey = await this.#survey(space, tries > 0 || before === undefined)
         if (survey.leader !== undefined) return remember(survey.leader, Number.POSITIVE_INFINITY)
@@ -251,7 +251,7 @@ export class SiteStores {
   #failure(space: string, what: string): Fault {
     this.#context.log.warn({ site: space, what }, 'a store did not answer')
     return new Fault('net/unreachable', what, {
-      meaning: 'The store of the site cannot be used now. It resumes by itself when the cause is gone.',
+      meaning: 'The store of the site cannot be used now. It resumes automatically once the cause is fixed.',
       hint: '`inxt status` shows which edges are down or full.',
     })
   }

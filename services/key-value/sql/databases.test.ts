@@ -98,7 +98,7 @@ test('a statement ends at its limits, and leaves nothing behind', async () => {
   await query('CREATE TABLE t (a); INSERT INTO t VALUES (1)')
   await assert.rejects(
     query(`INSERT INTO t VALUES (2); ${counting(1e15)} SELECT count(*) FROM n`),
-    /ended after 1.5 s/,
+    /query timed out after 1.5 s/,
   )
   await assert.rejects(
     query(`${counting(1000)} INSERT INTO t SELECT zeroblob(4000) FROM n`),

@@ -137,7 +137,7 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     whilePartitioned(trial, async () => {
       await untilNames(trial, 2, host, [2, 3])
       succeeds(await trial.publish([], 2))
-      await trial.untilNamed(1, 'stale', /no edge delivers the present version of steady/)
+      await trial.untilNamed(1, 'stale', /no edge delivers the current version of steady/)
       const answer = await untilAnswers(trial, 1, `http://${host}/`, 200)
       assert.match(`${answer.headers['x-inxt-stale']}`, /^baf/)
     }),
