@@ -16,11 +16,11 @@ export interface EdgeContext {
   readonly settings: Settings
   /** Calls `apply` when `settings` have changed. */
   readonly onReload: (apply: () => void) => void
-  /** The data folder holds the identity, the blocks and the state. */
+  /** Data folder, which holds the identity, blocks and state. */
   readonly folder: string
   readonly log: Log
   readonly meter: Meter
-  /** The edge unwinds it in reverse order when it stops, or when a later part cannot be opened. */
+  /** Unwound in reverse order when the edge stops, or when a later part fails to open. */
   readonly stack: AsyncDisposableStack
 }
 
@@ -35,7 +35,7 @@ export interface ServiceContext extends StorageContext {
   /** The counters of each group of threads. */
   readonly threadMeters: ThreadMeters[]
   readonly usage: UsageStore
-  /** It has a file of its own, so that the paths of visitors never displace what is billed. */
+  /** Kept in a separate file, so that visitors' paths never evict billing data. */
   readonly trafficDetails: UsageStore
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
 }

@@ -6,11 +6,11 @@ import type { Changes } from '../registry-contract/names/registry.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 
 export type EdgeEvents = EventEmitter<{
-  /** The chain changed names or edges. */
+  /** Emitted when names or edges change on the chain. */
   chain: [changes: Changes]
   /** Names, registered edges or live edges changed: lists derived from them are out of date. */
   network: []
-  /** The owner of a name has another zone; `before` is undefined if there was none. */
+  /** Emitted when the owner replaces a name's zone; `before` is undefined if there was none. */
   zone: [label: string, before: Zone | undefined]
 }>
 

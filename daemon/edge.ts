@@ -112,7 +112,7 @@ export interface Edge {
 }
 
 export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log'> {
-  /** It answers what the admin interface does not know. */
+  /** Handles the requests for which the admin interface has no route. */
   readonly dashboard?: Dashboard
   readonly checkSuffix?: CheckSuffix
 }

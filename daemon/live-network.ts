@@ -220,7 +220,7 @@ export const providerKey = (cid: string): string => `holder/${cid}`
 
 type Target = { readonly root?: string | undefined; readonly source?: string }
 
-/** Each DNS query and request for a site needs its root, and decoding it takes as long as the rest of an answer. */
+/** Cache of decoded roots. Every query and request needs one, and decoding costs as much as the rest of an answer. */
 const targets = new WeakMap<NameEntry, Target>()
 
 /** Content hashes are untrusted input: a hash that is neither a valid CID nor a source counts as no content. */

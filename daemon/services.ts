@@ -20,7 +20,7 @@ import { openRequestLog } from '../services/request-log/request-log.ts'
 import { ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
 
-/** These take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
+/** Services that take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
 type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; domains: Service }>
 
 /** Opens the other services, and combines what all add to the edge. */

@@ -20,7 +20,7 @@ import { namesFrom } from './names/standing-text.ts'
 export interface PartStatus {
   readonly rulesHeight: () => number
   readonly hasOldChain: () => boolean | undefined
-  /** It is undefined on an open network. */
+  /** Returns undefined on an open network. */
   readonly changes: () => Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
@@ -30,7 +30,7 @@ export interface PartStatus {
   readonly watched: () => Pick<EdgeStatus, 'ends' | 'disk'>
   readonly domains: () => EdgeStatus['domains']
   readonly zones: () => readonly ZoneStatus[]
-  /** It is undefined if HTTPS is off. */
+  /** Undefined if HTTPS is off. */
   readonly certificates: (() => EdgeStatus['certificates']) | undefined
 }
 

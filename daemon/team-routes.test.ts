@@ -109,7 +109,7 @@ function createEdge(isPrivate = true) {
 
 type Edge = ReturnType<typeof createEdge>
 
-/** Each of these ends a key that expires after ten seconds. */
+/** Ways to invalidate a key that expires after ten seconds. */
 const endings: Record<string, (edge: Edge, account: string) => unknown> = {
   revocation: ({ change }, account) => change({ kind: 'revoked', account }),
   removal: ({ remove }) => remove(publisher),

@@ -9,15 +9,15 @@ import { rendezvous } from '../base/rendezvous-hash.ts'
 import { hasEnded } from '../overlay/records/key-spaces.ts'
 
 export const observersMax = 3
-/** This is twice the number of instances that an edge holds. */
+/** Twice the number of instances that an edge holds. */
 const rememberedMax = 40_000
 
 export interface FailureReport {
   readonly observer: string
   readonly sequence: number
-  /** The time is in ms since the epoch. A report without failures ends all earlier ones. */
+  /** Unix time in ms. A report without failures supersedes all earlier ones. */
   readonly expiresAt: number
-  /** It holds the ids of instances or of their checks. */
+  /** Ids of instances or of their checks. */
   readonly failing: ReadonlySet<string>
 }
 

@@ -48,7 +48,7 @@ import type { SiteLogs } from './site-logs.ts'
 import type { StatementExchange } from './statement-exchange.ts'
 import type { Tenures } from './tenures.ts'
 
-/** An edge has this as soon as it has joined the network. */
+/** What an edge offers its services as soon as it has joined the network. */
 export interface BaseHost {
   /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
@@ -72,7 +72,7 @@ export interface BaseHost {
   readonly usage: UsageLog
   /** Admission control for child processes. */
   readonly memory: ProcessMemory
-  /** This clock is monotonic. Use it for timeouts and intervals. */
+  /** Monotonic clock, for timeouts and intervals. */
   readonly clock: Clock
   /** Returns the system time in ms since the epoch, for dates that other machines read. */
   date(): number
@@ -114,7 +114,7 @@ export interface Host extends BaseHost {
   }
   /** Returns the two letters of the country of a visitor's address, if they are known. */
   countryOfClient(address: string): string | undefined
-  /** It is undefined if HTTPS is off. */
+  /** Undefined if HTTPS is off. */
   readonly certificates: Certificates | undefined
 }
 
@@ -176,7 +176,7 @@ export interface FunctionService extends SiteFunctions, SharedPart {
 export type OpenApplication = (rule: ApplicationRule) => Origin & { close(): Promise<void> }
 
 export interface ApplicationRule {
-  /** It follows `app:` in the rule. */
+  /** Text after `app:` in the rule. */
   readonly target: string
   /** The rule belongs to this site. */
   readonly site: string
@@ -276,7 +276,7 @@ export interface ShownCredential {
   readonly untilAt: number
 }
 
-/** A peer is a registered edge that is alive. */
+/** A live registered edge. */
 export interface Peer extends EdgeEntry {
   readonly peer: PeerId
 }

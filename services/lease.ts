@@ -12,7 +12,7 @@ import type { Random } from '../base/random.ts'
 import { type Infer, wholeNumber } from '../base/schema.ts'
 import type { Effect, StateMachine } from '../overlay/state-machine.ts'
 
-/** A position says how new the data of a member is. The epoch counts first. */
+/** How recent a member's data is. Compared by epoch, then by index. */
 export const position = v.object({ epoch: wholeNumber, index: wholeNumber })
 export type Position = Infer<typeof position>
 
@@ -71,7 +71,7 @@ export class Lease implements StateMachine<LeaseMessage, never> {
   readonly #options: LeaseOptions
   #role: 'member' | 'trial' | 'candidate' | 'holder' = 'member'
   #votes = new Set<string>()
-  /** Each member has confirmed the renewal that was sent at this time. */
+  /** Send time of the latest renewal that each member acknowledged. */
   readonly #confirmed = new Map<string, number>()
   #promisedUntil: number
   #wantedUntil = 0
@@ -89,7 +89,7 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     return this.#options.vote().epoch
   }
 
-  /** This member has won the present epoch. It may act only while `holds` is true. */
+  /** Whether this member won the current epoch. It may act only while `holds` is true. */
   get isElected(): boolean {
     return this.#role === 'holder'
   }

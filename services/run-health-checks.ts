@@ -10,7 +10,7 @@ interface Checked {
   /** The first permitted address is checked. */
   readonly hosts: readonly string[]
   readonly port: number
-  /** It is `none`, `tcp`, `udp`, or `http:` with a path. */
+  /** `none`, `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
 }
 

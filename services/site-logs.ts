@@ -5,7 +5,7 @@ import { LRUCache } from 'lru-cache'
 export interface SiteLogLine {
   /** Rises with each line of the edge. */
   readonly id: number
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly at: number
   /** Examples are `log`, `warn` and `error`. */
   readonly level: string

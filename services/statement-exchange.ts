@@ -81,7 +81,7 @@ export const statementMessages = {
     current: v.optional(upTo(word, batchMax)),
     /** Requested statements that did not fit into this response. */
     leftOut: v.optional(upTo(id, batchMax)),
-    /** The edge has not opened all its kinds yet. */
+    /** Whether the edge has yet to open some kinds of statement. */
     isStarting: v.optional(v.boolean()),
   }),
   bytesMax: batchMax * (statementBytesMax + 1024),
@@ -117,7 +117,7 @@ const witnessesMax = 5
 const waitMs = 2000
 /** A dishonest edge could otherwise keep a round busy with ids that it invents. */
 const comparisonMsMax = 30_000
-/** A refused statement is requested again after a round, and then after pauses that double up to this one. */
+/** Cap on the exponential backoff, starting at one round, for requesting a rejected statement again. */
 const retryMsMax = 600_000
 /** The limit applies to each edge that sends. A check takes about 2 ms. */
 const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
@@ -128,7 +128,7 @@ export class StatementExchange {
   readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>(entriesUpTo(100_000))
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
-  /** This edge has compared with these members since they appeared. */
+  /** Members that this edge has synced with since they appeared. */
   #met = new Set<string>()
   #roundAt = 0
   #isStarting = true

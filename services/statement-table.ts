@@ -10,7 +10,7 @@ import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import { parse } from '../base/schema.ts'
 
-/** A statement is `unproven` if it would be new, but its signer has lost the right to make it. */
+/** `unproven`: the statement would be new, but its signer has lost the right to make it. */
 export type Verdict = 'new' | 'old' | 'unproven'
 
 export type Labelled<S> = readonly [label: string, statement: S]
@@ -72,7 +72,7 @@ export interface TableOptions {
   readonly files: TableFiles
   readonly damage?: DamagedFiles
   readonly isRegistered: (label: string) => boolean
-  /** Each kind may have this size. Names with a few statements may together use as much again. */
+  /** Size limit per kind. Names with few statements may together use as much again. */
   readonly bytesMax?: number
 }
 

@@ -4,7 +4,7 @@
 // out of a sandbox from there are in the calls of this list. Threads are possible; processes and network sockets are
 // not.
 
-/** Each call has its numbers on x86-64 and on ARM64 (asm/unistd.h). It is 0 if an architecture lacks the call. */
+/** System call numbers on x86-64 and ARM64 (asm/unistd.h); 0 if an architecture lacks the call. */
 const refused: Readonly<Record<string, readonly [x64: number, arm64: number]>> = {
   acct: [163, 89],
   add_key: [248, 217],
@@ -72,15 +72,15 @@ const processors = {
 
 const clone3 = 435
 const threadFlag = 0x10000
-/** These flags of `clone` create namespaces (linux/sched.h). */
+/** `clone` flags that create namespaces (linux/sched.h). */
 const namespaceFlags = 0x7e020000
 const unixFamily = 1
 /** Calls of the x32 interface, which have numbers of their own. */
 const x32 = 0x40000000
 
-/** These opcodes of linux/filter.h load a word, compare, test bits and return. */
+/** BPF opcodes (linux/filter.h). */
 const code = { load: 0x20, equal: 0x15, atLeast: 0x35, hasBits: 0x45, end: 0x06 } as const
-/** These are offsets in `struct seccomp_data`. */
+/** Offsets in `struct seccomp_data`. */
 const place = { call: 0, architecture: 4, firstArgument: 16 } as const
 const allow = 0x7fff0000
 const failWith = (errno: number): number => 0x50000 | errno

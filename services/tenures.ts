@@ -13,13 +13,13 @@ import type { Succession } from '../registry-contract/names/team.ts'
 
 export interface HandoverOffer {
   readonly from: string
-  /** It is null if the owner withdrew the offer. */
+  /** Null if the owner withdrew the offer. */
   readonly to: string | null
   /** The owner signed the offer at this time, in ms since the epoch. */
   readonly at: number
 }
 
-/** An edge has a record only for names with an exception. */
+/** Stored only for names with an exception. */
 export interface TenureRecord {
   readonly label: string
   /** Holds the keys that do not follow from the address of their owner. */
@@ -32,7 +32,7 @@ export interface TenureOptions {
   readonly lastOwnerOf: (label: string) => string | undefined
   readonly successionOf?: ((label: string) => Succession | undefined) | undefined
   readonly date: () => number
-  /** It is undefined at the first start with tenures. */
+  /** Undefined at the first start of a release that has tenures. */
   readonly restored: readonly TenureRecord[] | undefined
   /** Stores all records. A failure is logged there. */
   readonly save: (records: readonly TenureRecord[]) => Promise<void>
@@ -41,7 +41,7 @@ export interface TenureOptions {
 /** The clocks of the owner and of the edge may differ by this. */
 export const offerSkewMsMax = skewsMsMax['hand-over of data']
 
-/** A key is the label, or the label with an underscore and more. No label contains an underscore. */
+/** Strips the key's optional suffix, which begins with an underscore. Labels contain none. */
 export const labelOfTenure = (key: string): string => key.split('_', 1)[0]!
 
 export class Tenures {

@@ -60,7 +60,7 @@ export class TestNetwork {
   readonly unpaid = new Set<string>()
   /** Collects what services logged as errors, which are bugs. */
   readonly errors: unknown[] = []
-  /** They are sorted by name. */
+  /** Sorted by name. */
   claims: readonly ClaimEntry[] = []
   readonly #team = new Team()
   readonly #channels = new TestChannels()
@@ -75,7 +75,7 @@ export class TestNetwork {
   readonly #exchanges = new Map<string, StatementExchange>()
   /** The messages between the tables of statements, as JSON. */
   readonly messages: string[] = []
-  /** It is true for a private network. */
+  /** True for a private network. */
   trustsEdges = false
   /** Room for each kind of statements at the edges that start from now on. */
   tableLimits: { readonly bytesMax?: number } = {}

@@ -30,7 +30,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import type { Metrics } from './prometheus-metrics.ts'
 
-/** Its disposal deletes the folders that visitors have sent. */
+/** Deletes the folders that visitors uploaded when it is disposed. */
 export interface Dashboard extends AsyncDisposable {
   /** Answers at https://SUFFIX/. */
   readonly forTeam?: StreamHandler
@@ -38,7 +38,7 @@ export interface Dashboard extends AsyncDisposable {
 }
 
 const plainText = ['Content-Type', 'text/plain; charset=utf-8'] as const
-/** A thread that is only busy must not cause a restart. */
+/** Long enough that a thread that is merely busy causes no restart. */
 const silenceMsMax = 10_000
 const levels = settingDefinitions['log.level'].pattern
 

@@ -4,7 +4,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
-  /** It is set once all parts run. */
+  /** Set once all parts are running. */
   status: (() => EdgeStatus) | undefined
   /** Brings the counters of the other threads up to date. Resolves to whether those threads answer. */
   collect?: (waitMs?: number) => Promise<boolean>

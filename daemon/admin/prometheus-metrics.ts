@@ -123,7 +123,7 @@ const gauges: readonly GaugeRow[] = [
   ],
 ]
 
-/** The status also has the counters under the names of earlier versions. */
+/** Counter names of earlier versions, which the status also contains. */
 const oldNames = Object.keys(renamedMetrics)
 function isOldName(event: string): boolean {
   return oldNames.some(name => (name.endsWith('.') ? event.startsWith(name) : event === name))

@@ -32,12 +32,12 @@ const manifestSchema = v.object({
   version: v.picklist([1, 2], 'must be 1 or 2: restore this backup with a newer inxt'),
   createdAt: v.string(),
   data: v.string(),
-  /** Relative paths in the settings start here. */
+  /** Base of relative paths in the settings. */
   workingFolder: v.string(),
   volumes: v.optional(v.array(v.object({ tenure: v.pipe(v.string(), v.regex(/^\w[\w.-]*$/)), copy })), []),
   /** Names what the backup does not contain. */
   without: v.optional(v.array(v.string()), []),
-  /** The server should have had these entries of `without`. */
+  /** Entries of `without` that the server should have had. */
   lost: v.optional(v.array(v.string()), []),
 })
 export type Manifest = Infer<typeof manifestSchema>
@@ -140,7 +140,7 @@ export async function readArchive(
 
 const hint = 'Specify a file that `inxt edge backup` wrote, or copy it again. Nothing was changed.'
 
-/** Tells gzip by its first bytes, because browsers and deduplicating stores remove it. */
+/** Detects gzip by its magic bytes, because browsers and deduplicating stores decompress archives. */
 async function sniff(source: Readable): Promise<{ isCompressed: boolean; input: Readable }> {
   const parts = source[Symbol.asyncIterator]()
   let head = Buffer.alloc(0)

@@ -14,7 +14,7 @@ export interface BackupFolder {
   readonly folder: string
   /** The peer id of the edge. */
   readonly peer: string
-  /** Without it, nothing is deleted. */
+  /** Number of backups to retain; undefined keeps all. */
   readonly keep: number | undefined
 }
 
@@ -73,7 +73,7 @@ export async function addBackup(
   }
 }
 
-/** `files` end with the new backup. Only complete backups count towards the end of a complete one. */
+/** Expects the new backup last in `files`. Only complete backups can displace a complete one. */
 function outdated(files: readonly string[], keep: number): string[] {
   const complete = files.filter(file => !isIncomplete(file))
   const old = files.slice(0, -keep).filter(isIncomplete)
@@ -87,7 +87,7 @@ async function spareOf(files: readonly string[], data: string): Promise<string[]
   return [...incomplete, ...(await exceptLastGood(files.filter(file => !isIncomplete(file))))]
 }
 
-/** If none passes, the fault may be that of the disk or of this version, and all stay. */
+/** Spares the newest valid backup. If none is valid, all stay: the disk or this version may be at fault. */
 async function exceptLastGood(files: readonly string[]): Promise<string[]> {
   for (const file of files.toReversed())
     if ((await readArchive(file).catch(withoutFault)) !== undefined) return files.filter(one => one !== file)

@@ -27,7 +27,7 @@ test('the longest path decides, and an unknown file is in neither list', () => {
 })
 
 test('each file that the code of an edge names is in one of the lists', () => {
-  /** These files write to other folders. */
+  /** Source files that write outside the data folder. */
   const others = [
     /\.test\.ts$|^daemon\/(standalone|backup)\//,
     /\/(function-process|redis-engine|try-engine|push-image|container-groups)\.ts$/,

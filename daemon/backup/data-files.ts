@@ -133,7 +133,7 @@ const leftOut = [
   'hosting/volumes/*/*',
 ]
 
-/** A database is copied with its log. The others are being written, or were found to be damaged. */
+/** Files being written or found damaged, and SQLite's side files: a database is copied together with its log. */
 const temporary = /\.((half|damaged)(-wal)?|broken|sqlite-(wal|shm|pause|suspect))$/
 
 const rules = [backedUp, leftOut]
@@ -145,7 +145,7 @@ const rules = [backedUp, leftOut]
     isBackedUp,
   }))
 
-/** `path` begins in the data folder. The result is undefined for a path in neither list. */
+/** Takes a path relative to the data folder. Returns undefined if it is in neither list. */
 export function isBackedUp(path: string): boolean | undefined {
   return temporary.test(path) ? false : rules.find(({ pattern }) => pattern.test(path))?.isBackedUp
 }

@@ -30,23 +30,23 @@ import { tenuresIn } from './volume-parts.ts'
 
 interface Contents {
   readonly data: string
-  /** This folder has the backup's copies of the files in `data`, except blocks and volumes. */
+  /** Folder with the backup's copies of the files in `data`, except blocks and volumes. */
   readonly copies: string
   readonly settings: Settings
   readonly hasContent: boolean
-  /** The archive has the blocks with these CIDs. */
+  /** CIDs of the blocks in the archive. */
   readonly blocks: ReadonlySet<string>
-  /** The files of these blocks do not have their hashes, and are left out. */
+  /** Blocks whose files do not match their hashes, and are left out. */
   readonly damaged: ReadonlySet<string>
   readonly volumes: readonly { readonly tenure: string }[]
 }
 
 const namedMax = 50
 
-/** Each entry completes the sentence "It does not contain …". */
+/** Phrases that complete the sentence "It does not contain …". */
 export interface MissingParts {
   readonly without: readonly string[]
-  /** This server should have these entries of `without`. With any of them, the backup is incomplete. */
+  /** Entries of `without` that this server should have. Any of them makes the backup incomplete. */
   readonly lost: readonly string[]
 }
 
@@ -107,7 +107,7 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
   return { without, lost }
 }
 
-/** Returns spaces. A part that the running edge has freed meanwhile does not count. */
+/** Returns the namespaces with missing objects. Ignores parts that the running edge has freed meanwhile. */
 async function withIncompleteParts(
   contents: Contents,
   lists: Map<string, readonly string[]>,

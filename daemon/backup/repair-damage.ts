@@ -56,7 +56,7 @@ function unmark(data: string, { file, part }: FoundDamage): boolean {
   return marks.length > 0
 }
 
-/** The edge may run, and goes on without the data within seconds. Fault state/unwritten. */
+/** Works while the edge runs, which continues without the data within seconds. Fault state/unwritten. */
 export function acceptLoss(data: string, accepted: readonly FoundDamage[]): Promise<Repair> {
   return resolveEach(accepted, async damage =>
     unmark(data, damage)

@@ -44,7 +44,7 @@ export class RestoredCopy {
     return copy
   }
 
-  /** Whether this edge may be a trial. */
+  /** Whether this edge may be a test restore. */
   get isUnconfirmed(): boolean {
     return this.#original !== undefined
   }

@@ -42,20 +42,20 @@ export interface BackupSource {
   readonly data: string
   readonly config: string
   readonly settings: Settings
-  /** The backup contains the files of sites. */
+  /** Whether to include the files of sites. */
   readonly hasContent: boolean
-  /** This folder has the operator's changes to the unit of systemd. */
+  /** Folder with the operator's overrides of the systemd unit. */
   readonly dropIns?: string | undefined
 }
 
 export interface Backup extends MissingParts {
   readonly file: string
   readonly bytes: number
-  /** The backup has the volumes of these applications. */
+  /** Applications whose volumes are in the backup. */
   readonly volumes: readonly string[]
 }
 
-/** Refuses to write this many bytes more, with Fault store/full. */
+/** Throws Fault store/full unless this many more bytes fit. */
 type RequireRoom = (bytes: number) => Promise<void>
 
 const shards = join('blocks', 'shards')
@@ -145,7 +145,7 @@ async function requirePlace(file: string, data: string): Promise<void> {
     })
 }
 
-/** A backup that was killed has left its draft. One of another server in a shared folder keeps changing. */
+/** Removes the drafts of killed backups. Another server's draft in a shared folder keeps changing, and stays. */
 async function removeDrafts(folder: string): Promise<void> {
   for (const name of await fs.readdir(folder)) {
     const pid = Number(draftName.exec(name)?.[1] ?? process.pid)
@@ -231,7 +231,7 @@ async function addBlocks(
   }
 }
 
-/** A file whose name is no CID has no hash to compare. */
+/** Skips files whose name is not a CID, which have no hash to compare. */
 function isDamaged(name: string, bytes: Uint8Array): boolean {
   try {
     return !verifies(parseCid(name), bytes)

@@ -34,26 +34,26 @@ interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'
 }
 
 interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obtain' | 'challenge'> {
-  /** If another edge has the first certificate of a host, the wait after a failed order ends. */
+  /** Whether another edge has the host's first certificate, which ends the backoff after a failed order. */
   readonly isIssuedElsewhere?: (host: string) => Promise<boolean>
   /** Whether DNS has dropped an edge since an order failed. */
   readonly hasLostEdge?: (host: string) => boolean
   readonly onStored?: (certificate: StoredCertificate) => void
   readonly onRemoved?: (host: string) => Promise<void>
-  /** It is called at each check for renewals. */
+  /** Called at each renewal check. */
   readonly onCheck?: () => void
 }
 
-/** One order at one authority may take this long. */
+/** Timeout of one order at one authority. */
 export const orderMs = 120_000
 const accountName = 'account'
 
 export class AcmeAccount {
   readonly #context: CertificateContext
   readonly #options: AccountOptions
-  /** These files hold the account and the certificates. */
+  /** The account and the certificates. */
   readonly #files: EncryptedFiles
-  /** These files hold the unfinished orders. */
+  /** Unfinished orders. */
   readonly #journal: EncryptedFiles
   #sessions: ReadonlyMap<string, Session> = new Map()
   #orders: AcmeOrders | undefined

@@ -28,17 +28,17 @@ import { type Pause, parsePause, pauseFault } from './authority-pause.ts'
 import { type HostInDns, hasImproved, type PublicDns } from './public-dns.ts'
 
 export interface OrdersOptions {
-  /** The keys are the URLs of the directories, in the order of preference. */
+  /** Sessions by directory URL, in order of preference. */
   readonly sessions: ReadonlyMap<string, Session>
-  /** The journal has one file for each host. */
+  /** One file per host. */
   readonly journal: EncryptedFiles
   readonly thumbprint: string
   readonly prepare: (challenge: Challenge) => Promise<() => void>
-  /** The challenges for names without a wildcard are listed best first. */
+  /** Challenge types for non-wildcard names, in order of preference. */
   readonly types: readonly ChallengeType[]
-  /** One order at one authority may take this long. */
+  /** Timeout of one order at one authority. */
   readonly totalMs: number
-  /** Only a server that knows its public addresses has it. */
+  /** Set only if the server knows its public addresses. */
   readonly dns?: Pick<PublicDns, 'inspect' | 'obstacleTo'> | undefined
 }
 
@@ -51,10 +51,10 @@ export interface IssuedCertificate {
 interface PlacedOrder {
   readonly authority: string
   readonly orderUrl: string
-  /** It is DER in base64url. */
+  /** DER in base64url. */
   readonly csr: string
   readonly key: string
-  /** The order continues with these challenges. Earlier versions did not record them. */
+  /** Challenge types with which the order resumes. Earlier versions did not record them. */
   readonly types?: readonly ChallengeType[]
 }
 
@@ -68,14 +68,14 @@ interface JournalEntry {
 
 interface Failure {
   readonly reason: string
-  /** These authorities answered, and had asked for no pause. */
+  /** Authorities that were reachable and had not asked for a pause. */
   readonly available: readonly string[]
   readonly dns: HostInDns | undefined
 }
 
 /** Authorities keep orders for days. Older ones are not continued. */
 const orderLifetimeMs = 24 * 3_600_000
-/** An authority that always asks for a second must not use up the hourly limit at once. */
+/** Minimum pause, so that an authority that always asks for one second cannot exhaust the hourly limit. */
 const pauseMsMin = 60_000
 
 export class AcmeOrders {

@@ -4,9 +4,9 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault } from '../../base/fault.ts'
 
 export interface Pause {
-  /** This is the URL of the directory. */
+  /** Directory URL. */
   readonly authority: string
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly endsAt: number
   readonly reason: string
 }

@@ -10,7 +10,7 @@ import type { Log } from '../../base/io/log.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
 
-/** Both are paths of PEM files. */
+/** Paths of PEM files. */
 export interface CertificateFiles {
   readonly chainFile: string
   readonly keyFile: string

@@ -24,7 +24,7 @@ import { AcmeAccount, currentCertificate, orderMs } from './acme-account.ts'
 import type { DnsChallenges } from './dns-challenges.ts'
 import { PublicDns } from './public-dns.ts'
 
-/** This many edges are tried. The first reachable one orders. */
+/** Number of edges to try. The first reachable one places the order. */
 const orderersMax = 3
 /** No order lasts longer, so the record of an edge that crashed during an order blocks nobody for long. */
 const challengeTtlMs = 2 * orderMs
@@ -35,7 +35,7 @@ const dayMs = 24 * 3_600_000
 export interface IssuerOptions {
   readonly context: EdgeContext
   readonly network: Network
-  /** It encrypts the account, the certificates and the unfinished orders on disk. */
+  /** Encrypts the account, certificates and unfinished orders on disk. */
   readonly seal: Seal
   /** Requests the chain and the key of `host` from another edge. */
   readonly requestFrom: (edge: LiveEdge, host: string) => Promise<Uint8Array>

@@ -8,7 +8,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 export interface SharedCertificate {
   readonly host: string
   readonly peer: PeerId
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly at: number
 }
 
@@ -23,7 +23,7 @@ export interface SharingOptions {
 }
 
 const hourMs = 3_600_000
-/** The operator sees this many transfers. */
+/** Number of transfers shown to the operator. */
 const sharedMax = 50
 
 export class CertificateSharing {

@@ -135,13 +135,13 @@ export interface CertificatePart extends Certificates {
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
   ends(): End[]
-  /** Returns the hosts whose first certificate cannot be had. */
+  /** Returns the hosts whose first certificate cannot be obtained. */
   lacking(): string[]
   /** Absent with a local authority, whose keys never leave their server. */
   readonly exposedKeys?: ExposedKeys
 }
 
-/** The wait is longer than that of a handshake, and shorter than the time limit of a response. */
+/** Longer than a handshake waits, and shorter than the response timeout. */
 const shareWaitMs = 25_000
 const problemsMax = 50
 

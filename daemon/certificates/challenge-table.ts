@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 
-/** No order lasts longer. */
+/** Upper bound on the duration of an order. */
 const lifetimeMs = 240_000
 /** One edge orders at a time. This many values fit into an answer over UDP. */
 const valuesMax = 8
@@ -12,7 +12,7 @@ const namesMax = 10_000
 
 export class ChallengeTable {
   readonly #now: () => number
-  /** The key is the parent of the record. The inner key is the order. */
+  /** Challenge values by the record's parent name, then by order. */
   readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>(
     entriesUpTo(namesMax),
   )

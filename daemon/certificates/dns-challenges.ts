@@ -17,7 +17,7 @@ import type { ChallengeTable } from './challenge-table.ts'
 export interface NameServer {
   readonly address: string
   readonly port: number
-  /** It is undefined unless the server is a live edge. */
+  /** Undefined unless the server is a live edge. */
   readonly peer: PeerId | undefined
   /** True for an edge that DNS leaves out. It gets the value, but an order does not wait for it. */
   readonly isLeftOut?: boolean

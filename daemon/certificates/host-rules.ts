@@ -11,7 +11,7 @@ import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 
 export interface HostRulesOptions {
   readonly suffix: string
-  /** Only invited edges take part in a private network. */
+  /** Whether only invited edges take part in the network. */
   readonly isPrivate: boolean
   readonly usesWildcards: boolean
   /** Returns the addresses of the edges that have a tunnel to a host. */

@@ -27,7 +27,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 import { AcmeAccount, type CertificateContext } from './acme-account.ts'
 
 export interface ServedHosts {
-  /** The first is no wildcard. It is also the name server of the challenges for wildcards. */
+  /** The server's own hosts. The first is not a wildcard, and is the name server for wildcard challenges. */
   readonly own: readonly [string, ...string[]]
   /** Whether another host gets a certificate. It rejects only for a bug. */
   readonly accepts?: (host: string) => Promise<boolean>
@@ -43,13 +43,13 @@ export interface OwnCertificates extends Certificates {
 }
 
 export interface OwnOptions extends ServedHosts {
-  /** These are the challenges for which the server listens, the best first. */
+  /** Challenge types that the server listens for, in order of preference. */
   readonly types: readonly ChallengeType[]
   readonly onIssued?: (certificate: Certificate) => void
 }
 
 const challengePath = '/.well-known/acme-challenge/'
-/** A host is renewed only if it had a site at a handshake within this time. */
+/** How long a host stays eligible for renewal after a handshake found its site. */
 const acceptedMs = 3_600_000
 
 /** Throws Fault `config/unreadable`. */
@@ -63,7 +63,7 @@ export async function openOwnCertificates(
   return certificates
 }
 
-/** This authority can only certify the own hosts and those below them. */
+/** Opens a local authority that can certify only the server's own hosts and their subdomains. */
 async function openLocal(
   { settings, folder, log }: CertificateContext,
   { own }: OwnOptions,
@@ -165,7 +165,7 @@ class OrderedCertificates implements OwnCertificates {
   }
 }
 
-/** Visitors who use up the hourly limit must not keep the own hosts from their certificates. */
+/** Ignores the hourly limit, so that visitors who exhaust it cannot block the server's own certificates. */
 function beyondLimit(countOrder: () => void): void {
   try {
     countOrder()

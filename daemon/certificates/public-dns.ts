@@ -19,23 +19,23 @@ import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { challengeAlias, challengeName } from '../../resolver/zone/acme-challenges.ts'
 import { caaObstacle } from '../../resolver/zone/caa.ts'
 
-/** A member is undefined if no server gave a usable answer. */
+/** What public DNS says about a host. A field is undefined if no server gave a usable answer. */
 export interface HostInDns {
   readonly leadsHere: boolean | undefined
-  /** Another provider has the CNAME for the challenge, and the edges answer for its target. */
+  /** Whether another DNS provider delegates the challenge to the edges by CNAME. */
   readonly hasAlias?: boolean | undefined
-  /** This is a hash of the records that govern the host (RFC 8659 §3). */
+  /** Hash of the CAA records that govern the host (RFC 8659 §3). */
   readonly caa: string | undefined
-  /** These are their data, as a zone file writes them. */
+  /** Data of those CAA records, in zone file format. */
   readonly caaRecords?: readonly string[] | undefined
 }
 
 export interface PublicDnsOptions {
-  /** Each look-up begins at the root, because a cache would keep the earlier name servers for days. */
+  /** Starts a look-up at the root, because a cache would keep the old name servers for days. */
   readonly openLookup: () => Lookup
   readonly suffix: string
   readonly isEdge: (address: string) => boolean
-  /** The settings say so. Otherwise the address of the authority decides. */
+  /** Override from the settings. If false, the authority's address decides. */
   readonly isAuthorityPrivate: boolean
 }
 

@@ -14,7 +14,7 @@ import { createEndpointQuorum } from '../../registry-contract/sync/endpoint-quor
 import type { Header } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 
-/** It gives no warnings, because the follower of the chain warns of the same endpoints. */
+/** Votes without logging warnings, because the chain follower already warns about the same endpoints. */
 const votingOf = (endpoints: readonly Rpc[]) =>
   new Voting({ endpoints, now: realClock.now, pauseMsMax: 5000 })
 
@@ -29,7 +29,7 @@ export function agreedBlocks(endpoints: readonly Rpc[]): (number: number) => Pro
   return number => chain.block(number)
 }
 
-/** An endpoint that lists the events of few blocks at a time is asked for this many changes of a name. */
+/** Changes of a name to request from an endpoint that limits the block range of event queries. */
 const changesMax = 40
 
 /** Returns a function that finds the accounts which gave a name a wanted content. Faults of the chain. */
@@ -43,7 +43,7 @@ export function agreedSenders(endpoints: readonly Rpc[], addresses: Addresses, c
     )
 }
 
-/** It is for calls whose result is a text. `what` completes "must agree on …". */
+/** Requires a quorum for calls that return a string. `what` completes "must agree on …". */
 export function agreedRpc(endpoints: readonly Rpc[], what: string): Pick<Rpc, 'call'> {
   const voting = votingOf(endpoints)
   return { call: (method, params) => voting.vote(what, one => one.call(method, params)) }

@@ -65,9 +65,9 @@ const sendParams = v.tuple([
   ),
   v.optional(v.literal('forwarded')),
 ])
-/** This many requests of clients may wait for the ledger. */
+/** Limit on client requests queued for the ledger. */
 const waitingMax = 512
-/** A client network may keep the ledger busy for this many ms. */
+/** Rate limit on the ledger time that one client network may use. */
 const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
 
 interface Parts {
@@ -156,7 +156,7 @@ export class BuiltIn implements Rpc {
     return this.#parts.possibleEdges
   }
 
-  /** Another process of this machine reaches the chain at these URLs. */
+  /** URLs of the chain for other processes on this machine. */
   get url(): string {
     const { settings } = this.#parts.context
     const own = {
@@ -167,7 +167,7 @@ export class BuiltIn implements Rpc {
     return edgeUrls(distinctPeers([own, ...this.#parts.copy.confirmed.edges]))
   }
 
-  /** Clients reach the chain at these URLs. */
+  /** URLs of the chain for clients. */
   get publicUrls(): string {
     const { edges } = this.#parts.copy.confirmed
     const own = edges.filter(({ peerKey }) => peerKey === this.#self)
@@ -193,7 +193,7 @@ export class BuiltIn implements Rpc {
     return Date.now() < expiryOfInvitation(`${await this.call('eth_call', [call])}`, key)
   }
 
-  /** The stack of the edge closes the copy. */
+  /** Does nothing: the edge's disposable stack closes the copy. */
   async close(): Promise<void> {}
 
   routes(keys: KeyCheck): Routes {
@@ -359,7 +359,7 @@ export class BuiltIn implements Rpc {
     return 'refusal' in trial ? trial : { result: edgeDefaultsOf(context.settings) }
   }
 
-  /** Client networks take turns, with one request at a time, so that a flood delays others little. */
+  /** Serves client networks round-robin, one request at a time, so that a flood barely delays others. */
   async #inTurn<T>(client: string, work: () => Promise<T>): Promise<T> {
     const network = networkOf(client, 32)
     if (!this.#workMs.take(network, realClock.now()) || !this.#waiting.acquire(network))

@@ -35,7 +35,7 @@ export interface ChainPart {
   /** Every change of a team up to this block is in force. */
   readonly teamHeight: () => number
   readonly records: TextRecords
-  /** It is undefined if this edge polls by itself. */
+  /** Undefined if this edge polls on its own. */
   readonly turns: ChainTurns | undefined
 }
 

@@ -18,13 +18,13 @@ export interface CurrentRightsOptions {
   /** Whether a change that spreads needs certainty. That is so on a private network with a team. */
   readonly isStrict: () => boolean
   readonly clock: Clock
-  /** The system time goes on while a machine is suspended, and the steady clock does not. */
+  /** Returns wall-clock time, which unlike the monotonic clock advances while the machine is suspended. */
   readonly date: () => number
   readonly onBug: (error: unknown) => void
 }
 
 const leaseMs = 4000
-/** The lease is renewed in the background from this age on, so that steady use never waits. */
+/** Age at which the lease is renewed in the background, so that steady use never waits. */
 const renewMs = 1000
 const patienceMs = { usual: 3000, afterSilence: 1000, certain: 4000 }
 const triesMax = 2

@@ -28,11 +28,11 @@ export interface EdgeIdentity {
   readonly sign: SignByEdge
 }
 
-/** A start waits this long for the registration, which then continues in the background. */
+/** How long startup waits for the registration, which then continues in the background. */
 const startMs = 30_000
 const retryMsMin = 15_000
 const retryMsMax = 600_000
-/** None of these keeps the edge from serving, and somebody else can change most of them while it runs. */
+/** Faults to retry. None keeps the edge from serving, and most can be fixed while it runs. */
 const retried = [
   'chain/unreachable',
   'chain/reverted',
@@ -64,7 +64,7 @@ export async function registerEdge(
 }
 
 const watchMs = 2000
-/** A server that replaces this one has this long to start. */
+/** Time allowed for a replacement server to start. */
 const restoreMs = 20_000
 const restoreMsMax = 3_600_000
 
@@ -73,7 +73,7 @@ interface EntryWatch {
   readonly update: () => Promise<void>
   /** Returns the entry of this edge's key if it names another address. */
   readonly foreignEntry: () => EdgeEntry | undefined
-  /** An edge that has just moved sees its old entry until it has read its own transaction. */
+  /** Whether the entry has named this address. After a move it is stale until the edge reads its own transaction. */
   readonly wasHere: boolean
 }
 

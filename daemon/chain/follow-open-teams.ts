@@ -44,7 +44,7 @@ const savedSchema = v.object({
 })
 type Saved = v.InferOutput<typeof savedSchema>
 
-/** A log that the endpoints have left out is noticed after this time. */
+/** Time within which an event log omitted by the endpoints is noticed. */
 const recheckMs = 600_000
 
 export interface OpenTeamOptions extends TeamSource {
@@ -54,7 +54,7 @@ export interface OpenTeamOptions extends TeamSource {
 }
 
 export class OpenTeamFollower {
-  /** A reorganisation replaces the object. */
+  /** Replaced after a chain reorganisation. */
   teams = new OpenTeams()
   /** Every change up to this block is in force. */
   height = -1

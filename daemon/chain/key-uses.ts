@@ -14,7 +14,7 @@ const usesMax = 5000
 export class KeyUses {
   readonly #uses = new LRUCache<string, Use>(entriesUpTo(usesMax))
   readonly #date: () => number
-  /** A key was used since the last `save`. */
+  /** Whether a key was used since the last `save`. */
   isChanged = false
 
   constructor(date: () => number, restored: readonly Use[] = []) {

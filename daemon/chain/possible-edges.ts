@@ -11,9 +11,9 @@ import type { Overlay } from '../overlay/overlay.ts'
 /** After a start, other edges have this long to get in touch. */
 const contactMs = 2000
 const lookUpMs = 5000
-/** The answer of the parent zone is used for this long, and a failure for a tenth of it. */
+/** Cache time of the parent zone's answer. Failures are cached for a tenth of it. */
 const parentMs = 600_000
-/** Each of the two sources gives at most this many addresses. */
+/** Limit for each of the two sources. */
 const addressesMax = 8
 
 export class PossibleEdges {

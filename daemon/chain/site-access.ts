@@ -50,10 +50,10 @@ export interface SiteAccessOptions {
   /** Only the edges of a private network may be given the token of a key. */
   readonly isPrivate?: boolean
   readonly contractOwners?: ContractOwners
-  /** Without it, the edge counts as current. */
+  /** If absent, the edge counts as up to date. */
   readonly current?: Pick<CurrentRights, 'caughtUp' | 'confirm' | 'holds'>
   readonly uses?: KeyUses
-  /** An earlier run knew these rules. They apply only while the chain is unreachable. */
+  /** Rules saved by an earlier run. They apply only while the chain is unreachable. */
   readonly restored?: readonly KnownRule[]
   /** Called when `known` has changed. */
   readonly onChange?: () => void
@@ -70,7 +70,7 @@ const rulesFile = v.object({
 interface Rule {
   readonly label: string
   readonly key: string
-  /** It is undefined once the rule is no longer refreshed. */
+  /** Undefined once the rule is no longer refreshed. */
   text: string | undefined
 }
 
@@ -82,7 +82,7 @@ const saveUsesMs = 60_000
 
 export class SiteAccess {
   readonly network: string
-  /** Without it, only keys can sign for a name. */
+  /** If absent, only keys can sign for a name. */
   readonly contractOwners?: ContractOwners | undefined
   readonly expiring = new ExpiringCredentials()
   readonly #options: SiteAccessOptions
@@ -92,7 +92,7 @@ export class SiteAccess {
       rule.text = undefined
     },
   })
-  /** The keys are hashes of tokens. */
+  /** Accounts by token hash. */
   readonly #accounts = new LRUCache<string, string>({ max: tokensMax })
   readonly #reads = createSingleFlight<Rule>()
   readonly #restored: Map<string, string>
@@ -204,7 +204,7 @@ export class SiteAccess {
       : undefined
   }
 
-  /** Returns undefined for a text that is no token of a key. Fault access/denied, which never quotes the text. */
+  /** Returns undefined if the text is not a key's token. Fault access/denied, which never quotes the text. */
   accountOfToken(text: string): string | undefined {
     if (!text.startsWith(keyTokenPrefix)) return undefined
     if (!this.#options.isPrivate)

@@ -18,7 +18,7 @@ import { createQuorumHeaders, type HeaderSource } from '../../registry-contract/
 import type { EdgeContext } from '../edge-context.ts'
 import type { ChainPart } from './chain.ts'
 
-/** The keys are chain ids (EIP-155). */
+/** Networks by chain id (EIP-155). */
 const networks: Readonly<Record<number, NetworkName>> = { 1: 'mainnet', 11155111: 'sepolia', 560048: 'hoodi' }
 
 /** `network` is for tests, whose chain is not a public one. Fault config/invalid for invalid settings. */

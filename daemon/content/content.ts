@@ -55,7 +55,7 @@ const coldBelow = 2
 const reconcileMs = 2000
 /** The edges that lack a new version of a site fetch it after this delay. */
 const startDelayMs = 1000
-/** An edge that has not read the chain for longer does not know which sites are live. */
+/** Lag behind the chain beyond which an edge no longer knows which sites are live. */
 const behindMsMax = 120_000
 
 export interface ContentPart {
@@ -235,7 +235,7 @@ function openBlocks(
   })
 }
 
-/** A connection to this many edges is kept open, which saves a round trip for each fetch. */
+/** Number of edges to stay connected to, which saves a round trip per fetch. */
 const connectedMax = 4
 const warmUpMs = 10_000
 
@@ -258,10 +258,10 @@ function keepConnections(
   stack.defer(startInterval(warmUpMs, turn, err => log.error({ err }, 'warming up connections failed')))
 }
 
-/** The queue holds at most this many prefetches. */
+/** Capacity of the prefetch queue. */
 const newRootsMax = 1000
 const prefetchedPerTurn = 8
-/** A root is prefetched twice: while responsible edges are fetching the site, and when they have it. */
+/** Delays of the two prefetches: while the responsible edges fetch the site, and once they have it. */
 const prefetchAfterMs = [1000, 10_000]
 
 /**

@@ -20,7 +20,7 @@ import type { Reputation } from '../reputation/reputation.ts'
 
 /** The record of an incomplete provider expires soon, because a failed fetch is not announced. */
 const fetchingLifeMs = 60_000
-/** A fetch that is complete within this time is not announced as incomplete. */
+/** Delay before a running fetch is announced as incomplete. */
 const settleMs = 500
 /** Records of further roots live longer, because their renewals would be most of an idle edge's traffic. */
 const shortLivedMax = 20
@@ -34,7 +34,7 @@ export function createProviders(
   reputation: Pick<Reputation, 'of'>,
 ): Required<Providers> {
   const { overlay } = network
-  /** An edge is queried less if it is busy, or if its reputation is worse than that of an unknown one. */
+  /** Weights an edge lower if it is busy, or if its reputation is below that of an unknown edge. */
   const trustIn = (peer: PeerId): number =>
     spareShare(network.loads.get(peer)?.load ?? 0) * Math.min(1, reputation.of(peer).score / neutralScore)
   return {

@@ -32,7 +32,7 @@ export interface KeptVersionsOptions extends NoteRules {
   readonly notes: Statements<StoredNote>
   /** Whether an account that is still trusted made the version live (live-history.ts). */
   readonly wasLive: (label: string, root: string) => Promise<boolean>
-  /** This edge stores at most this much of the previews and earlier versions of one name. */
+  /** Storage limit for the previews and earlier versions of one name. */
   readonly bytesMax: number
   /** Returns the size of a version that this edge stores completely. */
   readonly sizeOf: (root: string) => number | undefined

@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 
-/** The key is the label and the root. */
+/** Senders, keyed by label and root. */
 export type SavedSenders = readonly [key: string, senders: readonly string[]]
 
 export interface LiveHistoryOptions {
@@ -19,7 +19,7 @@ export interface LiveHistoryOptions {
   readonly isTrusted: (label: string, account: string) => boolean
   readonly now: () => number
   readonly restored?: readonly SavedSenders[]
-  /** It is called when `save` has changed. */
+  /** Called when the result of `save` changes. */
   readonly onChange?: () => void
 }
 

@@ -35,7 +35,7 @@ export async function loadDenyList(
     watcher?.[Symbol.dispose]()
   })
 
-  /** The watcher is slower while it has no file, so it gets this one only once it exists. */
+  /** Lists the file only once it exists, because a missing file slows the watcher down. */
   const ownFiles = (): string[] => {
     if (!hasOwn && existsSync(own)) {
       hasOwn = true

@@ -8,15 +8,15 @@ import { noteText, signerOfNote } from '../../registry-contract/signed/version-n
 import type { StatementKind, Statements } from '../../services/statement-table.ts'
 
 export interface StoredNote {
-  /** The note ends when the name has another owner. */
+  /** Owner of the name. The note becomes invalid when that changes. */
   readonly owner: string
-  /** This is the signer, so that no request and no start has to recover it. */
+  /** The signer, stored to avoid signature recovery on requests and at startup. */
   readonly by: string
   readonly note: VersionNote
 }
 
 export interface KeptName {
-  /** It stays the same when the name is inherited. */
+  /** Unchanged when the name is inherited. */
   readonly owner: string
   readonly root: string | undefined
 }
@@ -28,14 +28,14 @@ export interface NoteRules {
   readonly mayPublish: (account: string, label: string) => boolean
   readonly mayPreview: (account: string, label: string) => boolean
   readonly hasEverActed: (account: string, label: string) => boolean
-  /** It is 0 if previews are off. */
+  /** 0 if previews are disabled. */
   readonly previewTtlMs: number
   /** Returns the system time, because notes outlive the process. */
   readonly now: () => number
 }
 
 const previewsMax = 20
-/** The clocks of publishers and edges may differ by this. */
+/** Tolerated clock skew between publishers and edges. */
 const aheadMsMax = 300_000
 const note = publisherApi.keepVersions.body
 const releasedFile = v.object({

@@ -18,7 +18,7 @@ export function reverseConnectionRoute(suppliers: Pick<ReverseConnections, 'conn
 }
 
 const checkMs = 10_000
-/** This edge supplies this many edges, which pass the blocks on to all others. */
+/** Number of edges that this one supplies. They relay the blocks to all others. */
 const suppliedMax = 3
 
 /** Supplies other edges while `isReachable` returns false. */

@@ -15,11 +15,11 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
 export interface Preview {
-  /** The name is a label, without the suffix. */
+  /** Label without the suffix. */
   readonly name: string
-  /** The CID is in its canonical form. */
+  /** Canonical CID. */
   readonly root: string
-  /** The time is in milliseconds since the epoch. */
+  /** Unix time in ms. */
   readonly expiresAt: number
   /** The preview ends when this account may no longer publish. Release 0.3.0 did not save it. */
   readonly by?: string | undefined
@@ -28,9 +28,9 @@ export interface Preview {
 export interface PreviewList {
   /** Adds a preview, or renews it. `expiresAt` is that of an earlier run. */
   add(name: string, root: string, expiresAt?: number, by?: string): Preview
-  /** Returns the roots of all previews that have not ended. */
+  /** Returns the roots of all previews that are still valid. */
   roots(): Iterable<string>
-  /** This includes expired previews, because the clock may be ahead. */
+  /** Includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
 }
 

@@ -19,7 +19,7 @@ import { ImmediateReads } from './immediate-reads.ts'
 
 /** Decoded directories with 20,000 entries fit into this memory. */
 const directoryBytesMax = 8 * 1024 * 1024
-/** The source is remembered for this many files whose first block came with their path. */
+/** Number of files whose source is remembered after their first block arrived during path resolution. */
 const arrivalsMax = 1000
 
 export type FileSource = {

@@ -6,7 +6,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 
 const label = utf8('\x08_dnslink')
 const labelAt = 12
-/** This OPT record has a size of 1232, no flag and no option. */
+/** OPT record with a UDP size of 1232 and no flags or options. */
 const plainOpt = Uint8Array.of(0, 0, 41, 4, 208, 0, 0, 0, 0, 0, 0)
 
 /**

@@ -69,7 +69,7 @@ export function answeringFrom(
   }
 }
 
-/** More would wait for the thread that answers. */
+/** More workers would only wait for the thread that answers. */
 const workersMax = 5
 
 /** Returns the number of threads for UDP on a machine with `cores`. */

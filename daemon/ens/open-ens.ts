@@ -17,7 +17,7 @@ type Context = Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>
 
 const jsonFields = { 'content-type': 'application/json' }
 const offchainMs = 10_000
-/** JSON has two digits for a byte. */
+/** Allows for hex in JSON, which takes two digits per byte. */
 const answerBytesMax = 4 * resultBytesMax
 
 /** Sends no request. Throws Fault `config/invalid`. */

@@ -16,18 +16,18 @@ import { contentOf } from '../ens/open-ens.ts'
 
 export interface NamedSite {
   readonly root: string
-  /** These names and CIDs lead to the root, beginning with the requested name. Names are in ASCII. */
+  /** Names (in ASCII) and CIDs that lead from the requested name to the root. */
   readonly steps: readonly ContentPath[]
-  /** It is undefined unless the requested name is an ENS name. */
+  /** Undefined unless the requested name is an ENS name. */
   readonly record: EnsRecord | undefined
   readonly foundAt: number
 }
 
 export interface NameAnswer {
-  /** With a fault too, this is the result of an earlier look-up. */
+  /** If a fault is set too, the result of an earlier look-up. */
   readonly site: NamedSite | undefined
   readonly fault?: Fault
-  /** The name is invalid or has no content. */
+  /** Whether the name is invalid or has no content. */
   readonly isAbsent?: boolean
   readonly record?: EnsRecord | undefined
   readonly expiresAt: number
@@ -42,12 +42,12 @@ export interface NamesOptions {
 }
 
 const namesMax = 20_000
-/** This is more than one client can start within the time limit of a source. */
+/** More look-ups than one client can start before a source times out. */
 const runningMax = 256
 const staleMs = 24 * 3_600_000
-/** A visitor waits this long for a newer root before the last one is served. */
+/** How long a visitor waits for a newer root before the stale one is served. */
 const refreshWaitMs = 1000
-/** A failure is repeated for this long, and a record with a shorter TTL is kept for this long. */
+/** Minimum cache time of records, and the cache time of failures. */
 const ttlMsMin = 2000
 
 export class GatewayNames {

@@ -9,7 +9,7 @@ import { type ContentPath, ipnsKeyOf } from '../../content/ipfs/content-path.ts'
 import { canonicalCid } from '../../edge/gateway/cid-host-names.ts'
 
 export class GatewayPolicy {
-  /** It has names, `*.` before names, and canonical CIDs. */
+  /** Names, wildcards (`*.NAME`) and canonical CIDs. */
   readonly #allowed: ReadonlySet<string>
   readonly #denyList: () => DenyList
 

@@ -49,7 +49,7 @@ export interface GatewaySources extends Pick<IpfsOptions, 'lookUpTxt'> {
   readonly denyList: () => DenyList
 }
 
-/** A client may ask for this many names that are not cached. */
+/** Rate limit per client for uncached names. */
 const newNames = { perS: 2, burst: 60, clientsMax: 65_536 }
 const probeMs = 10_000
 

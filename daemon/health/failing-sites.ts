@@ -3,7 +3,7 @@
 interface Suspect {
   requests: number
   errors: number
-  /** Errors began at this time, and the site has not been healthy since. */
+  /** Time of the first error since the site was last healthy. */
   readonly firstAt: number
   lastAt: number
   isFailing: boolean
@@ -12,7 +12,7 @@ interface Suspect {
 /** A verdict needs this many errors, or this many good answers. */
 const answersMin = 5
 const failingShare = 0.2
-/** The errors of a restarting application end sooner. */
+/** Longer than the errors of a restarting application last. */
 const lastingMs = 60_000
 /** A site without readers gets no good answers either. */
 const forgetMs = 15 * 60_000
@@ -27,7 +27,7 @@ export function isForReaders(host: string, suffix: string): boolean {
 export class FailingSites {
   readonly #suspects = new Map<string, Suspect>()
 
-  /** Takes the sums of some seconds. */
+  /** Adds the totals of a few seconds. */
   add(site: string, requests: number, errors: number, now: number): void {
     let suspect = this.#suspects.get(site)
     if (suspect === undefined) {

@@ -180,7 +180,7 @@ export class Problems {
     this.#log = log
   }
 
-  /** Undefined ends the problem. */
+  /** Sets a problem, or clears it if given undefined. */
   set(
     kind: ProblemKind,
     cause: string | undefined,

@@ -49,7 +49,7 @@ test('an expired wildcard is a warning, because its hosts may have their own cer
   assert.deepEqual([/ expired /.test(finding.cause), finding.isFailing], [true, false])
 })
 
-/** Each pair has the requests and the errors of half a minute. Returns an x for each verdict that the site fails. */
+/** Takes the requests and errors of each half minute. Returns an x for each verdict that the site is failing. */
 function verdicts(...steps: (readonly [number, number])[]): string {
   const sites = new FailingSites()
   const marks = steps.map(([requests, errors], i) => {

@@ -3,7 +3,7 @@
 import { expiryText } from '../../registry-contract/names/key-expiry.ts'
 import type { ZoneStatus } from '../../resolver/owner-zones/zone-entry.ts'
 
-/** One site, host, domain or edge has a problem. */
+/** A problem of one site, host, domain or edge. */
 export interface Finding {
   readonly subject: string
   readonly cause: string
@@ -14,10 +14,10 @@ export interface Finding {
 }
 
 export interface End {
-  /** This is a host or a zone. */
+  /** Host or zone. */
   readonly name: string
   readonly endsAt: number
-  /** It should have been renewed by now. */
+  /** Whether renewal is overdue. */
   readonly isNear: boolean
   readonly hint?: string
 }

@@ -37,12 +37,12 @@ export interface WatchSources {
 }
 
 const lookMs = 10_000
-/** This applies to the checks whose work grows with the number of sites. */
+/** Interval of the checks whose cost grows with the number of sites. */
 const slowLookMs = 30_000
 const limitLookMs = 5000
 const renewalLookMs = 3000
 const suffixMs = { right: 300_000, wrong: 60_000 }
-/** A shorter absence is a restart. */
+/** Downtime below which an edge is assumed to be restarting. */
 const awayMs = 20_000
 
 export class Watch {

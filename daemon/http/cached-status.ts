@@ -12,7 +12,7 @@ const reuseMsMax = 1000
 /** Allowance for a few slow measurements, so that a client that has just changed something sees the result. */
 const burstMs = 10 * reuseMsMax
 
-/** `now` is a steady clock in ms. */
+/** Expects `now` to be a monotonic clock in ms. */
 export function cacheStatus(status: () => EdgeStatus, now: () => number): () => Uint8Array {
   let bytes: Uint8Array | undefined
   let untilAt = 0

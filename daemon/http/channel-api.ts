@@ -7,7 +7,7 @@ import { StreamServer } from '../../edge/io/serve-stream.ts'
 import { emptyResponse, type Field, type Handler } from '../../edge/semantics/message.ts'
 import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 
-/** These requests bypass the limits of the HTTP server. A command that follows logs sends one each second. */
+/** Rate limit for channel requests, which bypass the HTTP server's limits. Following logs takes one per second. */
 const requests = { perS: 50, burst: 200, clientsMax: 8192 }
 /** A command that compares two versions reads a block for each folder. */
 const blockRequests = { perS: 2000, burst: 10_000, clientsMax: 8192 }

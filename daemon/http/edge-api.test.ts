@@ -31,7 +31,7 @@ const siteBytesMax = 10_000
 const windowBytes = 5000
 const now = Date.UTC(2026, 10, 23)
 const nothing = new Set<string>()
-/** To collect the status of a large network. */
+/** Time to collect the status of a large network. */
 const statusMs = 10
 
 /** One edge, whose clock stands at `at`, and what others hold. */
@@ -147,7 +147,7 @@ async function publish(edge: Edge, name: string, { root, blocks }: Fixture): Pro
   await edge.post(publisherApi.complete, name, root, utf8('{}'))
 }
 
-/** A site of `count` files of 1000 octets, those before `common` as in all others. */
+/** Builds a site of `count` files of 1000 bytes. The first `common` files are the same in all sites. */
 const site = (number: number, count: number, common = 0): Promise<Fixture> =>
   buildFixture(
     Object.fromEntries(

@@ -16,7 +16,7 @@ type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack'>
 export class HttpListeners {
   readonly #context: Context
   readonly #serve: Serve
-  /** Each has the limits in which it differs from the settings. */
+  /** Servers, each with its overrides of the configured limits. */
   readonly #servers = new Map<HttpServer, Partial<HttpLimits>>()
   readonly #secure: (ListenAddress & { readonly server: HttpServer; readonly secure: SecureOptions })[] = []
 

@@ -19,17 +19,17 @@ import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
 const proxyName = 'inxt'
-/** An origin that is back is contacted again within this time. */
+/** Longest delay before a recovered origin is contacted again. */
 const backoffMaxMs = 1000
 /** A seek in a video fetches this much. Each slice on disk takes a file descriptor. */
 const sliceBytes = 4 * 1024 * 1024
 
 const loggedSitesMax = 20
 
-/** Without a data folder, large responses are in that of the system for temporary files. */
+/** Without a data folder, large responses go to the system's temporary folder. */
 export type Part = Omit<EdgeContext, 'folder' | 'onReload'> & { readonly folder?: string }
 
-/** The address space is reserved at once, which the kernel refuses for more than the machine has. */
+/** Caps the size, because it is reserved up front and the kernel refuses more than the machine's memory. */
 const memoryBytesOf = (settings: Part['settings']): number =>
   Math.floor(Math.min(settings['cache.bytesMax'], totalmem() * 0.75))
 
@@ -58,7 +58,7 @@ export function openProxy(url: string, context: Part, shared = openOriginState(c
 export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {
   readonly openApplication?: OpenApplication | undefined
   readonly connectTunnel?: Service['connectTunnel']
-  /** Without it, this thread has a cache of its own. */
+  /** If absent, this thread has its own cache. */
   readonly shared?: OriginState
 }
 

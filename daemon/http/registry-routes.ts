@@ -22,7 +22,7 @@ const edgesMax = 1000
 const claimsMax = 100
 const blocksMax = 50
 
-/** So many copies are sent at a time. A million names keep the disk busy for a second. */
+/** Limits on concurrent downloads. A million names keep the disk busy for a second. */
 const copiesMax = { all: 8, client: 2 }
 
 function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.edges> {
@@ -45,7 +45,7 @@ function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.e
 export interface RegistryRoutesOptions {
   readonly registry: Pick<Registry, 'edges' | 'claims' | 'labelOf'>
   readonly changeBlocks: ChangeBlocks
-  /** The registry is stored in this file. */
+  /** Path of the stored registry. */
   readonly file: string
   /** Returns a monotonic time in ms. */
   readonly now: () => number
@@ -53,7 +53,7 @@ export interface RegistryRoutesOptions {
 
 export function createRegistryRoutes({ registry, changeBlocks, file, now }: RegistryRoutesOptions): Routes {
   const limits = createClientLimits(now)
-  /** The client network of each. */
+  /** Client network of each running download. */
   const copies: string[] = []
   async function* copy(bytes: AsyncIterable<Uint8Array>, client: string): AsyncIterable<Uint8Array> {
     copies.push(client)

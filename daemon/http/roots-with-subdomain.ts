@@ -19,7 +19,7 @@ export interface CidSubdomains {
   isServed(root: string): boolean
   /** Whether `<label>.ipfs.<suffix>` exists: the canonical label of a root does, and any version of a site. */
   isRoot(label: string): boolean
-  /** Whether a host (lower case, without final dot) is one of them. */
+  /** Whether a host (lower case, without final dot) is one of these subdomains. */
   isHost(host: string): boolean
   /** Whether it is the host of a known preview or version. Only these may order a certificate of their own. */
   isPreviewHost(host: string): boolean

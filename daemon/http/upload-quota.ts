@@ -12,7 +12,7 @@ import { Fault } from '../../base/fault.ts'
 
 export interface UploadQuotaOptions {
   readonly siteBytesMax: number
-  /** A root is stored this long after its last block arrived. */
+  /** How long a root is stored after its last block arrived. */
   readonly uploadTtlMs: number
 }
 
@@ -26,7 +26,7 @@ export interface UploadQuota {
    * with the time to wait if they do not fit.
    */
   admit(name: string, root: string, bytes: number, now: number): void
-  /** These bytes were admitted, but are not pinned yet. */
+  /** Records bytes that were admitted but are not pinned yet. */
   notPinned(name: string, root: string, bytes: number): void
   /**
    * The fetch of `root` has pinned `addedBytes` in all. Counts those that neither an upload nor an earlier attempt
@@ -39,7 +39,7 @@ export interface UploadQuota {
 const sitesMax = 2
 /** Versions of one name: one every three seconds. */
 const rootsMax = 200
-/** Each name costs its owner rent, so nobody can fill the table cheaply. */
+/** Table capacity. Names cost rent, so nobody can fill it cheaply. */
 const namesMax = 5000
 
 interface RootUse {
@@ -49,7 +49,7 @@ interface RootUse {
   readonly at: number
 }
 
-/** The roots are in the order in which their last blocks arrived. */
+/** Roots, ordered by the arrival of their last block. */
 type Roots = Map<string, RootUse>
 
 export function createUploadQuota({ siteBytesMax, uploadTtlMs }: UploadQuotaOptions): UploadQuota {

@@ -46,7 +46,7 @@ export interface UploadsOptions extends GrantCheckOptions {
 const fetchesMax = 2
 const unpinnedUploadsMax = 1000
 
-/** An upload writes two messages of the block writer at a time. More would lengthen the collections of garbage. */
+/** Two messages of the block writer in flight per upload. More would lengthen garbage collection pauses. */
 const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 256]
 
 function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): GrantCheck {

@@ -13,7 +13,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import { emptyDescriptorStore } from './systemd.ts'
 
 const storedName = 'listener'
-/** sd_listen_fds(3) defines it. */
+/** SD_LISTEN_FDS_START of sd_listen_fds(3). */
 const firstDescriptor = 3
 /** Clients have given up by then, and a refusal tells them more than silence. */
 const startMsMax = 60_000

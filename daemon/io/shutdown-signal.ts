@@ -3,7 +3,7 @@
 
 import { isatty } from 'node:tty'
 
-/** Terminal or not is decided at the start, because a closed terminal is no longer one. */
+/** Checked at startup, because a closed terminal no longer counts as a TTY. */
 const hasTerminal = [0, 1, 2].some(isatty)
 
 /**

@@ -9,7 +9,7 @@ import { createHttpClient, type HttpClient } from '../../base/io/http-client.ts'
 
 const [group, groupPort] = ['239.255.255.250', 1900]
 const deviceType = 'urn:schemas-upnp-org:device:InternetGatewayDevice:1'
-/** These services forward ports: one for routers with an Ethernet connection, and one for those that use PPP. */
+/** UPnP services that forward ports, for routers connected by Ethernet or by PPP. */
 const connectionTypes = /^urn:schemas-upnp-org:service:(WANIPConnection|WANPPPConnection):[12]$/
 /** A datagram may be lost, so the search is repeated. */
 const searchEveryMs = 1_000

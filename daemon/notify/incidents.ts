@@ -7,20 +7,20 @@ import type { EdgeProblem } from '../../base/api/edge.ts'
 
 export interface Fact {
   readonly kind: string
-  /** This is an address. A fault of the whole network has none. */
+  /** Address of the edge; undefined for a network-wide fault. */
   readonly edge?: string | undefined
   readonly what: string
   readonly hint: string
-  /** These sites, hosts or domains are affected. */
+  /** Affected sites, hosts or domains. */
   readonly subjects: readonly string[]
 }
 
 /** The last thing that the webhook was told about an incident. */
 export interface Told extends Fact {
   readonly isOpen: boolean
-  /** This is a date of the system clock. */
+  /** Wall-clock time. */
   readonly at: number
-  /** The incident has returned this many times, each soon after its end. */
+  /** Number of times that the incident recurred soon after it was resolved. */
   readonly returns: number
 }
 
@@ -32,9 +32,9 @@ export interface News {
 }
 
 export interface View {
-  /** Each edge that has answered is here, and this one is first. */
+  /** Reports of all edges that answered, this edge's first. */
   readonly reports: readonly { readonly address: string; readonly problems: readonly EdgeProblem[] }[]
-  /** These edges are silent or have just started, so their own problems may still exist. */
+  /** Edges that are unreachable or have just started, whose problems may therefore persist. */
   readonly unknown: readonly string[]
   /** Neither another edge nor the webhook answers, so the fault is probably the connection of this edge. */
   readonly isCutOff: boolean
@@ -43,9 +43,9 @@ export interface View {
 interface Track {
   fact: Fact
   badMs: number
-  /** It is 0 while the problem is present. */
+  /** Time since the problem was last seen; 0 while it is present. */
   quietMs: number
-  /** This says for how long the problem has had subjects that the webhook does not know. */
+  /** How long the problem has had subjects not yet reported to the webhook. */
   grownMs: number
   /** The webhook should hear of it, even if it ends first. */
   isOwed: boolean

@@ -21,7 +21,7 @@ const notice = v.variant('type', [
   v.object({
     type: v.literal('told'),
     version,
-    /** This is the version of the webhook that was told. */
+    /** Version of the webhook that was notified. */
     to: version,
     told: v.object({
       kind: v.string(),

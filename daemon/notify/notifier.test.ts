@@ -88,7 +88,7 @@ class World {
     for (const edge of this.registered) this.problems.set(edge, problems)
   }
 
-  /** Each message is a line, with + for a beginning and - for an end. */
+  /** One line per message, with + for a new incident and - for a resolved one. */
   get taken(): string[] {
     const words = (sign: string, facts: Message['began']) => facts.map(one => sign + keyOf(one).trim())
     return this.attempts.flatMap(({ message, isTaken }) =>

@@ -13,13 +13,13 @@ import type { Message } from './webhook-request.ts'
 
 export const reportSchema = v.object({
   problems: v.array(edgeProblem),
-  /** It is `Notices.knowledge`. */
+  /** See `Notices.knowledge`. */
   knowledge: nonNegative,
-  /** The edge is registered, and neither starts nor stops. */
+  /** Whether the edge is registered, and neither starting nor stopping. */
   isRunning: v.boolean(),
   serves: v.boolean(),
   runningMs: nonNegative,
-  /** The edge has tried the waiting message this many times. */
+  /** Failed attempts to deliver the pending message. */
   failures: nonNegative,
   /** No edge should call the webhook for this long. */
   pauseMs: nonNegative,
@@ -33,7 +33,7 @@ export interface Edge {
 }
 
 export interface Failure {
-  /** It contains no part of the URL. */
+  /** Reason, without any part of the URL. */
   readonly why: string
   readonly isAnswered: boolean
   readonly retryAfterMs?: number | undefined
@@ -47,7 +47,7 @@ export interface NotifierOptions {
   /** Returns undefined if the edge does not answer. */
   readonly ask: (edge: Edge) => Promise<Report | undefined>
   readonly state: () => { problems: EdgeProblem[]; isRunning: boolean; serves: boolean }
-  /** These two return undefined if the receiver has taken the request. */
+  /** Resolves to undefined if the receiver accepted the request, as does `beat`. */
   readonly send: (webhook: Webhook, message: Message) => Promise<Failure | undefined>
   readonly beat: (url: string) => Promise<Failure | undefined>
   /** Gets the reason while a message waits because of the webhook, and undefined afterwards. */
@@ -58,9 +58,9 @@ export interface NotifierOptions {
 
 export const roundMs = 10_000
 const heartbeatMs = 60_000
-/** An edge has found its own problems again after this time. */
+/** Time that a restarted edge needs to detect its problems again. */
 const warmMs = 60_000
-/** An edge that has just started has not followed the incidents, and sends only if no other one can. */
+/** Uptime below which an edge sends only if no other can, because it has not followed the incidents. */
 const settledMs = 600_000
 const retryMs = { min: 30_000, max: 600_000 }
 
@@ -70,9 +70,9 @@ export class Notifier {
   readonly #options: NotifierOptions
   readonly #startedAt: number
   #incidents = new Incidents()
-  /** This is the version of the webhook that `#incidents` and the failures belong to. */
+  /** Webhook version that `#incidents` and the failures belong to. */
   #webhook: number | undefined
-  /** The values are the dates of the ends that were told. */
+  /** Times of the reported resolutions, by incident. */
   readonly #ends = new Map<string, number>()
   #observedAt: number
   #wasFirst = false

@@ -44,7 +44,7 @@ const rootsMax = 20_000
 const readMs = 10_000
 const withPrivateCode = v.object({ private: v.object({}) })
 
-/** It is 0 for a network that began as a team, where only a wrong clock can give a preview an earlier date. */
+/** Returns 0 for a network that began as a team, where only a wrong clock can date a preview earlier. */
 export function convertedAt(roster: Roster | undefined): number {
   const founding = roster?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')
   return founding?.block === 0 ? 0 : (founding?.at ?? 0)

@@ -23,7 +23,7 @@ export interface DenyUpdate {
 
 export const contentTopics = {
   open: topic<void, { files: BlockFiles; blocks: CacheMemory; variants: CacheMemory }>('content.open'),
-  /** A block that is missing, damaged or denied. */
+  /** Requests a block that is missing, damaged or denied. */
   fetch: topic<{ cid: string; root: string; position: PathPosition | undefined }, Found>('content.fetch'),
   /** `Content.block`. */
   block: topic<{ cid: string; site: string | undefined; client: string | undefined }, Uint8Array | undefined>(

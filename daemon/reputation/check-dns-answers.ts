@@ -23,7 +23,7 @@ export interface AnswerCheck {
   isDoubted(edge: PeerId): boolean
 }
 
-/** The wait is longer than an edge takes to learn of a new block. */
+/** Longer than an edge takes to learn of a new block. */
 const provenMs = 20_000
 /** An unknown address that is not repeated was a mistake. */
 const forgottenMs = 120_000
@@ -49,7 +49,7 @@ export function createAnswerCheck(): AnswerCheck {
 }
 
 const timeoutMs = 3000
-/** This many names are read to find one for a query. */
+/** Number of names scanned to pick one for a query. */
 const namesMax = 1000
 const addressesMax = 100_000
 

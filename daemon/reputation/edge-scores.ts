@@ -14,7 +14,7 @@ import {
 import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 import type { Standings } from '../selection/named-edges.ts'
 
-/** This share of the edges is vetted by the daily draw, in addition to this edge. */
+/** Share of edges that the daily draw vets, in addition to this edge. */
 const vettedShare = 0.01
 const vettedMin = 3
 const unknown: CombinedReport = { score: neutralScore, wrongReports: 0, unansweredReports: 0 }

@@ -4,7 +4,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { encodeReport, type PeerReport } from '../../overlay/records/value-formats.ts'
 
-/** A report is renewed after half its life. Ports are checked often, so reports about them may expire soon. */
+/** Lifetime of a report, which is renewed halfway. Ports are checked often, so reports on them may expire soon. */
 const reportTtlMs = 600_000
 const portsTtlMs = 120_000
 const reportsMax = 256

@@ -23,9 +23,9 @@ import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
 
 export interface EdgeReputation {
-  /** The score is from 0 to 1, and 0.6 for an edge that nobody knows. */
+  /** From 0 to 1; 0.6 for an unknown edge. */
   readonly score: number
-  /** An excluded edge is left out of DNS answers and is not asked for content. */
+  /** Whether the edge is left out of DNS answers and not asked for content. */
   readonly excluded: boolean
   /**
    * What this edge experienced, and how many other edges report wrong data or missing answers. `at` is a time in
@@ -88,7 +88,7 @@ export function openReputation(
   const results = createOwnResults(self, rounds, realRandom)
   const assessment = createAssessment(self, evidence, rounds, draw)
   const knownPeers = (): PeerId[] => [...new Set([...evidence.peers(), ...results.peers()])]
-  /** A report has the evidence of this edge, and the result of its audit when nobody can copy that. */
+  /** Combines this edge's evidence with its audit result, once nobody can copy that result. */
   const reportOf = (about: PeerId, edges: readonly PeerId[], now: number) => {
     const report = evidence.reportOf(about, now)
     return { ...report, ...results.published(about, report.wrong, edges, now) }

@@ -28,7 +28,7 @@ type SelectionReason =
   | 'nearest'
   | 'fallback'
   | 'shares load'
-  /** The edge is as near as the named ones, and other answers name it. */
+  /** As near as the chosen edges, and named in other answers. */
   | 'takes turns'
   | 'farther'
   | 'overloaded'
@@ -51,7 +51,7 @@ type SelectionReason =
 type Candidate = WhyResponse['candidates'][number]
 
 export interface WhyOptions {
-  /** This domain is added to a name without a dot. */
+  /** Domain appended to a name without a dot. */
   readonly suffix: string
   readonly respond: Respond
   readonly clients: Pick<EdgeSelector, 'describe' | 'loads'>

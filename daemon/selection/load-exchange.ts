@@ -17,7 +17,7 @@ import type { LiveEdge } from '../live-edges.ts'
 export interface LoadReport {
   /** The answers of the sender name the receiver this many times per second. */
   readonly traffic: number
-  /** This is the highest load penalty that the sender knows (resolver/selection/load-price.ts). */
+  /** Highest load penalty known to the sender (resolver/selection/load-price.ts). */
   readonly penaltyMs: number
 }
 

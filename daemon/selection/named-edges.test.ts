@@ -13,7 +13,7 @@ const edges = [...'abc'].map(peer => ({ peer, address: peer, ipv6: peer === 'a' 
 const countries = new Map(Object.entries({ a: 'DE', b: 'US', c: 'US' }))
 const letters = (some: readonly LiveEdge[]): string => some.map(({ peer }) => peer).join('')
 
-/** Each text but `policy` lists edges by their letters. */
+/** Lists of edges, one letter per edge (except `policy`). */
 type Situation = Partial<
   Record<'broken' | 'stale' | 'slow' | 'unpaid' | 'denied' | 'signed' | 'policy', string>
 >

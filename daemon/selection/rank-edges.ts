@@ -32,9 +32,9 @@ export interface EdgeRanking {
 export const fallbackCount = 2
 /** A client without a location is only roughly where this edge is, so all edges of the region count as near. */
 const regionMs = 40
-/** This many edges are stored for a client, chosen at random among equally near ones. An answer has fewer. */
+/** Edges stored per client, with ties broken at random. An answer contains fewer. */
 const nearMax = 16
-/** This many edges are compared to find one that is worth a trial. */
+/** Number of edges compared to find one worth a trial. */
 const trialsAmongMax = 64
 
 export class EdgeRanker {
@@ -92,7 +92,7 @@ type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
 class Rankings {
   here: { readonly bands: Bands<LiveEdge>; readonly untilAt: number } = { bands: [], untilAt: -Infinity }
   readonly #sources: Distances
-  /** An edge is found by each of its addresses and by its peer id. */
+  /** Edges by peer id and by each of their addresses. */
   readonly #edges: ReadonlyMap<string, LiveEdge>
   readonly #known = new WeakMap<object, ByFamily>()
 

@@ -36,16 +36,16 @@ import { printLine } from '../io/stdout.ts'
 import type { EncryptedDnsOptions } from './name-server-certificate.ts'
 
 export interface StandaloneOptions extends EncryptedDnsOptions {
-  /** Each entry has the form `example.com=FILE`. */
+  /** Entries of the form `example.com=FILE`. */
   readonly zone: readonly string[]
   readonly dns: readonly string[]
   readonly tlsCert?: string
   readonly tlsKey?: string
-  /** The file has the TSIG keys of secondary servers, as `tsig-keygen` writes them. */
+  /** File with the TSIG keys of secondary servers, in the format of `tsig-keygen`. */
   readonly tsigFile?: string
-  /** Each entry has the form `example.com=ADDRESS,ADDRESS`. */
+  /** Entries of the form `example.com=ADDRESS,ADDRESS`. */
   readonly transfer: readonly string[]
-  /** This folder keeps the differences between zone versions over a restart. */
+  /** Folder that keeps the differences between zone versions across restarts. */
   readonly journal?: string
   /** Folder with the keys of zones that are signed while answering. */
   readonly signOnline?: string
@@ -125,7 +125,7 @@ interface Listeners {
   readonly addresses: readonly string[]
   /** Secondary servers know this one by its addresses of plain DNS. */
   readonly dns: readonly ListenAddress[]
-  /** These listeners have their certificate from files. */
+  /** Listeners whose certificate comes from files. */
   readonly encrypted: readonly TlsListener[]
 }
 

@@ -25,7 +25,7 @@ interface Entry {
   readonly site: string
   readonly country: string
   requests: number
-  /** It becomes undefined once enough visitors were seen. */
+  /** Undefined once enough visitors have been seen. */
   visitors: Set<string> | undefined
 }
 
@@ -41,7 +41,7 @@ export function countCountries(
   now: () => number,
   random: Random,
 ): CountryCount {
-  /** A key has 128 bits. */
+  /** Generates a 128-bit key. */
   const newKey = (): string => Array.from({ length: 4 }, () => random.next()).join()
   const clients = new LRUCache<string, Client>({ max: clientsMax })
   const entries = new Map<string, Entry>()

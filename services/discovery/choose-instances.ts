@@ -19,7 +19,7 @@ export interface CatalogueOptions {
   readonly mayRegister: (account: string, site: string) => boolean
   /** Whether edges may connect to an address. */
   readonly permits?: (address: string) => boolean
-  /** The array is the same until an edge joins or leaves. */
+  /** Returns the same array until an edge joins or leaves. */
   readonly livePeers: () => readonly string[]
   /** Returns the round trip from `client`, or else from this edge. It is undefined if unknown. */
   readonly rttMs: (edge: string, client: ClientPrefix | undefined) => number | undefined

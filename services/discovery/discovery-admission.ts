@@ -7,7 +7,7 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 export interface Admission {
   /** The key registers nothing from this time on, in ms since the epoch. */
   readonly untilAt: number
-  /** Its 65 bytes are written as 0x and hexadecimal digits. */
+  /** 65 bytes in 0x-prefixed hex. */
   readonly signature: string
 }
 

@@ -17,7 +17,7 @@ import type { Changes } from './wait-for-changes.ts'
 
 export interface DiscoveryRoutesOptions {
   readonly suffix: string
-  /** It is the peer id of this edge. */
+  /** Peer id of this edge. */
   readonly edge: string
   readonly catalogue: Catalogue
   readonly changes: Changes
@@ -36,7 +36,7 @@ export interface DiscoveryRoutesOptions {
   readonly after: (delayMs: number, action: () => void) => () => void
 }
 
-/** Each record costs the check of two signatures, about 2 ms. Edges send theirs in groups. */
+/** Rate limit for records, which cost two signature checks (about 2 ms) each. Edges send theirs in batches. */
 const registrations = { perS: 50, burst: 2000, clientsMax: 8192 }
 /** A long poll must end before the timeout of the HTTP server. */
 const waitMsMax = 25_000

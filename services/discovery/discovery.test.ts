@@ -15,7 +15,7 @@ async function setUp() {
   network.owners.set('mysite', owner.address)
   const edges = new Map<number, Discovery>()
   const grid: SignedRecord[] = []
-  /** Each entry is an edge and an address that it cannot reach, or a check that fails everywhere. */
+  /** Pairs of an edge and an address that it cannot reach, and checks that fail everywhere. */
   const blocked = new Set<string>()
   const open = (number: number): void => {
     const records = { range: async () => grid } as Partial<Records> as Records

@@ -4,7 +4,7 @@
 // change. The values are from `npm run sim -- services`.
 
 export const spreading = {
-  /** Each message goes to this many edges. */
+  /** Fan-out: edges that each message is sent to. */
   receivers: 4,
   /** Messages to that many edges in which each edge repeats an item. */
   repeats: 2,

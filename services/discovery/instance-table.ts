@@ -8,7 +8,7 @@ import type { Instance } from './instance.ts'
 
 export interface TableOptions {
   readonly instancesMax: number
-  /** This limit keeps one site from filling the table. */
+  /** Keeps one site from filling the table. */
   readonly perSiteMax: number
   /** Called when the services of a site changed. */
   readonly onChange: (site: string) => void

@@ -25,13 +25,13 @@ export interface LinkPublisherOptions {
 }
 
 interface Published {
-  /** It is undefined while the first attempt runs, and after a failed one. */
+  /** Undefined during the first attempt, and after a failed one. */
   record?: SignedRecord
   /** A withdrawal waits for this attempt, which would otherwise leave the device registered. */
   publishing?: Promise<void>
   renewAt: number
   isRefused: boolean
-  /** It is the JSON of what was registered last. */
+  /** JSON of the last registration. */
   offer: string
 }
 

@@ -7,7 +7,7 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 import { parseRecordText, recordText } from './record-text.ts'
 
 export interface SrpName {
-  /** It consists of the domain and the name of a host or an instance. */
+  /** The domain combined with a host or instance name. */
   readonly name: string
   /** The device's key is in hexadecimal digits. */
   readonly key: string

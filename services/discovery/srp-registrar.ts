@@ -24,7 +24,7 @@ import type { SrpNames } from './srp-names.ts'
 export interface SrpOptions {
   readonly names: SrpNames
   readonly suffix: string
-  /** It is the peer id of this edge. */
+  /** Peer id of this edge. */
   readonly edge: string
   readonly registrars: () => readonly DomainRegistrar[]
   /** Whether a client is in a network of this machine. */

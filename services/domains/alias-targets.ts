@@ -14,7 +14,7 @@ const stored = v.object({
 
 interface Target {
   readonly host: string
-  /** They are undefined until a look-up succeeds. */
+  /** Undefined until a look-up succeeds. */
   addresses: readonly string[] | undefined
   dueAt: number
   isTried: boolean

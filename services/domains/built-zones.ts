@@ -51,7 +51,7 @@ export interface SignatureEnd {
 }
 
 interface Kept extends Built {
-  /** This text stands for all that the zone depends on beside its log. */
+  /** Summary of everything that the zone depends on besides its log. */
   readonly fingerprint: string
   readonly spans: readonly Validity[]
   readonly signer: ZoneSigner

@@ -44,9 +44,9 @@ export class ChangeLogs {
   readonly rights: ChangeRights
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
-  /** The key is the path. */
+  /** Files by path. */
   readonly #files = new Map<string, LogFile>()
-  /** These keys of `#logs` are those of keys for programs. */
+  /** Entries of `#logs` that belong to keys for programs. */
   readonly #ofKeys = new Set<string>()
   /** Other edges have changes for these files, but this edge has no room for them. */
   readonly #unstored = new Set<string>()

@@ -50,7 +50,7 @@ export class ChangeRights {
       .some(({ scopes, isRevoked }) => !isRevoked && scopes.includes('dns'))
   }
 
-  /** These accounts may have signed a change that another edge has stored. */
+  /** Matches the accounts that may have signed a change stored by another edge. */
   ownersOf(id: Claimant): IsOwner {
     const key = accountOfKeyLog(id)
     const { claim } = this.#domainOf(id)

@@ -43,13 +43,13 @@ export interface ClaimedDomainsOptions {
 interface ClaimedZone {
   readonly zones: readonly [Zone]
   readonly servers: readonly NameServer[]
-  /** The zone is made again when one of these is replaced. */
+  /** Inputs of the zone, which is rebuilt when one is replaced. */
   readonly sources: readonly unknown[]
-  /** The claimant has signed the zone, but the key has not arrived yet. */
+  /** Whether the claimant has signed the zone but its key has not arrived yet. */
   readonly lacksKey: boolean
 }
 
-/** The host names `ns1.TOKEN.DOMAIN` must fit into 253 characters, and anybody can claim a longer domain. */
+/** Longest domain for which `ns1.TOKEN.DOMAIN` fits into 253 characters. Anybody can claim a longer one. */
 export const domainCharsMax = 216
 /** Registries check a domain several times within minutes. */
 const zonesMax = 100
@@ -134,7 +134,7 @@ function createClaimedZone(
   return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }
 }
 
-/** Each denial covers one name only, so none can be used against the owner's records later (RFC 8198). */
+/** Signs denials that cover one name only, so that none can later hide the owner's records (RFC 8198). */
 function signedZone(
   zone: Zone,
   log: ChangeLog,

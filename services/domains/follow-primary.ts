@@ -34,7 +34,7 @@ export interface FollowerOptions {
 const request = v.object({ domain: v.string() })
 const response = v.object({})
 const candidatesMax = 3
-/** These limit the refresh interval of the SOA. A failed transfer is retried after the shorter one. */
+/** Bounds of the SOA refresh interval. A failed transfer is retried after the minimum. */
 const refreshS = { min: 30, max: 3600 }
 
 interface State {
@@ -48,7 +48,7 @@ export class PrimaryFollower {
   readonly #ask: Ask<typeof request, typeof response>
   readonly #states = new Map<string, State>()
   readonly #mutex = createKeyedMutex()
-  /** A transfer that has not begun yet serves every request that arrives until then. */
+  /** Transfers that have not started yet. Requests that arrive meanwhile share them. */
   readonly #queued = new Map<string, Promise<void>>()
 
   constructor(options: FollowerOptions) {

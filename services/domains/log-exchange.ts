@@ -69,9 +69,9 @@ export class LogExchange {
   readonly #host: BaseHost
   readonly #onCaughtUp: () => void
   readonly #ask: Ask<typeof request, typeof response>
-  /** These members were alive at the last round. */
+  /** Members that were alive in the last round. */
   #known: ReadonlySet<PeerId> = new Set()
-  /** This edge has caught up with these since its start. */
+  /** Members that this edge has caught up with since it started. */
   readonly #heard = new Set<PeerId>()
   readonly #compacting = new Set<PeerId>()
   #summary: Promise<Summary> | undefined
@@ -114,7 +114,7 @@ export class LogExchange {
     host.stack.defer(startInterval(pauseMs, () => this.round(), onBug, host.clock))
   }
 
-  /** It is false after a start, until this edge knows which domains have changes. */
+  /** False after a start, until this edge knows which domains have changes. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp
   }
@@ -126,7 +126,7 @@ export class LogExchange {
     return registered().every(({ peer }) => peer === self || (alive.has(peer) && this.#compacting.has(peer)))
   }
 
-  /** This edge may have been restored from a backup, and then lacks changes that only these edges have. */
+  /** Returns the edges not yet synced with. After a restore from backup, they may have changes that this one lacks. */
   unheard(): string[] {
     const { self, registered } = this.#host.peers
     const isHeard = (peer: PeerId): boolean => peer === self || this.#heard.has(peer)

@@ -30,7 +30,7 @@ export interface ServedDomainsOptions {
 
 interface Served {
   readonly confirmed: ConfirmedClaim<ClaimEntry>
-  /** The label is undefined while the site is not registered. */
+  /** Undefined while the site is not registered. */
   readonly label: string | undefined
   readonly zone: Zone | undefined
 }

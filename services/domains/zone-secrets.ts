@@ -21,7 +21,7 @@ import type { ChangeLogs } from './change-logs.ts'
 
 const request = v.object({ domain: v.string(), owner: v.string(), id: v.string() })
 const response = v.object({ secret: v.string() })
-/** This many admitted edges are asked in one attempt. */
+/** Admitted edges queried per attempt. */
 const askedMax = 3
 
 export interface UpdateKey extends TsigKey {
@@ -32,7 +32,7 @@ export class ZoneSecrets {
   readonly #host: BaseHost
   readonly #files: EncryptedFiles
   readonly #ask: Ask<typeof request, typeof response>
-  /** The key is the name of the file. A box that holds no valid secret gives null. */
+  /** Secrets by file name; null if the sealed box holds no valid secret. */
   readonly #secrets = new Map<string, Uint8Array | null>()
 
   private constructor(host: BaseHost, logs: ChangeLogs) {

@@ -4,7 +4,7 @@ import type { Field, Tunnel } from '../../edge/semantics/message.ts'
 
 export interface BindingRequest {
   readonly method: string
-  /** It is a path for KV, and a whole URL for the cache and the Internet. */
+  /** A path for KV; a full URL for the cache and the Internet. */
   readonly url: string
   /** The fields that the sandbox adds are left out. */
   readonly fields: readonly Field[]

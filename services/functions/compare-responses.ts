@@ -28,7 +28,7 @@ const confirmedMs = 60_000
 /** Addresses for documentation (RFC 5737), which belong to nobody. */
 const clients = ['192.0.2.1', '198.51.100.2'] as const
 
-/** Each check costs the site three more requests. */
+/** Share of responses to check. Each check costs the site three more requests. */
 export const sampledShare = 0.01
 /** Least mean time between two samples of an edge, because the main thread runs the checks. */
 export const sampleIntervalMs = 10_000

@@ -15,7 +15,7 @@ import { databaseBinding } from './runtime-config.ts'
 
 export interface BindingOptions {
   readonly access: DatabaseAccess
-  /** The databases are those of previews, or of the author's machine. */
+  /** Whether the databases belong to previews or to local development. */
   readonly isPreview: boolean
   readonly onLog: (line: { level: string; text: string }) => void
 }

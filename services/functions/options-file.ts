@@ -24,7 +24,7 @@ export interface FunctionOptions extends LinkOptions {
   readonly env: Readonly<Record<string, unknown>>
   /** Previews receive these values instead of `env`. */
   readonly previewEnv: Readonly<Record<string, unknown>> | undefined
-  /** Each of these names in `env` is a key-value store with keys of its own. */
+  /** Key-value bindings in `env`, each with its own namespace. */
   readonly kv: readonly string[]
   readonly databases?: DatabaseBindings | undefined
   /** The functions do not start without these secrets. */
@@ -38,7 +38,7 @@ export interface FunctionOptions extends LinkOptions {
 
 /** Values in `env` that are not published. */
 export interface SecretValues {
-  /** It changes whenever a value does. */
+  /** Changes whenever a value changes. */
   readonly version: string
   readonly values: Readonly<Record<string, string>>
 }

@@ -10,7 +10,7 @@ import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 /** Open requests for each slot, including streams, WebSockets and waiting requests. */
 export const openPerSlot = 32
 
-/** A dozing gate is open, but its supervisor measures rarely and wants to be told of the next request. */
+/** Gate states. `dozing` is open, but the supervisor samples rarely and must be notified of the next request. */
 const states = { closed: 0, open: 1, dozing: 2 } as const
 /** Positions on a pass. All but `peak` are running totals, which wrap around. */
 const at = { left: 0, freed: 1, answered: 2, entered: 3, peak: 4 } as const

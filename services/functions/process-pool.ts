@@ -190,7 +190,7 @@ export class ProcessPool<Process extends PooledProcess> {
     )
   }
 
-  /** Each pause is twice as long as the last one, unless that was long ago. */
+  /** Pauses the site with exponential backoff, which resets after a long time without a pause. */
   #pause(site: FunctionSite, fault: Fault): void {
     const slot = slotOf(site)
     const now = this.#options.clock.now()

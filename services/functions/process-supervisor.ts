@@ -55,7 +55,7 @@ export interface SupervisorOptions {
   readonly onLog: (site: FunctionSite, text: string) => void
 }
 
-/** A request holds a lease on its process. */
+/** A request's hold on its process. */
 export interface Lease<Process> {
   readonly running: Process
   /** Notes that the response has begun, which frees the request's slot. */
@@ -81,7 +81,7 @@ export interface IssuedPass {
 export const backgroundMs = 30_000
 const activeSampleMs = 100
 const idleSampleMs = 1000
-/** A process is busy above this share of a core. An endless loop takes all of it. */
+/** Share of a core above which a process counts as busy. An infinite loop uses all of it. */
 const busyShare = 0.8
 /** Requests that take less CPU time than this may fill a core without losing priority. */
 const shortMs = 1

@@ -20,7 +20,7 @@ export interface PublishedOptions {
 }
 
 const readMs = 10_000
-/** The publisher has just stored the site at two edges, and this one may not know them yet. */
+/** Allows for retries, because this edge may not yet know the two edges that just received the site. */
 const attemptsMax = 4
 const pauseMs = 5000
 

@@ -10,7 +10,7 @@ export class RequestQueue {
   readonly #slots: SharedFairShare
   readonly #waitMsMax: number
   readonly #clock: Clock
-  /** The requests are grouped by client, the oldest first. */
+  /** Waiting requests by client, oldest first. */
   readonly #waiting = new Map<string, Set<(hasSlot: boolean) => void>>()
 
   constructor(slots: SharedFairShare, waitMsMax: number, clock: Clock) {

@@ -26,7 +26,7 @@ export interface RuntimeOptions {
   /** io/tcp-tunnels.ts explains it. */
   readonly tlsMarker: string
   readonly heapMb: number
-  /** This date applies if the site names none. */
+  /** Default for sites that set no date. */
   readonly compatibilityDate: string
 }
 

@@ -17,7 +17,7 @@ export interface ScheduleStore {
 
 /** Sites without visitors and runs for this time are forgotten. */
 const keptMs = 400 * 86_400_000
-/** A claim that is further ahead was made while the clocks were wrong, and must not stop the runs until then. */
+/** Limit on future-dated claims. A later one stems from wrong clocks, and must not block runs until its date. */
 const aheadMsMax = 600_000
 
 export function scheduleStore(

@@ -15,7 +15,7 @@ import { passedField, visitField } from './runtime-fields.ts'
 import { readVisit } from './visit-token.ts'
 
 export interface Pipeline {
-  /** It is set before the first request. */
+  /** Set before the first request. */
   handler: Handler | undefined
   readonly now: () => number
 }

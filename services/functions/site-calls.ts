@@ -11,7 +11,7 @@ import type { FunctionSite } from './function-site.ts'
 import { type Pipeline, sendToPipeline } from './site-assets.ts'
 
 export const callField = 'inxt-call'
-/** It counts the calls that led to a request. The runtime passes it on (link-modules.ts). */
+/** Header that counts the calls that led to a request. The runtime propagates it (link-modules.ts). */
 export const depthField = 'inxt-call-depth'
 const depthMax = 16
 
@@ -29,7 +29,7 @@ export interface CallOptions {
 export interface Call {
   readonly label: string
   readonly isOwn: boolean
-  /** They replace the fields of the same names, and are in lower case. */
+  /** Lower-case headers that replace those of the same name. */
   readonly fields: readonly Field[]
 }
 

@@ -45,7 +45,7 @@ const sitesMax = 1000
 const freshMs = 10_000
 /** The clocks of owners and edges may differ by this. */
 const aheadMsMax = 300_000
-/** This many signers are cached, because checking a signature takes a millisecond. */
+/** Size of the signer cache. Verifying a signature takes a millisecond. */
 const checkedMax = 4096
 
 /** Whether the signer of a secret has had the right; undefined for an expired name, which may be renewed. */
@@ -257,7 +257,7 @@ export function createSiteSecrets(
   const idOf = (label: string, isPreview = false): string =>
     `${label} ${tenures.ownerOf(label)} ${isPreview ? previewMark : ''}`
   const lasting = { metadata: undefined, expiresAt: undefined }
-  /** An edge that is no home never goes back behind what it has read, even if only an old home answers. */
+  /** Secrets last read, so that a non-home edge never reverts to older ones when only a stale home edge answers. */
   const seen = new LRUCache<string, SiteSecret[]>({ max: sitesMax })
   /** Merges what all reachable homes have, and gives the result to them if one lacks something. */
   const catchUp = async (tenure: string): Promise<SiteSecret[]> => {

@@ -10,15 +10,15 @@ export interface Application {
   readonly version: 1 | 2 | 3
   /** Changes with each deployment, but not when the number of machines does: then nothing starts again. */
   readonly build: string
-  /** These peers may run the application. The first ones that are able to do so run it. */
+  /** Peers that may run the application, in order of preference. */
   readonly machines: readonly string[]
-  /** This many machines run it at a time. */
+  /** Number of machines that run the application at once. */
   readonly count: number
   /** At most this many machines run it under high load. The default is `count`. */
   readonly countMax?: number
   /** Machines that join later must be in one of these. An empty list allows all. Release 0.3.0 wrote none. */
   readonly countries?: readonly string[]
-  /** This port answers requests. `health` is a path; without one, an open port is enough. */
+  /** Port that serves requests. `health` is a path; without one, an open port counts as healthy. */
   readonly entrance: { readonly port: number; readonly health: string }
   /** A rule such as `app:admin.shop` leads to one of these. */
   readonly furtherEntrances?: readonly FurtherEntrance[]
@@ -48,7 +48,7 @@ export interface FurtherEntrance {
 
 export interface Service {
   readonly name: string
-  /** It is relative to the published folder, in Podman's form: `oci:images/web` or `docker-archive:images/web.tar`. */
+  /** Podman reference relative to the published folder: `oci:images/web` or `docker-archive:images/web.tar`. */
   readonly image: string
   /** Empty lists keep what the image says. */
   readonly entrypoint: readonly string[]
@@ -83,7 +83,7 @@ export type WaitForCopy = (typeof waitsForCopy)[number]
 export const applicationFile = '_app.json'
 export const applicationBytesMax = 64 * 1024
 export const countMax = 16
-/** This many standby machines can replace failed ones. */
+/** Limit on standby machines, which replace failed ones. */
 export const sparesMax = 8
 const machinesMax = countMax + sparesMax
 export const servicesMax = 32

@@ -7,10 +7,10 @@ import type { SiteFiles } from '../site-files.ts'
 import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
 
 export interface PublishedApplication {
-  /** It is the CID of the published folder. */
+  /** CID of the published folder. */
   readonly root: string
   readonly application: Application
-  /** These machines of the application have joined after the deployment (standby-machines.ts). */
+  /** Machines that joined the application after its deployment (standby-machines.ts). */
   readonly standbys?: readonly string[]
 }
 

@@ -7,7 +7,7 @@
 export interface AutoscalingView {
   /** Holds the loads of the running machines before this one in `autoscalingOrder`. A load of 1 is the limit. */
   readonly loads: readonly number[]
-  /** It is the load of this machine, or undefined if it does not run the application. */
+  /** Load of this machine; undefined if it does not run the application. */
   readonly own: number | undefined
   /** A machine before this one could start instead. */
   readonly isPreceded: boolean

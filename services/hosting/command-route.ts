@@ -9,7 +9,7 @@ import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 
 export interface CommandRouteOptions {
-  /** It is the peer id of this machine. */
+  /** Peer id of this machine. */
   readonly self: string
   readonly publishers: Host['publishers']
   readonly execute: (name: string, service: string, command: readonly string[]) => Promise<CommandResponse>

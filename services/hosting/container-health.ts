@@ -2,10 +2,10 @@
 
 import type { HealthCheck } from './sealed-services.ts'
 
-/** This is Docker's default of `start_interval`. */
+/** Docker's default for `start_interval`. */
 const startIntervalMs = 5000
 
-/** It covers one run of a program. */
+/** Health of a container during one run. */
 export class ContainerHealth {
   state: 'starting' | 'healthy' | 'unhealthy' = 'starting'
   readonly check: HealthCheck

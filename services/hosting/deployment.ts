@@ -4,7 +4,7 @@ import type { DiskUse } from '../../base/api/hosting.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** A deployment is a published version together with the owner whose data it uses. */
+/** A published version, together with the owner whose data it uses. */
 export interface Deployment extends PublishedApplication {
   readonly name: string
   /** The owner's data is stored under this key (services/tenures.ts). */
@@ -14,13 +14,13 @@ export interface Deployment extends PublishedApplication {
 export interface Instance {
   /** The application answers HTTP at this Unix socket. */
   readonly socket: string
-  /** It is undefined in a cluster, which supervises the services itself. */
+  /** Undefined in a cluster, which supervises the services itself. */
   readonly supervisor?: Pick<Supervisor, 'follow' | 'isReady' | 'startFailure' | 'services'>
   /** Last measured use of the volumes. */
   readonly volumeUse?: DiskUse | undefined
   /** Last measured use of the space outside volumes. */
   readonly layerUse?: DiskUse | undefined
-  /** It is `running` while the entrance answers. */
+  /** Returns `running` while the entrance responds. */
   state(): ReturnType<Supervisor['state']>
   /** Names the services that are down now. */
   problem(): string

@@ -54,7 +54,7 @@ export class EngineChoice {
   readonly #wanted: EngineName | undefined
   /** Whether a cluster that is gone may be replaced by another one. */
   readonly #mayGiveUp: boolean
-  /** This engine has the data. It is undefined if there is none to keep. */
+  /** Engine that holds the data; undefined if there is none to keep. */
   readonly #holder: EngineName | undefined
 
   /** Fault input/invalid if the wanted engine lacks the data. */

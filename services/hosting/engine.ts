@@ -7,10 +7,10 @@ import type { Session } from './io/sessions.ts'
 import type { FullService } from './sealed-services.ts'
 import type { VolumeReplica } from './volume-replica.ts'
 
-/** Its methods fail with Fault app/failed. */
+/** Runs applications. Methods throw Fault app/failed. */
 export interface Engine {
   readonly name: EngineName
-  /** It is undefined if applications with volumes cannot run here. */
+  /** Undefined if applications with volumes cannot run here. */
   readonly volumes: EngineVolumes | undefined
   /** Without copies, an application with volumes must have this machine as its only one. */
   readonly copies?: Copies | undefined
@@ -67,14 +67,14 @@ export interface Reports {
 
 export interface Launch extends Reports {
   readonly deployment: Deployment
-  /** The name is unique among the instances of this machine. */
+  /** Pod name, unique on this machine. */
   readonly pod: string
   readonly services: readonly FullService[]
-  /** This folder has the published files, decrypted. It is deleted after the start. */
+  /** Folder with the decrypted published files. Deleted after the start. */
   readonly folder: string
   /** The socket and other files of the instance go into this folder. */
   readonly stateFolder: string
-  /** This version of the application runs here now. */
+  /** Version of the application that currently runs here. */
   readonly before: Running | undefined
   /** The two versions cannot run at once. */
   readonly mustReplace: boolean
@@ -91,7 +91,7 @@ export interface Command {
 
 export interface ServiceUsage {
   readonly pod: string
-  /** The service has used this CPU time since the last measurement. */
+  /** CPU time used since the last measurement. */
   readonly cpuMs: number
   readonly memoryBytes: number
 }

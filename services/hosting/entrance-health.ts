@@ -3,12 +3,12 @@
 /** `sick`: the port is open, but the owner's path gives an error or no response. */
 export type Probe = 'closed' | 'sick' | 'well'
 
-/** An entrance that has answered is silent after this many failed checks in a row. */
+/** Consecutive failed checks after which a healthy entrance counts as unresponsive. */
 const failuresMax = 3
-/** A program that has opened its port has this long to answer at the owner's path. */
+/** Time from opening its port until a program must answer at the health path. */
 const firstAnswerMs = 120_000
 
-/** It covers one run of the program behind the port. */
+/** Health of the entrance during one run of its program. */
 export class EntranceHealth {
   isAnswering = false
   /** The owner's check has failed since this time. */

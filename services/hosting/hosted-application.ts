@@ -11,7 +11,7 @@ export const noRoom = 'the machine has no room for it'
 const noCopy =
   `${protocolPhrases.noVolumeQuorum}, and this one has no copy; ` +
   'to begin without them, deploy with --drop-silent-machines'
-/** This pause follows a failed start. */
+/** Delay after a failed start. */
 export const retryMs = 30_000
 /** A machine that does not run an application checks this often whether it has to. */
 export const spareIntervalMs = 3000
@@ -23,24 +23,24 @@ export class Hosted {
   next: Running | undefined
   /** The engine prepares this version now. */
   starting: Deployment | undefined
-  /** This version ran last, here or on another machine. It runs again if its successor does not start. */
+  /** Version that ran last, on any machine. The rollback target if its successor does not start. */
   previous: Deployment | undefined
   /** The programs of this version did not start. */
   failedRoot = ''
-  /** The previous version is about to run again, so other machines must not take over. */
+  /** Whether a rollback is about to start, in which case other machines must not take over. */
   fallsBack = false
   /** The running version follows these. */
   orders: readonly ServiceOrder[] = []
-  /** It is defined for an application with volumes, on a machine that keeps copies. */
+  /** Set if the application has volumes and this machine replicates them. */
   replica: VolumeReplica | undefined
   /** The application did not start here, so another machine may take the volumes until this time. */
   yieldsUntil = 0
-  /** This version should run. If it does not, `why` has the reason. */
+  /** Version that should run. If it does not, `why` has the reason. */
   root = ''
   why = ''
   tenure = ''
   retryAt = 0
-  /** The other machines are asked again at this time. */
+  /** When to poll the other machines next. */
   lookAt = 0
   isBusy = false
   /** Until this machine has decided, the next machines must not start the application. */

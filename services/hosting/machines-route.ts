@@ -26,7 +26,7 @@ const answersMax = 10
 const requests = { perS: 5, burst: 50, clientsMax: 8192 }
 /** Measurements are read for this many of the nearest machines. */
 const measuredMax = 24
-/** This many machines are asked for their engine, which offers lack because released edges refuse further fields. */
+/** Limit on machines asked for their engine. Offers omit it, because released edges reject unknown fields. */
 const enginesMax = 100
 /** The distance to a site is measured from this many of the edges that store it. */
 const nearMax = 3

@@ -25,7 +25,7 @@ import type { Host, Peer } from '../host.ts'
 const turnMs = 10_000
 /** Three blocks of 1 MiB for each of eight machines in this time are 3.5 kB/s. */
 const repeatMs = 2 * 3_600_000
-/** This pause applies after a failure, and to machines without an offer. */
+/** Delay after a failure, and for machines without an offer. */
 const retryMs = 60_000
 const lifeMs = 12 * 3_600_000
 const requestMs = 30_000

@@ -7,7 +7,7 @@
 export const outgoingPort = 15_001
 export const dnsPort = 53
 
-/** This command of `ip -batch` is for the namespace of the bridge. The bridge's own route is longer, so it wins. */
+/** `ip -batch` command for the bridge's namespace. The bridge's own route is more specific, so it wins. */
 export const localRoute = 'route add local default dev lo table main'
 
 /**

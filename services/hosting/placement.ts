@@ -25,10 +25,10 @@ export interface Needs {
   readonly memoryBytes: number
   /** The limit applies to one machine for one month. */
   readonly priceMaxInxt?: number | undefined
-  /** Each country has two capital letters. An empty list allows all. */
+  /** Two-letter country codes in upper case. An empty list allows all. */
   readonly countries?: readonly string[]
   readonly bytesPerS?: number | undefined
-  /** It has the form that images use, such as `amd64`. */
+  /** Architecture as images name it, such as `amd64`. */
   readonly architecture?: string | undefined
   readonly hasVolumes?: boolean
 }
@@ -80,7 +80,7 @@ export function monthlyPrice(
   return Math.round(price * 1e6) / 1e6
 }
 
-/** An unknown edge has this reputation (docs/internals/reputation.md). */
+/** Reputation of an unknown edge (docs/internals/reputation.md). */
 const neutralReputation = 0.6
 
 /** Sorts by distance, and then by price. With half the usual reputation, a machine counts as twice as far away. */

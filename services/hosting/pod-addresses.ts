@@ -18,7 +18,7 @@ export function podAddresses({ hasPrivateSubnet }: Addressed) {
     bridge: `${prefix}1`,
     /** A service keeps its slot while its pod exists, also when other services come and go. */
     service: (slot: number) => `${prefix}${slot + 2}`,
-    /** Each link to something outside the application (io/links.ts) has one of these addresses. */
+    /** Returns the address of a link to something outside the application (io/links.ts). */
     link: (index: number) => `${prefix}${index + 100}`,
   }
 }

@@ -73,9 +73,9 @@ class Machines extends TestNetwork {
   readonly containers = new Set<Container>()
   readonly hosts = new Map<number, Host>()
   readonly cannotStart = new Map<number, Error>()
-  /** These machines are alive, and reach only each other. */
+  /** Live machines that can reach only each other. */
   readonly cutOff = new Set<number>()
-  /** These edges are of release 0.2.0, and give these answers. */
+  /** Edges of release 0.2.0, with their responses. */
   readonly earlier = new Map<string, AppResponse>()
   /** Holds the disks by machine and tenure. */
   readonly disks = new Map<string, Disk>()

@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 
 const appsMax = 1000
 const edgesMax = 1000
-/** A report lists this many edges, those with the most requests. */
+/** Number of edges in a report, which lists those with the most requests. */
 const listedMax = 8
 const halfLifeMs = 30_000
 

@@ -14,15 +14,15 @@ import {
 } from './application.ts'
 import { tmpfsOptions } from './tmpfs-options.ts'
 
-/** This file has the services as JSON. No service, and so no image, has a name that begins with an underscore. */
+/** JSON file of the services. Service names, and so image names, never begin with an underscore. */
 export const servicesFile = 'images/_services'
-/** This tar archive has a file or folder for each copy, named by its `entry`. */
+/** Tar archive with a file or folder for each copy, named by its `entry`. */
 export const copiesFile = 'images/_copies'
 export const servicesBytesMax = 1024 * 1024
-/** Each link of each service takes an address in the network of the application. */
+/** Limited because every link of every service takes an address in the application's network. */
 export const externalLinksMax = 16
 
-/** These are Docker's defaults without raw sockets, devices, audit messages and capabilities of files. */
+/** Docker's defaults, minus raw sockets, devices, audit messages and file capabilities. */
 export const grantedCapabilities = [
   'CHOWN',
   'DAC_OVERRIDE',
@@ -88,12 +88,12 @@ const runtime = v.object({
 })
 
 export type HealthCheck = v.InferOutput<typeof healthCheck>
-/** A service has these fields in its sealed form only. */
+/** Fields that a service has only in its sealed form. */
 export type Runtime = v.InferOutput<typeof runtime>
 export type FullService = Service & Runtime
 
 export interface SealedServices {
-  /** This account owned the name at the deployment. A later owner must not get the values. */
+  /** Owner of the name at deployment. A later owner must not get the values. */
   readonly owner: string
   readonly hasPrivateImages: boolean
   readonly services: readonly FullService[]

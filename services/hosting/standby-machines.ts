@@ -35,7 +35,7 @@ export interface StandbyMachines {
 }
 
 const inviteMs = 5000
-/** Those of earlier versions are kept for a rollback. */
+/** Statements kept per name, including those of earlier versions for a rollback. */
 const statementsMax = 64
 
 export async function openStandbyMachines(

@@ -28,7 +28,7 @@ const keyOf = (digit: string): string => `0x${digit.repeat(64)}`
 const [ownerKey, strangerKey, deployKey] = [keyOf('1'), keyOf('2'), keyOf('3')]
 const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
 const verify = createVerify()
-/** A box has its receiver and its purpose in front. */
+/** Prefixes the key with its recipient and purpose. */
 const seal = (to: string, key: Uint8Array, purpose: string) =>
   Buffer.concat([Buffer.from(`${to} ${purpose} `), key])
 

@@ -5,7 +5,7 @@ import type { ContainerHealth } from './container-health.ts'
 import type { FullService } from './sealed-services.ts'
 
 export interface Exit {
-  /** A signal gives 128 plus its number. */
+  /** Exit code, or 128 plus the signal number. */
   readonly code: number
   readonly isOutOfMemory: boolean
 }
@@ -21,7 +21,7 @@ export type Ending = Pick<ServiceExit, 'cause' | 'what'>
 const pauseMsMax = 30_000
 /** A program that ran for this long starts again without a long pause. */
 const stableMs = 10_000
-/** These numbers are the same on all architectures of Linux that run containers (signal(7)). */
+/** Signals whose numbers are the same on all Linux architectures that run containers (signal(7)). */
 const signals: Readonly<Record<number, string>> = {
   1: 'SIGHUP',
   2: 'SIGINT',
@@ -47,13 +47,13 @@ export class Program {
   service: Supervised
   /** `waiting`: for its dependencies. `restarting`: for the end of a pause. */
   phase: Exclude<ServiceState['state'], 'stopped'> = 'waiting'
-  /** The owner has stopped it. */
+  /** Stopped by the owner. */
   isStopped = false
   /** The program must be stopped for this reason. It then waits for its next start. */
   mustEnd: Ending | undefined
-  /** It ran before this edge started. */
+  /** Already running when this edge started. */
   isAdopted = false
-  /** It has ended with exit code 0, and does not start again. */
+  /** Exited with code 0, and will not be restarted. */
   isCompleted = false
   health: ContainerHealth | undefined
   startedAt = 0

@@ -12,9 +12,9 @@ export interface Script {
   readonly passes?: (ageS: number) => boolean
   /** A health check takes this long. */
   readonly checkS?: number
-  /** It takes this long to end after its stop signal. */
+  /** Time from the stop signal to the exit. */
   readonly stopS?: number
-  /** The default is an entrance that answers at once. */
+  /** Defaults to an entrance that answers at once. */
   readonly answers?: (ageS: number) => Probe
 }
 

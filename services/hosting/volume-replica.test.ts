@@ -66,7 +66,7 @@ class Servers extends TestNetwork {
     this.#turn()
   }
 
-  /** Each letter is a machine. */
+  /** Takes one letter per machine. */
   list(published: string, standbys = ''): void {
     this.#lists = [[...published], [...standbys]]
     for (const replica of this.replicas.values()) replica.follow({ machines: this.#lists[0] }, this.#lists[1])

@@ -19,7 +19,7 @@ import type { Application } from './application.ts'
 const membersMax = 3
 const peerId = v.pipe(v.string(), v.maxLength(100))
 export const copyId = v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/))
-/** The index is the date of the copy, or more if a clock is behind. A copy without members has the first ones. */
+/** A snapshot. Its index is its date, or higher if a clock is behind. Without members, the initial ones apply. */
 export const copy = v.object({
   id: copyId,
   ...position.entries,
@@ -35,7 +35,7 @@ const status = v.object({
   isHolder: v.boolean(),
   isAble: v.boolean(),
   isLeaving: v.boolean(),
-  /** This machine becomes a member once it has the holder's newest copy. */
+  /** Machine that becomes a member once it has the holder's newest copy. */
   learner: v.optional(peerId),
   /** The edge of the holder stops, and may be back soon. Its programs keep running. */
   isSuspended: v.optional(v.boolean()),
@@ -48,7 +48,7 @@ type Status = Infer<typeof status> & { readonly at: number; readonly progressAt:
 /** The volumes and their copies on this machine. Each change is on the disk when its promise resolves. */
 export interface CopyStore {
   readonly vote: Vote
-  /** The newest copy is the last one. */
+  /** Oldest first. */
   readonly copies: readonly Copy[]
   /** Whether the volumes continue the newest copy. Adding a copy makes it true, and fetching one false. */
   readonly isOwn: boolean
@@ -81,7 +81,7 @@ const leaseScale = 4
 const tickMs = 200
 const statusMs = 1500
 const silentMs = 5000
-/** A member has this long to restart before it is replaced. */
+/** Time allowed for a member to restart before it is replaced. */
 const replaceMs = 60_000
 /** The members take the lease in their order, unless there has been no holder for this long. */
 const orderMs = 15_000
@@ -90,7 +90,7 @@ const stuckMs = 30_000
 /** The members wait this long for a holder whose edge has stopped, because they cannot tell a restart from an end. */
 const suspendedMs = 20_000
 const lastCopyMs = 30_000
-/** The next snapshot is taken while the last one is on its way. */
+/** Snapshots in flight: the next is taken while the last is being sent. */
 const travellingMax = 2
 const copyIntervalMs = 3000
 const retryMs = 1000
@@ -109,14 +109,14 @@ export class VolumeReplica {
   readonly #openedAt: number
   readonly #others = new Map<string, Status>()
   readonly #mutex = createKeyedMutex()
-  /** The owner has published these machines. */
+  /** Machines that the owner published. */
   #published: readonly string[] = []
   /** The published machines, and then the standby machines. */
   #machines: readonly string[] = []
   #firstEpoch = 0
   #tasks = 0
   #isInUse = false
-  /** The epoch is that of an earlier process, and no majority has confirmed it yet. */
+  /** Whether the epoch stems from an earlier process and is not yet confirmed by a majority. */
   #isResuming: boolean
   /** A server that was restored from a snapshot has less of that epoch than the other members. */
   #mayBeSetBack: boolean
@@ -127,12 +127,12 @@ export class VolumeReplica {
   #restores = 0
   /** The last committed copy of the present epoch names these members. */
   #committedMembers: readonly string[] = []
-  /** This copy was the first with the present epoch and members. */
+  /** Position of the first copy with the current epoch and members. */
   #membersAt: Position
-  /** These wait for the next copy, and those for the commit of one. */
+  /** Responses waiting for the next snapshot. They then wait in `#uncommitted` for its commit. */
   readonly #uncopied: Waiter[] = []
   #uncommitted: { readonly at: Position; readonly waiters: readonly Waiter[] }[] = []
-  /** These copies were here at the last pruning. The other machines may not know of later ones yet. */
+  /** Copies present at the last pruning. Other machines may not know of later ones yet. */
   #settledIds: readonly string[] = []
   #heldAt: number
   #addedAt = 0
@@ -189,7 +189,7 @@ export class VolumeReplica {
     return this.#now < this.#heldAt + suspendedMs + silentMs && [...this.#others.values()].some(isSuspended)
   }
 
-  /** These machines keep the copies. Three of them can replace a dead holder. */
+  /** Machines that keep the copies. Failover needs three. */
   get members(): readonly string[] {
     return this.#newestMembers
   }
@@ -357,7 +357,7 @@ export class VolumeReplica {
     return this.#membersOf(this.#newer()[0]?.[1].head ?? this.head)
   }
 
-  /** This machine has made the newest copy in the present epoch. */
+  /** Whether this machine made the newest copy in the current epoch. */
   get #isWriter(): boolean {
     return this.#lease.isElected && this.head?.epoch === this.#lease.epoch && this.#store.isOwn
   }

@@ -7,7 +7,7 @@ import { createHttpClient } from '../../base/io/http-client.ts'
 export interface ProbeTarget {
   readonly host: string
   readonly port: number
-  /** It is `tcp`, `udp`, or `http:` with a path. */
+  /** `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
 }
 

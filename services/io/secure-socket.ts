@@ -5,7 +5,7 @@ import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tl
 import { type EdgeEndpoint, upgradeAt } from '../../base/io/edge-client.ts'
 
 export const channelProtocol = 'inxt-app'
-/** These ciphers use a pre-shared key, which has 32 random bytes and is used once. */
+/** TLS with a single-use pre-shared key of 32 random bytes. */
 const tls = {
   ciphers: 'PSK-AES256-GCM-SHA384:PSK-CHACHA20-POLY1305',
   minVersion: 'TLSv1.2',

@@ -30,7 +30,7 @@ const changesMax = 500
 export class Advertisements {
   readonly #peers: Pick<Peers, 'self' | 'sign'>
   readonly #blocks = new Map<string, Uint8Array>()
-  /** The values are the addresses with which the roots were advertised. */
+  /** Advertised addresses by root. */
   readonly #roots = new Map<string, string>()
   #changes: Change[] = []
   #head: CID | undefined

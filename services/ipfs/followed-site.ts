@@ -27,7 +27,7 @@ const firstFetchers = 2
 const firstPauseMs = 1000
 /** Pauses after failures grow to this many intervals. */
 const intervalsMax = 8
-/** These faults belong to the version itself, so another attempt would end in the same way. */
+/** Faults caused by the version itself, which a retry cannot fix. */
 const lastingCodes = [
   'bytes/too-large',
   'bytes/malformed',
@@ -42,7 +42,7 @@ export class FollowedSite {
   readonly source: string
   readonly #host: FollowingHost
   readonly #sources: Sources
-  /** It is undefined until a look-up has succeeded. */
+  /** Undefined until a look-up succeeds. */
   #wanted: string | null | undefined
   #wantedAt = 0
   #lookUpFault: Fault | undefined

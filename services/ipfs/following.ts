@@ -16,7 +16,7 @@ export class Following {
   readonly #sources: Sources
   readonly #onChain = new Map<string, FollowedSite>()
   readonly #prepared = new Map<string, { readonly site: FollowedSite; readonly until: number }>()
-  /** The site that has waited longest is the last one. */
+  /** Queue of sites, longest waiting last. */
   #due: FollowedSite[] = []
   #checks = 0
 

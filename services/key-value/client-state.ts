@@ -5,7 +5,7 @@ import { RedisScanner } from './redis-scanner.ts'
 
 const namesIn = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 
-/** These return one reply at once. They depend only on the database and the protocol of their connection. */
+/** Commands that return one reply at once, and depend only on the connection's database and protocol. */
 const shareable = namesIn(`
   append bitcount bitfield bitop bitpos copy dbsize decr decrby del dump echo eval eval_ro evalsha evalsha_ro exists
   expire expireat expiretime fcall fcall_ro geoadd geodist geopos geosearch get getbit getdel getex getrange getset hdel
@@ -19,13 +19,13 @@ const shareable = namesIn(`
   zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex zremrangebyrank zremrangebyscore zrevrange
   zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion zunionstore`)
 
-/** These need the client's own connection, return one reply, and leave nothing there that the above depend on. */
+/** Commands that need a dedicated connection, return one reply, and leave no state that affects `shareable` ones. */
 const passing = namesIn(`
   blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin command config flushall flushdb function info memory
   object pubsub script unwatch wait watch xread xreadgroup`)
 const passingOfClient = namesIn('getname id info list maint_notifications setinfo setname')
 
-/** It matches the number of words, the name, and the first argument if that is a short word. */
+/** Captures the word count, the command name, and the first argument if it is a short word. */
 const commandStart = /^\*([1-9]\d*)\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(\w+)\r\n)?/
 const commandStartBytes = 64
 /** The embedded store closes a connection at 10,000 words. */
@@ -37,7 +37,7 @@ export class ClientState {
   readonly #replies = new RedisScanner('replies')
   #sent = 0
   #answered = 0
-  /** The state below is right only if the commands with these numbers succeed. */
+  /** Sequence numbers of the commands that must succeed for the state below to be correct. */
   readonly #assumed = new Set<number>()
   #protocol = '2'
   #database = '0'
@@ -121,7 +121,7 @@ export function countShareable(chunk: Uint8Array): number {
 const isLineEnd = (chunk: Uint8Array, at: number): boolean =>
   chunk[at] === carriageReturn && chunk[at + 1] === lineFeed
 
-/** This trie has the shareable names in both cases, because making a string of each name takes longer than the rest. */
+/** Trie of the shareable names in upper and lower case. Making a string of each name would dominate the cost. */
 interface Letter {
   isEnd: boolean
   readonly next: Map<number, Letter>

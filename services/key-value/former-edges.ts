@@ -17,7 +17,7 @@ const incompleteSite = v.object({
 })
 const stateFile = v.object({ version: v.literal(1), sites: v.array(incompleteSite) })
 
-/** This edge lacks values of the site that its former homes may have. */
+/** A site whose former home edges may have values that this edge lacks. */
 export type IncompleteSite = Infer<typeof incompleteSite>
 
 export interface FormerHomesOptions {

@@ -12,9 +12,9 @@ interface Entry {
   copy: StoredValue | undefined
 }
 
-/** A copy is used for this long. */
+/** Lifetime of a cached copy. */
 const copyMs = 1000
-/** A key is hot if it is read this often within `copyMs`. */
+/** Reads within `copyMs` that make a key hot. */
 const hotReads = 20
 const bytesMax = 16 * 1024 * 1024
 

@@ -5,7 +5,7 @@
 export interface CommandLimits {
   readonly argumentsMax: number
   readonly argumentBytesMax: number
-  /** This limit applies to all arguments of one command together. */
+  /** Limit on the total size of one command's arguments. */
   readonly commandBytesMax: number
   /** Whether arguments may be views of the chunks, because the caller does not keep them. */
   readonly isTransient?: boolean
@@ -26,12 +26,12 @@ const [lineFeed, carriageReturn, asterisk, dollar, minus] = [0x0a, 0x0d, 0x2a, 0
 const empty = Buffer.alloc(0)
 
 export class CommandReader {
-  /** The unread bytes are those from `#start` to `#end`. The first `#searched` of them contain no line feed. */
+  /** Input, unread from `#start` to `#end`. The first `#searched` unread bytes contain no line feed. */
   #buffer: Buffer = empty
   #start = 0
   #end = 0
   #searched = 0
-  /** These describe the current command: its arguments so far, how many are missing, and the next one's length. */
+  /** Arguments of the current command so far. The fields below track how many remain, and the next one's length. */
   #words: Buffer[] = []
   #bytes = 0
   #missing = 0

@@ -5,13 +5,13 @@ const [lineFeed, carriageReturn, asterisk, minus, zero] = [0x0a, 0x0d, 0x2a, 0x2
 
 export class RedisScanner {
   readonly #isForCommands: boolean
-  /** The present message has this many more lines that begin a value. */
+  /** Values still expected in the current message. */
   #lines = 0
-  /** This many bytes of a string are still to come. */
+  /** Remaining bytes of the current string. */
   #skipped = 0
   #isFirstLine = true
   #isEmpty = false
-  /** These describe the present line: its first byte, or 0 before it, and the number in it. */
+  /** First byte of the current line, or 0 before it. `#number` is the number in that line. */
   #first = 0
   #number = 0
 

@@ -46,7 +46,7 @@ async function open(
   }
 }
 
-/** Each line is a command; behind the arrow, the answer with spaces for line breaks. */
+/** One command per line. The reply follows the arrow, with spaces for line breaks. */
 const conversation = `
 SET a 1 → +OK
 GET a → $1 1

@@ -29,7 +29,7 @@ async function network(count: number, siteBytesMax = 1e6) {
     stores.set(self, store)
     start(self)
   }
-  /** Its store and what it wrote to `former-homes.json` remain from the last run. */
+  /** Starts an edge with the store and the `former-homes.json` of its last run. */
   function start(self: string, saved = formatIncomplete([])): void {
     const values = new ReplicatedValues({
       store: stores.get(self)!,
@@ -48,10 +48,10 @@ async function network(count: number, siteBytesMax = 1e6) {
     })
     edges.set(self, values)
   }
-  /** They answer nothing until their asker gives up. */
+  /** Edges that hang until the caller times out. */
   const frozen = new Set<string>()
   const deadline = { over: Promise.resolve() }
-  /** Those that are alive and admitted by the owner of the site. */
+  /** Live edges that the site's owner admits. */
   const known = new Set(names)
   const textAt = async (edge: string, key: string): Promise<string | undefined> => {
     const found = await edges.get(edge)!.get('site', key)

@@ -64,13 +64,13 @@ interface KeyPage {
 export const homesMax = 3
 const homesMs = 1000
 const sitesMax = 10_000
-/** Each attempt fails only if another change succeeded. */
+/** Retry limit. An attempt fails only if a concurrent change succeeded. */
 const attemptsMax = 100
 /** An edge that did not answer is queried last for this time. */
 const silentMs = 10_000
 /** Longer than any edge is likely to miss a deletion. */
 const deletionMs = 7 * 86_400_000
-/** This many keys are compared at once when homes change. */
+/** Keys compared per batch when the home edges change. */
 const copiedMax = 500
 
 export class ReplicatedValues {
@@ -84,7 +84,7 @@ export class ReplicatedValues {
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
   readonly #inTurn = createKeyedMutex()
   readonly #silentUntil = new Map<string, number>()
-  /** These homes have received all values of a site from this edge. */
+  /** Home edges that have received all of a site's values from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
     ...entriesUpTo(sitesMax),
@@ -458,7 +458,7 @@ export class ReplicatedValues {
     }
   }
 
-  /** This edge first, because it needs no round trip, then the nearest, and silent edges last. */
+  /** Orders the home edges: this one (no round trip), then by distance, with unresponsive ones last. */
   #homesOf(site: string): string[] {
     const { self, rttMs } = this.#options
     const silentRank = 1e9

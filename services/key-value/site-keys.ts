@@ -6,13 +6,13 @@ import { valueId } from './value-store.ts'
 
 export interface KeyValue {
   readonly value: Uint8Array
-  /** It is JSON text. */
+  /** JSON text. */
   readonly metadata: string | undefined
 }
 
 export interface KeyOptions {
   readonly metadata: string | undefined
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly expiresAt: number | undefined
 }
 

@@ -22,7 +22,7 @@ export interface StoreAccount {
 
 export type AccountHost = QuotaHost & { readonly memory: Pick<Host['memory'], 'isCritical' | 'refuse'> }
 
-/** A log holds a snapshot, as much in changes, and the next snapshot. */
+/** Room for a snapshot, as much again in changes, and the next snapshot. */
 export const logBytesPerValueByte = 3
 /** A store may grow to this size however short memory is. */
 const smallStoreBytes = 4 * 1024 * 1024

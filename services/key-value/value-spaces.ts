@@ -3,7 +3,7 @@
 
 import { labelOfTenure, type Tenures } from '../tenures.ts'
 
-/** Each of these is a store with a leader of its own (internal-stores.ts). */
+/** Kinds of internal stores, each with its own leader (internal-stores.ts). */
 export const internalKinds = ['databases', 'preview-databases', 'objects', 'preview-objects'] as const
 
 export type SpaceKind =

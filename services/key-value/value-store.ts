@@ -5,11 +5,11 @@ import { Fault } from '../../base/fault.ts'
 import { labelOfSpace } from './value-spaces.ts'
 
 export interface StoredValue {
-  /** It is undefined for a deleted key. The deletion is kept for a while, so that no old copy brings the key back. */
+  /** Undefined for a tombstone, which is kept for a while so that no stale copy resurrects the key. */
   readonly value: Uint8Array | undefined
-  /** It is JSON text. */
+  /** JSON text. */
   readonly metadata: string | undefined
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly expiresAt: number | undefined
   /** The higher version of a key replaces the lower one, in whichever order they arrive. */
   readonly version: number

@@ -38,7 +38,7 @@ export interface BillingParts {
   readonly copies: Pick<LedgerCopies, 'send' | 'restore'>
   readonly contracts: PaymentContracts
   readonly usage: UsageReader
-  /** It is undefined if the operator collects by hand. */
+  /** Undefined if the operator collects manually. */
   readonly sender: Sender | undefined
   readonly log: Pick<Log, 'info' | 'warn'>
   readonly ownerOf: (site: string) => string | undefined
@@ -65,7 +65,7 @@ export class Billing {
   #countedAt: number | undefined
   #settledUntil = 0
   #rounds = 0
-  /** These payers have used something since the last check of credit. It is undefined before the first one. */
+  /** Payers with usage since the last credit check; undefined before the first check. */
   #active: Set<string> | undefined
   #refused: ReadonlyMap<string, ReadonlySet<string>> = new Map()
 

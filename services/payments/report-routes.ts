@@ -26,7 +26,7 @@ export interface ReportParts {
   ) => Pick<EdgeEntry, 'peerKey' | 'owner' | 'address' | 'ipv6'> | undefined
   readonly sign: (bytes: Uint8Array) => Uint8Array
   readonly vouchers: () => VoucherExchange | undefined
-  /** It is called with a new report of a registered edge, or without one for a report that was refused. */
+  /** Called with each new report of a registered edge, or without an argument when a report is rejected. */
   readonly onReport: (report?: UsageReport) => void
 }
 

@@ -24,7 +24,7 @@ import type { Sender } from './billing.ts'
 import { newUsage } from './unreported-usage.ts'
 
 export interface Neighbour extends Pick<EdgeEntry, 'peerKey' | 'address' | 'httpPort'> {
-  /** The edge has sent this one data that matched its hash, and is not excluded. */
+  /** Whether the neighbour has sent data that matched its hash, and is not excluded. */
   readonly isVerified: boolean
 }
 
@@ -51,18 +51,18 @@ export type ReportFacts = Pick<UsageReport, 'start' | 'near' | 'verified' | 'use
 const keptS = 60 * 86_400
 /** A page of reports ends after the period that reaches this size. */
 const pageBytes = 4 * 1024 * 1024
-/** An edge counts as present if it was alive at this share of the steps of a period. */
+/** Share of a period's steps in which an edge must be alive to count as present. */
 const presentShare = 0.75
 /** The edge collects by itself in so many last periods of the contract. */
 const finalPeriods = 8
 
 export class VoucherExchange {
-  /** It is false once the contract has lost its power. */
+  /** False once the contract no longer accepts vouchers. */
   isActive = true
   readonly #parts: ExchangeParts
   readonly #sql: ReturnType<DatabaseSync['createTagStore']>
   readonly #contract: VoucherContract
-  /** Each step of the running period adds the keys of the edges that were alive. */
+  /** Keys of the live edges at each step of the current period. */
   #seen: { readonly start: number; readonly steps: ReadonlySet<string>[] } | undefined
 
   constructor(parts: ExchangeParts) {

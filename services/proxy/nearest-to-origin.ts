@@ -44,7 +44,7 @@ export async function nearestToOrigin(
   return lowest([...measured.keys()], costOf, 1)[0]
 }
 
-/** Each next landmark is the edge that is farthest from all earlier ones. */
+/** Picks landmarks greedily: each is the edge farthest from all earlier ones. */
 function farApart(edges: readonly PeerId[], rttBetweenMs: Distances['rttBetweenMs']): PeerId[] {
   const chosen = edges.slice(0, 1)
   const nearness = (edge: PeerId): number => -Math.min(...chosen.map(other => rttBetweenMs(edge, other) ?? 0))

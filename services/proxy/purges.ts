@@ -30,7 +30,7 @@ const turnMs = 1000
 const leaseMs = 2500
 /** A purge waits longer than a lease for a silent edge. */
 const confirmationMs = 3500
-/** A younger purge is probably still on its way to this edge, and will remove only what it names. */
+/** Age below which a purge is probably still in transit to this edge, and will remove only what it names. */
 const travelMs = 1000
 /** A request waits this long for a comparison. */
 const catchUpMs = 1500

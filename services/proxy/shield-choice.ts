@@ -36,7 +36,7 @@ const chosenMs = 600_000
 const learnedMs = 30_000
 /** A failure to find a shield lasts this long. */
 const noneMs = 5000
-/** An edge that is asked to measure, and a request that needs a shield, wait this long. */
+/** Timeout for an edge that is asked to measure, and for a request that needs a shield. */
 const waitMs = 3000
 
 export class ShieldChoice {

@@ -4,7 +4,7 @@ import type { LoggedRequest, RequestLogResponse } from '../../base/api/request-l
 import { Fault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
 
-/** A site is followed for this long after each read. */
+/** How long a site stays followed after each read. */
 const followedMs = 15_000
 const sitesMax = 100
 /** A command reads each second. */

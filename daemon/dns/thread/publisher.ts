@@ -6,14 +6,14 @@ import type { Zone } from '../../../resolver/zone/zone.ts'
 import { type SiteCopy, type Snapshot, toThread, type Update } from './messages.ts'
 
 export interface PublishedState {
-  /** Each value is the same object until it changes. */
+  /** Returns values that keep their object identity until they change. */
   readonly snapshot: () => Snapshot
   readonly zones: () => readonly Zone[]
   readonly labels: () => Iterable<string>
   readonly siteOf: (label: string) => SiteCopy | undefined
 }
 
-/** The thread takes about a millisecond for this many. */
+/** Batch size, which takes the thread about a millisecond. */
 const sitesPerUpdate = 500
 /** A larger change, such as a new snapshot of the registry, would hold up queries as one update. */
 const changedSitesMax = 5000

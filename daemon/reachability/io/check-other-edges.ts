@@ -189,7 +189,7 @@ function probeTargets(
   return new Map(targets.filter(([, { address }]) => address !== ''))
 }
 
-/** Each observer begins at a random site, so that together they cover the sites sooner. */
+/** Cycles through the sites from a random start, so that the observers together cover them sooner. */
 function sitesInTurn({ follower: { registry }, rootOf }: Network): () => string | undefined {
   const all = () => registry.names()[Symbol.iterator]()
   let names = all()

@@ -37,7 +37,7 @@ interface OpenDatabase {
   readonly memory: SharedArrayBuffer
 }
 
-/** The question says whether the installed database is to be read now. */
+/** Requests the database. The argument says whether to read the installed file now. */
 const sharedDatabase = topic<boolean, SharedArrayBuffer | undefined>('countries.database')
 
 const addressOf = (client: string): string => client.replace(/\/.*/, '')

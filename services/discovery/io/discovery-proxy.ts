@@ -23,7 +23,7 @@ import type { LinkService } from '../../../resolver/multicast/find-local-service
 import { createLinkPublisher, type LinkPublisher, type Offer } from '../publish-local-devices.ts'
 
 const proxyDomain = v.object({
-  /** It has no suffix, as in `lab.mysite`. */
+  /** Domain without the suffix, such as `lab.mysite`. */
   domain: v.string(),
   admission: v.object({ untilAt: v.pipe(v.number(), v.safeInteger()), signature: v.string() }),
   /** Only clients in these networks find the services. Without it, everybody does. */
@@ -49,7 +49,7 @@ export interface ProxyOptions {
   readonly isTied: boolean
   /** Sends a registration to the network; rejects with a Fault. */
   readonly submit: (record: SignedRecord) => Promise<void>
-  /** These services of the process itself are registered too. */
+  /** Services of this process, which are registered too. */
   readonly own?: readonly LinkService[]
   readonly log: Log
 }

@@ -35,7 +35,7 @@ const head = v.object({
 const line = v.array(v.object({ ...signedChange.entries, forgotten: v.optional(v.array(v.string())) }))
 
 const closing = ']}'
-/** A file is written anew when it has twice the size that it needs, and this much more. */
+/** Margin beyond twice its live size at which a file is compacted. */
 const slackBytes = 64 * 1024
 const chunkBytes = 128 * 1024
 

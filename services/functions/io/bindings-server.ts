@@ -13,7 +13,7 @@ import { bindingField } from '../runtime-fields.ts'
 import type { TcpTunnels } from './tcp-tunnels.ts'
 
 export interface BindingsServer {
-  /** It is 0 for a Unix socket. */
+  /** 0 for a Unix socket. */
   readonly port: number
   close(): void
 }

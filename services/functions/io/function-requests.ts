@@ -55,7 +55,7 @@ const endedMs = 1000
 /** Programs written for Cloudflare read the visitor's address from this field. */
 const clientField = 'cf-connecting-ip'
 const countryField = 'cf-ipcountry'
-/** A devnet names the host at which the browser has opened a site in this field (cli/devnet/localhost.ts). */
+/** Header in which a devnet passes the host that the browser opened (cli/devnet/localhost.ts). */
 export const localHostField = 'inxt-local-host'
 const anywhere = { isOnlyHere: false }
 

@@ -2,9 +2,9 @@
 // a module in the process puts the name before the text, and the edge takes it off again.
 
 export interface NamedRequest {
-  /** It is the method and the path, or the expression of a schedule. A query may be confidential, and is left out. */
+  /** Method and path, or a cron expression. The query string is omitted because it may be confidential. */
   readonly request: string
-  /** It tells the lines of two requests for the same path apart. */
+  /** Distinguishes the log lines of two requests for the same path. */
   readonly requestId: string
 }
 
@@ -13,7 +13,7 @@ const lengthMax = 200
 
 export const namesModuleName = 'inxt-request-names.js'
 
-/** It must run before the modules of the site, which may keep the functions of `console`. */
+/** Module that must run before the site's modules, which may capture the functions of `console`. */
 export const namesModule = `import { AsyncLocalStorage } from 'node:async_hooks'
 const current = new AsyncLocalStorage()
 function describe(request) {

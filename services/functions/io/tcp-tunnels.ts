@@ -21,7 +21,7 @@ export interface TunnelOptions {
   readonly rules: OriginRules
   readonly onOpen: () => void
   readonly onLimit: () => void
-  /** The runtime tells a function only that a connection has failed. */
+  /** Called with the reason, because the runtime only tells a function that its connection failed. */
   readonly onFailure: (text: string) => void
 }
 

@@ -33,7 +33,7 @@ export interface ObjectSpace {
   /** Returns a text that nobody can guess. */
   newId(): string
   date(): number
-  /** This clock is monotonic. */
+  /** Returns monotonic time. */
   now(): number
 }
 
@@ -59,7 +59,7 @@ const partBytesMin = 5 * 1024 * 1024
 const partsMax = 2000
 const deletedAtOnce = 50
 const pageKeys = 200
-/** It sorts after all other characters. */
+/** Sorts after all other characters. */
 const lastCharacter = '\u{10ffff}'
 
 const listedBucketsMax = 100
@@ -223,7 +223,7 @@ export class Bucket {
     })
   }
 
-  /** It does nothing if the upload has ended. */
+  /** Does nothing if the upload has already ended. */
   async abortUpload(key: string, id: string): Promise<void> {
     await this.#change(id, async () => {
       const found = await this.#findUpload(key, id)

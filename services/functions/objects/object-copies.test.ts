@@ -81,7 +81,7 @@ async function openNetwork(names: string) {
       const chunks = bucket.read(found, { start: 0, end: found.size }, new AbortController().signal)
       return Buffer.from(await collect(chunks, found.size))
     },
-    /** Each edge ticks eight times. */
+    /** Advances time, ticking each edge eight times. */
     async pass(minutes: number): Promise<void> {
       for (let i = 0; i < 8; i++) {
         await clock.pass(minutes * 7500, minutes * 7500)

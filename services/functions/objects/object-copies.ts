@@ -65,7 +65,7 @@ export interface CopiesOptions {
 /** An edge answers after this time at the latest, also if its copy is still running. */
 export const answerMs = 3000
 const copyMsMax = 600_000
-/** The index is read at most this often. */
+/** Minimum interval between reads of the index. */
 const reviewMsMin = 10_000
 const afterChangeMs = 30_000
 const reviewMsMax = 3_600_000
@@ -84,13 +84,13 @@ export class ObjectCopies implements ObjectSpace {
   /** The first review also pins the parts again that a damaged or restored list lacks. */
   #reviewAt = -never
   #reviewedAt = -never
-  /** This edge has all that the index named at this time. */
+  /** Time as of which this edge holds everything in the index. */
   #completeAt = -never
   /** From this time on, the homes are asked until each has all that the index named then. */
   #wantedAt = never
   #isShared = false
   #isBusy = false
-  /** This edge is asked for blocks first. */
+  /** Edge to ask first for blocks. */
   #source: string | undefined
 
   get usedBytes(): number {

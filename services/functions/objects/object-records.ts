@@ -8,14 +8,14 @@ import { utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { InternalKeys } from '../../key-value/internal-stores.ts'
 
-/** A part is a UnixFS file, encrypted with a key of its own (content/private-files.ts). */
+/** A UnixFS file encrypted with its own key (content/private-files.ts). */
 export interface Part {
   readonly root: string
   readonly key: string
   readonly size: number
 }
 
-/** The names of the members are those of workerd's protocol. */
+/** Object metadata, with the field names of workerd's protocol. */
 export interface Metadata {
   readonly httpFields?: Readonly<Record<string, string | number | undefined>> | undefined
   readonly customFields?: readonly { readonly k: string; readonly v: string }[] | undefined
@@ -25,7 +25,7 @@ export interface StoredObject extends Metadata {
   readonly version: string
   readonly size: number
   readonly etag: string
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly uploaded: number
   /** Maps the positions in `digestNames` to hexadecimal digests. */
   readonly checksums: Readonly<Record<number, string>>
@@ -45,7 +45,7 @@ export const partPrefix = 'p/'
 export const objectPrefix = 'o/'
 export const objectKey = (bucket: string, key: string): string => `${objectPrefix}${bucket}/${key}`
 
-/** The numbers are Cloudflare's error codes, which programs look for in messages. */
+/** A Fault with one of Cloudflare's error codes, which programs look for in messages. */
 export class BucketFault extends Fault {
   readonly number: number
 

@@ -25,12 +25,12 @@ export interface KeeperOptions {
 interface Held {
   readonly size: number
   heldAt: number
-  /** The index has not named the part since this time. */
+  /** Time since which the index has not referenced the part. */
   unnamedAt?: number | undefined
 }
 
 export const graceMs = 5 * namingMsMax
-/** A part counts at least this much, which limits their number. */
+/** Minimum size charged per part, which bounds the number of parts. */
 const partBytesMin = 64 * 1024
 const uploadMsMax = 7 * 86_400_000
 const fetchesMax = 4

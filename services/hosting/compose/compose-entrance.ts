@@ -16,10 +16,10 @@ const privatePorts = new Set([
 ])
 /** Edges speak plain HTTP to an application. */
 const tlsPorts = new Set([443, 8443, 9443])
-/** These programs give full access to data, often without a password of their own. */
+/** Programs that give full access to data, often without a password of their own. */
 const databaseTools =
   /adminer|phpmyadmin|pgadmin|mongo-express|redis-?(commander|insight)|kibana|prometheus|mail(hog|pit)/
-/** These words in the name of a service say that it works in the background. */
+/** Service names that suggest a background worker. */
 const workers = /(^|[-_.])(worker|runner|scheduler|cron|sidekiq|celery|queue)s?($|[-_.\d])/
 
 const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535

@@ -23,7 +23,7 @@ export interface ComposeApplication
   /** An empty list allows all countries. */
   readonly countries: readonly string[]
   readonly bytesPerS: number | undefined
-  /** It has the form that images use. It is undefined if the file names no platform. */
+  /** Architecture as images name it; undefined if the file sets no platform. */
   readonly architecture: string | undefined
   readonly hasPrivateImages: boolean
   /** The shell and the files of variables gave these values. */

@@ -54,7 +54,7 @@ function changesNothing(key: string, value: unknown): boolean {
   return isEmpty || value === false || (key === 'driver' && value === 'bridge')
 }
 
-/** Each returned path ends with a dot. */
+/** Returns the matching entries, with paths that end in a dot. */
 function entriesAt(value: unknown, [step, ...rest]: readonly string[], path = ''): [string, unknown][] {
   if (step === undefined) return [[path, value]]
   return Object.entries(tableOf(value))

@@ -18,7 +18,7 @@ export interface Mounts {
   readonly temporary: readonly string[]
   readonly tmpfsOptions?: readonly TmpfsOptions[]
   readonly volumes: readonly Volume[]
-  /** These folders are volumes without a name, which no other service shares. */
+  /** Mount points of anonymous volumes, which no other service shares. */
   readonly unnamed: readonly string[]
   readonly copies: readonly ComposeCopy[]
 }

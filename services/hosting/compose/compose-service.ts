@@ -64,7 +64,7 @@ export interface ComposeService
 /** The limits apply where a machine runs no service without limits. */
 const defaults = { processors: 0.25, memoryBytes: 256 * 1024 ** 2, stopMs: 10_000 }
 
-/** These keys would reach the machine itself, or other programs on it. */
+/** Compose keys that would give access to the host or its other programs. */
 const refused = new Map([
   ['privileged', 'privileged containers are not allowed'],
   ['devices', 'devices of the machine cannot be used'],

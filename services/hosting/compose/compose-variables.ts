@@ -15,7 +15,7 @@ const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '
 export class Interpolation {
   /** Compose replaces these variables with an empty text, and warns. */
   readonly unset = new Set<string>()
-  /** These values were put in, and may be passwords. */
+  /** Substituted values, which may be passwords. */
   readonly inserted = new Set<string>()
   readonly #report: (problem: string) => void
   #insertedCharacters = 0

@@ -14,7 +14,7 @@ import { type ClusterObject, type Kind, kinds } from '../kubernetes/application-
 
 /** Everybody can read the message. The cluster's own words may quote private values, so they are in `details`. */
 export class ClusterFault extends Fault {
-  /** It is 0 if the cluster did not answer. */
+  /** HTTP status; 0 if the cluster did not respond. */
   readonly status: number
   readonly details: string
 

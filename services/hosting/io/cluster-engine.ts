@@ -38,7 +38,7 @@ export class ClusterEngine implements Engine {
   readonly #api: ClusterApi
   /** Instances use these namespaces. */
   readonly #used = new Set<string>()
-  /** These namespaces have nothing but claims. */
+  /** Namespaces that contain only volume claims. */
   readonly #emptied = new Set<string>()
   readonly #inNamespace = createKeyedMutex()
 

@@ -56,7 +56,7 @@ export class ClusterInstance implements Instance {
   readonly #exclusively = createKeyedMutex()
   #rollout: Rollout
   #pods: readonly V1Pod[] = []
-  /** These workloads are due, and the cluster has not accepted them yet. */
+  /** Workloads that are due but not yet accepted by the cluster. */
   readonly #due = new Set<string>()
   #clusterProblem = ''
   #warning = ''

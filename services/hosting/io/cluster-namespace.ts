@@ -17,7 +17,7 @@ const pollMs = 500
 const bindingTriesMax = 10
 const endMs = 60_000
 
-/** Its methods fail with Fault app/failed. */
+/** An application's Kubernetes namespace. Methods throw Fault app/failed. */
 export class ClusterNamespace {
   readonly name: string
   readonly #api: ClusterApi

@@ -22,7 +22,7 @@ import { limitBytes } from './limit-bytes.ts'
 
 interface Kept {
   readonly namespace: string
-  /** These volumes have had a claim. */
+  /** Volumes that have ever had a claim. */
   readonly volumes: readonly string[]
   /** No application has used them since this time, in ms since the epoch. */
   readonly unusedSince?: number | undefined
@@ -42,7 +42,7 @@ export class ClusterVolumes {
   readonly #api: ClusterApi
   readonly #folder: string
   readonly #instanceOf: (running: Running) => ClusterInstance
-  /** The keys are those of tenures. */
+  /** Records by tenure key. */
   readonly #kept = new Map<string, Kept>()
   #file!: StateFile<[string, Kept]>
 

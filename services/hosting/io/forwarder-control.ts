@@ -31,7 +31,7 @@ export const controlSocket = 'control'
 export const outSocket = 'out'
 export const probeSocket = 'probe'
 export const signals = { ready: 'ready', outgoing: 'outgoing' } as const
-/** Each service may keep a pool of connections to a database elsewhere. */
+/** High enough for each service to keep a connection pool to an external database. */
 export const outgoingMax = 2000
 const lineCharactersMax = 200
 const probeMs = 3000

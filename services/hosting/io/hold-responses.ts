@@ -14,9 +14,9 @@ export interface Holding {
   readonly barrier: () => Promise<void>
 }
 
-/** This much of a response can share one wait. */
+/** Response bytes that can share one wait. */
 const heldBytesMax = 1024 * 1024
-/** These methods change nothing (RFC 9110 §9.2.1). */
+/** Safe methods (RFC 9110 §9.2.1). */
 const safeRequest = /^(GET|HEAD|OPTIONS) /
 
 /** The sockets of this process at which responses wait, by path. */

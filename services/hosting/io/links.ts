@@ -19,11 +19,11 @@ export interface Links {
   connect(from: string, to: string): Promise<Duplex>
 }
 
-/** These are the ways out of the network of an application. */
+/** Egress from an application's network. */
 export interface Outside {
-  /** It is undefined if applications get no HTTP proxy. */
+  /** Undefined if applications get no HTTP proxy. */
   readonly internet: Internet | undefined
-  /** It is undefined if applications may open no ordinary connections. */
+  /** Undefined if applications may not open direct connections. */
   readonly outgoing: Outgoing | undefined
   readonly links: Links
 }
@@ -42,7 +42,7 @@ export interface Outgoing {
 export interface WayOut {
   readonly address: string
   readonly port: number
-  /** Each datagram becomes a connection with one DNS message (dns-frames.ts). */
+  /** Whether each datagram is forwarded as a connection with one DNS message (dns-frames.ts). */
   readonly isUdp?: boolean
   readonly accept: (socket: Socket) => void
 }

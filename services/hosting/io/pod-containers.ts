@@ -20,7 +20,7 @@ export type Ask = Runtime['call']
 /** Docker's default applies to a timeout of 0. */
 const checkMs = 30_000
 
-/** Its methods fail with Fault app/failed. */
+/** The containers of one pod. Methods throw Fault app/failed. */
 export class PodContainers {
   readonly #ask: Ask
   readonly #pod: string

@@ -19,7 +19,7 @@ export interface NetworkPlan {
   /** The runtime sets this part up. */
   readonly network: PodNetwork
   readonly forwarding: Forwarding
-  /** Each service gets these variables, unless it sets them itself. */
+  /** Default environment variables, which a service can override. */
   readonly variables: Readonly<Record<string, string>>
 }
 

@@ -25,7 +25,7 @@ import type { Outside } from './links.ts'
 import { PodmanEngine } from './podman-engine.ts'
 import { runTool } from './run-tool.ts'
 
-/** Each program prints its name when it starts. */
+/** Defines a service that prints its name when it starts. */
 function service(name: string, script: string, own: Partial<FullService> = {}): FullService {
   return {
     ...withDefaults(publicPartOf({ name, processors: 1, memoryBytes: 2 ** 26 } as Service)),

@@ -21,7 +21,7 @@ import {
 } from './forwarder-control.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
-/** The edge has this time to connect after the start, and to fetch an outgoing connection. */
+/** Timeout for the edge to connect after the start, and to pick up an outgoing connection. */
 const edgeMs = 30_000
 const queriesMax = 100
 
@@ -41,7 +41,7 @@ let plan: ForwarderPlan
 let incomingPace: ReturnType<typeof createPacer>
 let outgoingPace: typeof incomingPace
 const listeners = new Map<string, Listener>()
-/** These take the next connections of the edge. */
+/** Callbacks waiting for the edge's next connections. */
 const waiting: ((socket: Socket) => void)[] = []
 
 async function listen(where: ListenOptions, accept: (socket: Socket) => void): Promise<Server> {

@@ -32,7 +32,7 @@ interface Opened {
 }
 
 const unusedMs = 7 * 86_400_000
-/** This file has the date since which no application has used the volumes. */
+/** File with the date since which no application has used the volumes. */
 const unusedFile = 'unused'
 /** The last messages of an edge that stops have this long to arrive. */
 const flushMs = 2000
@@ -48,7 +48,7 @@ export class Volumes implements Copies, EngineVolumes {
   readonly #folder: string
   readonly #exchange: CopyExchange
   readonly #opened = new Map<string, Opened>()
-  /** The runtime has copies of these tenures. */
+  /** Tenures of which the runtime has copies. */
   readonly #stored: Set<string>
   #warnAt = 0
 

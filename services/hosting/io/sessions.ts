@@ -17,7 +17,7 @@ import { encodeFrame, kinds, readFrames, sessionService } from '../session-frame
 import { write } from './write-stream.ts'
 
 export interface Session {
-  /** It fails if the session breaks off before the owner has sent everything. */
+  /** Emits an error if the session breaks before the owner has sent everything. */
   readonly input: Readable
   /** Aborts when the owner is gone. */
   readonly signal: AbortSignal

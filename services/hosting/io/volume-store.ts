@@ -24,7 +24,7 @@ export interface CopyStream {
 export interface StoreOptions {
   readonly runtime: Runtime
   readonly tenure: string
-  /** This folder of the edge has the vote. */
+  /** The edge's folder in which the vote is stored. */
   readonly folder: string
   readonly bytesMax: number
   /** Asks a machine for what its newest copy has beyond those with these ids. Fault net/unreachable. */
@@ -43,7 +43,7 @@ export interface Draft extends AsyncDisposable {
   apply(about: Omit<Copy, 'id'>): Promise<void>
 }
 
-/** A machine has this long to report a copy that it has fetched. */
+/** Time allowed for a machine to report a copy that it has fetched. */
 const reportMs = 5000
 
 /** The methods fail with Fault app/failed, or net/unreachable if the runtime is away. */
@@ -51,9 +51,9 @@ export class VolumeStore implements CopyStore {
   vote: Vote
   readonly #options: StoreOptions
   #state: DiskState
-  /** A call has failed, and may have changed the state on the disk. */
+  /** Set after a failed call, which may have changed the state on disk. */
   #isStale = false
-  /** These copies are being sent, or are the base of one that is. */
+  /** Copies being sent, and their bases. */
   readonly #sent = new Set<readonly (string | undefined)[]>()
   #incoming: Disposable | undefined
   #isInterrupted = false

@@ -9,7 +9,7 @@ import { type ClusterPlan, conditionsOn, isJob, namesOf } from './cluster-plan.t
 import { idOf, isDnsLabel, labelNames } from './object-names.ts'
 import { confinedPod, cpuAmount, fileContainer, registrySecret, ServicePod } from './pod-template.ts'
 
-/** This table has the API version and the plural of each kind. */
+/** API version and plural name of each kind. */
 export const kinds = {
   Namespace: ['v1', 'namespaces'],
   RoleBinding: ['rbac.authorization.k8s.io/v1', 'rolebindings'],
@@ -41,11 +41,11 @@ const privateRanges = ['10.0.0.0/8', '100.64.0.0/10', '169.254.0.0/16', '172.16.
 
 export class ApplicationObjects {
   readonly namespace: ClusterObject
-  /** These limit the pods, so they must exist before any pod does. */
+  /** Objects that restrict the pods, and so must exist before any pod. */
   readonly limits: readonly ClusterObject[]
   /** Holds the claim of each volume. */
   readonly claims: ReadonlyMap<string, ClusterObject>
-  /** These are the Secrets and the Services. */
+  /** Secrets and Services. */
   readonly settings: readonly ClusterObject[]
   /** Holds the Deployment or Job of each service. */
   readonly workloads: ReadonlyMap<string, ClusterObject>

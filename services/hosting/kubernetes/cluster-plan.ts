@@ -6,7 +6,7 @@ import type { FullService } from '../sealed-services.ts'
 import { isDnsLabel } from './object-names.ts'
 
 export interface CopiedFile {
-  /** It is relative to the copied folder, and empty if the copy is a single file. */
+  /** Path relative to the copied folder; empty for a single file. */
   readonly path: string
   readonly bytes: Uint8Array
   readonly isExecutable: boolean
@@ -18,7 +18,7 @@ export interface ClusterPlan {
   readonly entrance: Application['entrance']
   /** The service that answers visitors has this many pods. */
   readonly replicas: number
-  /** Their images are names in a registry. */
+  /** Services whose images are registry references. */
   readonly services: readonly FullService[]
   /** Holds the files of each copy, by its entry. */
   readonly copies: ReadonlyMap<number, readonly CopiedFile[]>
@@ -26,9 +26,9 @@ export interface ClusterPlan {
   readonly hasPlainVariables?: boolean
   /** Words of commands with this property go into a Secret. */
   readonly isPrivate: (word: string) => boolean
-  /** This image has a statically linked BusyBox, which prepares volumes. */
+  /** Image with a statically linked BusyBox, which prepares volumes. */
   readonly helperImage: string
-  /** Each volume has this size, and all containers together may write as much elsewhere. */
+  /** Size of each volume, and the total that the containers may write outside volumes. */
   readonly volumeBytes: number
   /** An empty name selects the cluster's default. */
   readonly storageClass: string
@@ -42,7 +42,7 @@ export interface ClusterPlan {
 
 /** Applications under Podman reach key-value stores at these names. */
 const storeHosts = ['cache.internal', 'edge.internal']
-/** A Secret holds 1 MiB. */
+/** Size limit of a Kubernetes Secret. */
 const filesBytesMax = 1024 * 1024
 
 /**

@@ -9,7 +9,7 @@ import type { FullService, HealthCheck } from '../sealed-services.ts'
 import { type ClusterPlan, idsOf } from './cluster-plan.ts'
 import { idOf } from './object-names.ts'
 
-/** The data is in this folder of a claim, because databases refuse a folder that has `lost+found`. */
+/** Subfolder of a claim that holds the data, because databases refuse a folder that contains `lost+found`. */
 export const dataFolder = 'data'
 export const registrySecret = 'registry'
 const startPeriodS = 2
@@ -44,7 +44,7 @@ function escaped(word: string): string {
   return word.replaceAll('$', () => '$$')
 }
 
-/** These settings keep a pod from the cluster's API, from other nodes' programs and from the node's users. */
+/** Isolates a pod from the cluster's API, other nodes' programs and the node's users. */
 export function confinedPod(plan: ClusterPlan): Omit<V1PodSpec, 'containers'> {
   return {
     automountServiceAccountToken: false,

@@ -30,7 +30,7 @@ export function containerOf(pod: V1Pod | undefined): V1ContainerStatus | undefin
 class Program {
   readonly service: FullService
   phase: 'waiting' | 'applied' | 'done' = 'waiting'
-  /** This container has run since this time. It is undefined if none runs. */
+  /** The running container and its start time, if any. */
   running: { readonly id: string | undefined; readonly at: number } | undefined
   isHealthy = false
   problem = ''

@@ -59,7 +59,7 @@ interface PodRecord extends Addressed {
 }
 
 interface ServiceRecord {
-  /** It is empty until the container is complete. */
+  /** Empty until the container is fully created. */
   readonly hash: string
   readonly slot: number
   readonly memoryBytes: number | undefined
@@ -74,9 +74,9 @@ interface ServiceRecord {
 interface Run {
   readonly attempt: string
   readonly process: KnownProcess
-  /** The time is in ms since the epoch. */
+  /** Unix time in ms. */
   readonly startedAt: number
-  /** It is false while the process waits for its network. */
+  /** False while the process waits for its network. */
   readonly hasBegun: boolean
   /** The machine's count of kills for lack of memory, and when it was last seen to rise. */
   readonly kills: { readonly count: number; readonly seenAt: number }
@@ -96,7 +96,7 @@ export function sharedGroupOf(podman: Podman): string {
   return basename(podman.runningFolder)
 }
 
-/** Its methods fail with Fault app/failed. Those that change a service must not overlap. */
+/** Methods throw Fault app/failed. Calls that change a service must not overlap. */
 export class Pod {
   readonly name: string
   readonly #context: PodContext
@@ -305,7 +305,7 @@ export class Pod {
     await this.#keep(service, { ...record, run: { ...run, hasBegun: true } })
   }
 
-  /** It may overlap with other methods, because it takes as long as the program likes. */
+  /** May overlap with other calls, because the program decides how long it takes. */
   async stop(service: string, graceMsMax = Infinity): Promise<void> {
     const { run, stopMs = 0 } = (await this.#recordOf(service)) ?? {}
     if (!isRunning(run?.process)) return

@@ -116,7 +116,7 @@ export function runningFolder(folder: string): string {
   return `/run/inxt-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`
 }
 
-/** Its methods fail with Fault app/failed, which has what Podman says. */
+/** Runs Podman. Methods throw Fault app/failed with its error output. */
 export class Podman {
   /** Release 0.2.0 kept the data in volumes of Podman. This folder has one for each of them. */
   readonly volumesFolder: string
@@ -277,7 +277,7 @@ export class Podman {
     }
   }
 
-  /** These scripts run one at a time, or one would remove state that another uses. */
+  /** Runs one script at a time, because one could remove state that another is using. */
   async #runScript(script: string, words: readonly string[]): Promise<void> {
     const lock = ['flock', join(this.#folder, 'lock')]
     const all = [...lock, 'sh', '-c', script, this.runningFolder, this.#store, ...words, ...this.#options]

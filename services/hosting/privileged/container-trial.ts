@@ -22,7 +22,7 @@ const [pod, tenure, service] = ['trial', 'trial__volume', 'web']
 const mib = 2 ** 20
 const answerMs = 60_000
 
-/** Each server writes `ok` to a file, and sends that file at port 80. Perl makes a far smaller image. */
+/** Test servers that write `ok` to a file and serve it on port 80. Perl makes a far smaller image. */
 const servers = [
   {
     program: '/usr/bin/perl',

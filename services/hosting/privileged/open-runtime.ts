@@ -15,7 +15,7 @@ import { runtimeOperations } from './own-operations.ts'
 import { lockName, runtimeFolderOf, serviceFolder, socketOf } from './places.ts'
 
 export interface OpenRuntime extends Runtime, AsyncDisposable {
-  /** The runtime is a child of this process. Disposing of it, or the death of this process, ends all containers. */
+  /** Whether the runtime is a child process. If so, all containers stop on disposal or when this process dies. */
   readonly isChild: boolean
 }
 

@@ -7,7 +7,7 @@ import { unlessMissing } from '../../../base/io/file.ts'
 
 /** The folder of inxt-hosting.service. An edge that runs as root uses `hosting` in its data folder instead. */
 export const serviceFolder = '/var/lib/inxt-hosting'
-/** This file names the folder `hosting` of the edge that the service belongs to. */
+/** File with the path of the `hosting` folder of the edge that owns the service. */
 export const ownerFile = join(serviceFolder, 'edge-folder')
 export const lockName = 'runtime.lock'
 

@@ -46,12 +46,12 @@ export class VolumeDisk {
   readonly #folder: string
   readonly #live: string
   readonly #quota: VolumeQuota
-  /** The empty key is that of the copies and the volumes, and `fit` and each draft have their own. */
+  /** Locks: the empty key guards copies and volumes; `fit` and each draft have their own keys. */
   readonly #inTurn = createKeyedMutex()
   readonly #shell = new Shell(
     (output, program) => new Fault('app/failed', `${program}: ${lastWords(output) || 'it failed'}`),
   )
-  /** These programs may not have opened their copies yet. */
+  /** Send processes that may not have opened their copies yet. */
   readonly #startingSends = new Set<Promise<void>>()
   #isReceiving = false
   #watch: NodeJS.Timeout | undefined

@@ -18,7 +18,7 @@ export type DiskState = Infer<typeof diskState>
 const stored = v.object({
   version: v.literal(2),
   copies: v.array(copy),
-  /** It is absent if the newest copy was fetched. Release 0.3.0 takes any later transaction of btrfs for a change. */
+  /** Absent if the newest copy was fetched. Release 0.3.0 treats any later btrfs transaction as a change. */
   generation: v.optional(wholeNumber),
 })
 

@@ -42,9 +42,9 @@ export const volumeOperations = defineOperations('volumes', {
   /** Makes a copy of the volumes. */
   add: { request: v.strictObject({ tenure, about }), response: diskState },
   remove: { request: v.strictObject({ tenure, ids: v.array(copyId) }), response: diskState },
-  /** The output is the stream of `btrfs send` for a copy, without what the copy `base` has. */
+  /** Outputs the `btrfs send` stream of a copy, incremental from `base`. */
   send: { request: v.strictObject({ tenure, id: copyId, base: v.optional(copyId) }) },
-  /** The input is such a stream. It becomes the newest copy only with `keep`. */
+  /** Reads a `btrfs send` stream, which becomes the newest copy only after `keep`. */
   receive: { request: v.strictObject({ tenure, bytesMax, id: copyId }) },
   keep: { request: v.strictObject({ tenure, copy }), response: diskState },
 
@@ -52,9 +52,9 @@ export const volumeOperations = defineOperations('volumes', {
   draft: { request: v.strictObject({ tenure, bytesMax, isLimited: v.boolean() }), response: draft },
   /** Makes a draft with the volumes as they are now. */
   snapshot: { request: v.strictObject({ tenure }), response: draft },
-  /** The output is a tar archive of a volume in a draft. */
+  /** Outputs a volume of a draft as a tar archive. */
   export: { request: v.strictObject({ tenure, draft, volume }) },
-  /** The input is a tar archive, which becomes a volume in a draft. */
+  /** Reads a tar archive into a volume of a draft. */
   import: { request: v.strictObject({ tenure, draft, volume }) },
   /** Replaces volumes by those of a draft, and adds a copy. */
   replace: { request: v.strictObject({ tenure, bytesMax, draft, about }), response: diskState },

@@ -12,7 +12,7 @@ const pragmas = new Set(
 )
 const readOnlyPragmas = new Set(['data_version', 'page_size'])
 const modules = new Set(['fts5', 'fts5vocab', 'rtree', 'rtree_i32'])
-/** These load code, take pointers, or describe the machine. */
+/** SQL functions that load code, take pointers or reveal details of the machine. */
 const refusedFunctions =
   /^(load_extension|fts3_|fts5$|geopoly_|sqlite_(version|source_id|compileoption|log|offset))/i
 

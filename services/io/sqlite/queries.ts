@@ -12,7 +12,7 @@ interface Prepared {
   readonly statement: StatementSync
   readonly parameters: readonly (string | undefined)[]
   readonly columns: readonly string[]
-  /** These statements follow in the same text. */
+  /** Remaining statements of the same SQL text. */
   readonly rest: string
 }
 

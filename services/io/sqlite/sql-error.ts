@@ -9,7 +9,7 @@ export class DamagedCopy extends SqlError {
   }
 }
 
-/** The numbers are those of sqlite.org/rescode.html. */
+/** Result codes, from sqlite.org/rescode.html. */
 const codes: Readonly<Record<number, string>> = {
   6: 'LOCKED',
   7: 'NOMEM',

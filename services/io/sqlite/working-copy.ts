@@ -21,7 +21,7 @@ const defaultSettings = `PRAGMA ignore_check_constraints = OFF; PRAGMA legacy_al
 export class WorkingCopy {
   readonly path: string
   readonly sqlite: DatabaseSync
-  /** It grows whenever a statement is prepared that may change the schema or a setting. */
+  /** Incremented whenever a statement is prepared that may change the schema or a setting. */
   generation = 0
   readonly #own = new Map<string, StatementSync>()
   readonly #log: number
@@ -74,7 +74,7 @@ export class WorkingCopy {
     }
   }
 
-  /** Each text of a script must consist of whole statements. */
+  /** Runs a script, each chunk of which must consist of whole statements. */
   runScript(script: string | Iterable<string>): void {
     try {
       for (const sql of typeof script === 'string' ? [script] : script) {

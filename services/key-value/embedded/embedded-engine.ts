@@ -75,9 +75,9 @@ export class EmbeddedEngine implements Engine {
   readonly #options: EmbeddedEngineOptions
   readonly #values: Map<string, Value>
   readonly #changed = new Set<string>()
-  /** The running command has replaced these values. */
+  /** Values overwritten by the running command. */
   readonly #undo = new Map<string, Value | undefined>()
-  /** The keys are in the order of their bytes. The list is made when it is needed, and may have deleted ones. */
+  /** Keys in byte order. Built on demand; may include deleted keys. */
   #sorted: string[] | undefined
   #bytes = 0
   #sweptAt = 0

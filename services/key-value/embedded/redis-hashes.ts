@@ -16,7 +16,7 @@ import {
   wrongType,
 } from './redis-values.ts'
 
-/** A field is keyed by its bytes as latin1 text, because a Map compares Buffers by identity. */
+/** Values by field name as a latin1 string, because a Map compares Buffers by identity. */
 type Fields = Map<string, Uint8Array>
 type ReadonlyFields = ReadonlyMap<string, Uint8Array>
 

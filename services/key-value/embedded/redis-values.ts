@@ -29,7 +29,7 @@ export type Run = Command['run']
 export type CommandRow = readonly [name: string, arity: number, run: Run]
 
 export const valueBytesMax = 1024 * 1024
-/** A hash is stored as the text of a JSON object, which functions can read, and marked by its metadata. */
+/** Metadata that marks a hash, which is stored as a JSON object so that functions can read it. */
 export const hashMetadata = '{"type":"hash"}'
 export const plain = { metadata: undefined, expiresAt: undefined }
 

@@ -45,7 +45,7 @@ export class DatabaseEngines {
   readonly #logs: StoreLogs
   readonly #quota: StorageQuota
   readonly #folder: string
-  /** An engine holds the turn of its store for as long as it runs. */
+  /** Lock per store, which an engine holds for as long as it runs. */
   readonly #inTurn = createKeyedMutex()
   readonly #copies = new Map<string, WorkingCopies>()
   readonly #users = new Map<string, User>()

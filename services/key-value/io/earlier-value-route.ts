@@ -20,7 +20,7 @@ export interface ExchangeHost extends Pick<Host, 'date'> {
 
 const purpose = 'values'
 const keyBytes = 32
-/** Each key encrypts only one answer. */
+/** Constant, because each key encrypts only one response. */
 const nonce = new Uint8Array(12)
 
 export function earlierValueRoute(

@@ -9,7 +9,7 @@ import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
-/** The engine is measured after this time, or after changes of this part of its limit. */
+/** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */
 const checkMs = 1000
 const checkShare = 1 / 64
 /** Room above the limit for buffers, and for the writes between two evictions by the edge. */

@@ -6,7 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { bytesOf } from '../redis-protocol.ts'
 
 const question = bytesOf(['ROLE'])
-/** The offset is the only integer in the reply. The list of replicas follows it as strings. */
+/** Matches an error or the offset, which is the reply's only integer: the replicas follow as strings. */
 const offsetOrError = /^:(\d+)\r\n|^-(.*)\r\n/m
 
 export class EngineOffsets {

@@ -13,7 +13,7 @@ import { preferForOomKill } from '../../io/process-priority.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 
 export interface EngineProgram {
-  /** These arguments of `bwrap` show the program and its libraries, and start it. */
+  /** `bwrap` arguments that mount the program and its libraries, and start it. */
   readonly words: readonly string[]
   readonly path: string
 }
@@ -25,7 +25,7 @@ export interface EngineSettings {
 }
 
 export interface EngineProcess {
-  /** It belongs to the user `_edge`, who may run all commands. */
+  /** Password of the user `_edge`, who may run all commands. */
   readonly password: string
   /** Resolves with the last line that the process printed. */
   readonly ended: Promise<string>

@@ -13,7 +13,7 @@ export interface LeaderClientsOptions {
   readonly connect: () => Promise<Duplex | undefined>
   /** A shared connection cannot wait for a slow client, so the replies that wait for one take this memory. */
   readonly memory: Share
-  /** It is called when the last client has left. */
+  /** Called when the last client disconnects. */
   readonly onEmpty: () => void
 }
 
@@ -65,11 +65,11 @@ class Client implements Sharer {
   readonly #memory: Share
   readonly #sharedFor: (session: string) => MultiplexedConnection | undefined
   readonly #state = new ClientState()
-  /** This many commands have no reply from a shared connection yet. */
+  /** Commands in flight on a shared connection. */
   #unanswered = 0
-  /** It waits for these replies, because it needs the client's own connection. The socket is paused meanwhile. */
+  /** Input that needs the dedicated connection, held until `#unanswered` is 0. The socket is paused meanwhile. */
   #waiting: Buffer | undefined
-  /** It may have this many unanswered commands on a shared connection. */
+  /** Current limit for `#unanswered`. */
   #allowance = 0
 
   constructor(

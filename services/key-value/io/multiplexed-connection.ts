@@ -18,7 +18,7 @@ const minus = 0x2d
 
 export class MultiplexedConnection {
   readonly #scanner = new RedisScanner('replies')
-  /** These wait for replies, in their order from `#next` on. */
+  /** Queue of clients waiting for replies, starting at index `#next`. */
   #turns: { readonly sharer: Sharer; count: number }[] = []
   #next = 0
   #turnBytes = 0

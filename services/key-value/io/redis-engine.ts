@@ -27,7 +27,7 @@ interface Parts {
   readonly offsets: EngineOffsets
   readonly control: EngineClient
   readonly stream: ReplicationStream
-  /** It is the version of the RDB files that the engine writes. */
+  /** Version of the RDB files that the engine writes. */
   readonly format: number
 }
 

@@ -131,7 +131,7 @@ class SqliteLog implements StoreLog {
   isFull = false
   readonly #file: File
   readonly #space: string
-  /** It is read when it is first needed, and again after entries were removed. */
+  /** Loaded on demand, and again after entries are removed. */
   #known: Summary | undefined
   /** Stands in for the summary between the discovery of damage and the end of the replica. */
   #lastKnown = noEntries

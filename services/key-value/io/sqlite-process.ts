@@ -41,7 +41,7 @@ const nodeFlags = [
   `--max-old-space-size=${memoryMb}`,
 ]
 const startMs = 30_000
-/** A process that has once taken this long for an order gives way to others from then on. */
+/** Duration of a request after which the process's priority is lowered for good. */
 const slowMs = 250
 const niceness = 5
 const outputMax = 2000
@@ -146,7 +146,7 @@ class SqliteProcess implements SqlProcess {
   readonly #onSlow: () => void
   #chunks: Buffer[] = []
   #received = 0
-  /** It is the length of the reply, or of its first two numbers until these have arrived. */
+  /** Length of the reply, or of its two length fields until they have arrived. */
   #needed = 8
   #waiting: PromiseWithResolvers<Reply> | undefined
   #failure: Fault | undefined

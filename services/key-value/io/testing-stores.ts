@@ -43,7 +43,7 @@ export interface TestStoreOptions
   readonly edges?: number
   /** Keeps the logs in files. */
   readonly isOnDisk?: boolean
-  /** A further edge has no channel, like one of release 0.2.0. */
+  /** Adds an edge without a channel, like one of release 0.2.0. */
   readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
   readonly memory?: ProcessMemory

@@ -22,7 +22,7 @@ export interface Engine {
 
 export interface EngineOptions {
   readonly space: string
-  /** It is a snapshot followed by changes. */
+  /** A snapshot followed by changes. */
   readonly content: Iterable<Uint8Array>
   /** Access for an engine that streams its changes into the log itself. Missing if the store is only read. */
   readonly leading?: Leading

@@ -12,7 +12,7 @@ import type { KeyRequest, KeyResult } from './store-messages.ts'
 const lifeMs = 60_000
 
 interface Loaded {
-  /** The engine has the log up to here. */
+  /** Log position up to which the engine is loaded. */
   readonly position: string
   readonly engine: Promise<Engine | undefined>
 }

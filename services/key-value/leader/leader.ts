@@ -17,7 +17,7 @@ export interface LeaderOptions {
   readonly space: string
   readonly log: StoreLog
   readonly replica: Replica
-  /** It is the format of this edge's engine. */
+  /** Format of this edge's engine. */
   readonly ownFormat: number
   /** Sends the effects, and then calls `update` or `close`. */
   readonly carryOut: (effects: Effects) => void
@@ -25,9 +25,9 @@ export interface LeaderOptions {
 
 const idleMs = 60_000
 const roundMs = 1000
-/** The members are reviewed this often, and in each round while they need a change. */
+/** Interval of membership reviews. While a change is needed, every round has one. */
 const reviewMs = 10_000
-/** A member is replaced after this time, because an edge that restarts comes back. */
+/** Delay before a member is replaced, which allows for a restart. */
 const replaceMs = 30_000
 const catchUpMs = 3000
 const answerMs = 1500

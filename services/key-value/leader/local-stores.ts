@@ -18,7 +18,7 @@ import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.t
 const electionWaitMs = 1400
 /** An edge tries its engine at the first use. It answers without the outcome if that takes longer. */
 const trialWaitMs = 400
-/** A leader says after this time that its engine has not started, while the asking edge still waits for a reply. */
+/** How long a leader waits for its engine to start. Short enough to reply before the caller times out. */
 const startWaitMs = 1000
 /** An edge erases its copy when it is no member any more, and no leader has written to it for this time. */
 const unusedCopyMs = 60_000
@@ -29,7 +29,7 @@ export class LocalStores {
   #startedAt: number
   readonly #copies = new Map<string, StoreCopy>()
   readonly #foundings = createSingleFlight<StoreReply>()
-  /** This edge has sent claims for these stores, and may still create them. */
+  /** Stores that this edge has claimed and may still create. */
   readonly #claiming = new Set<string>()
   readonly #layouts = new Map<string, string>()
   #isClosed = false

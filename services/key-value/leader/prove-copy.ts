@@ -11,7 +11,7 @@ import { compareIds, type StoreId } from './store-log.ts'
 import type { StoreReply } from './store-messages.ts'
 import { Survey } from './survey.ts'
 
-/** This edge has voted in no later epoch, and has confirmed no later entry that was committed. */
+/** Upper bounds on the epochs in which this edge voted, and on the committed entries that it acknowledged. */
 export interface Proof {
   readonly epoch: number
   readonly position: Position

@@ -15,7 +15,7 @@ export type Effects = Effect<MemberMessage, never>[]
 
 export interface ReplicaOptions {
   readonly self: string
-  /** It must have a state. */
+  /** A log whose `state` is set. */
   readonly log: StoreLog
   readonly random: Random
   readonly startedAt: number
@@ -27,19 +27,19 @@ interface Progress {
   match: number
   round: number
   unanswered: number
-  /** The leader has asked where the copy ends, and sends nothing until it knows. */
+  /** Whether the leader sends nothing until it learns where the follower's log ends. */
   isProbing: boolean
   probeAt: number
   sentAt: number
   isVoter: boolean
-  /** It belonged to the majority of the last commit. */
+  /** Whether the follower was in the majority of the last commit. */
   isNeeded: boolean
 }
 
 const unansweredMax = 4
 /** A follower that the last commit did not need gets entries this often, which saves half of all messages. */
 const laggingMs = 50
-/** A follower that is silent for this time has lost a message, or has started again. */
+/** Silence after which a follower is assumed to have lost a message or restarted. */
 const probeMs = 2000
 /** A leader that commits nothing for this time gives up, for example because the disks of the others are full. */
 const stuckMs = 6000
@@ -57,7 +57,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
   #commit: number
   /** The leader's own entries are on its disk up to here. */
   #flushed = 0
-  /** This member may have confirmed entries up to here before it started, so it votes for no shorter log. */
+  /** Last entry that this member may have acknowledged before it started. It never votes for a shorter log. */
   #floor: Position | undefined
   #progressAt = 0
   #sendAt = Number.POSITIVE_INFINITY

@@ -26,7 +26,7 @@ const gatherMs = 10
  */
 const returnMsMax = 5
 
-/** These replies wait for the same entry. */
+/** Replies waiting for the same log entry. */
 interface Group {
   readonly index: number
   readonly bytes: number
@@ -41,11 +41,11 @@ export class RunningEngine {
   readonly #engine: Engine
   readonly #format: number
   readonly #onEnd: (why: string) => void
-  /** These replies came after the last request for changes. */
+  /** Replies that arrived after the last request for changes. */
   #waiting: (() => void)[] = []
   #waitingCount = 0
   readonly #held: Group[] = []
-  /** Each function ends a connection or a request. */
+  /** Callbacks that each close a connection or abort a request. */
   readonly #users = new Set<() => void>()
   readonly #requests = new Set<Promise<unknown>>()
   #changeIndex: number

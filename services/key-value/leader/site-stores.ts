@@ -16,13 +16,13 @@ import { type Location, Survey } from './survey.ts'
 
 /** A client waits this long for a leader, which covers an election. */
 const waitMs = 6000
-/** It waits up to this long while the store is being created or loaded. A function has 30 s for its response. */
+/** Longest wait for a store to be created or loaded. A function has 30 s to respond. */
 const waitMsMax = 25_000
 const retryMs = 200
-/** A failure is repeated for this time without asking again, so that clients do not wait one after the other. */
+/** How long a failure is cached, so that clients do not time out one after another. */
 const failureMs = 500
 const checkMs = 1000
-/** A leader that has replied within this time gets a write without a check. */
+/** How long after its last reply a leader gets writes without a liveness check. */
 const aliveMs = 100
 const sitesMax = 10_000
 /** At most this many stores are woken in one round after edges have changed. */

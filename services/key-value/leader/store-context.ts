@@ -48,7 +48,7 @@ export interface StoreContext {
 }
 
 export const membersWanted = 3
-/** This many of the admitted edges keep a pointer to the members of a store. */
+/** Number of admitted edges that keep a pointer to a store's members. */
 export const witnessesMax = 9
 
 export function pause({ after }: Clock, delayMs: number): Promise<void> {

@@ -25,7 +25,7 @@ export class StoreCopy {
   readonly #log: StoreLog
   readonly #replica: Replica
   #leader: Leader | undefined
-  /** It is known from the first time that this edge wants a leader. */
+  /** Set when this edge first needs a leader. */
   #ownFormat: number | undefined
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #ready: PromiseWithResolvers<void> | undefined

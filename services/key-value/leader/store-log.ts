@@ -22,7 +22,7 @@ export interface Entry {
 
 export const entryBytesMax = 256 * 1024
 const changesAtOnce = 200
-/** The embedded store has this format. Any other is the version of an engine's RDB files. */
+/** Format of the embedded store. Any other value is an engine's RDB version. */
 export const embeddedFormat = 0
 
 export const peerList = v.pipe(v.array(v.pipe(v.string(), v.maxLength(100))), v.minLength(1), v.maxLength(9))
@@ -38,7 +38,7 @@ export type Snapshot = Infer<typeof snapshotEntry>
 export const storeId = v.object({ generation: wholeNumber, foundedAt: wholeNumber, nonce: wholeNumber })
 export type StoreId = Infer<typeof storeId>
 
-/** A pointer names the members of a store since an entry of its log. With the index 0, it only names edges to ask. */
+/** A store's members as of a log index. With index 0, merely a list of edges to ask. */
 export const pointer = v.object({ id: storeId, index: wholeNumber, members: peerList })
 export type Pointer = Infer<typeof pointer>
 
@@ -52,22 +52,22 @@ export const isNewer = (a: Pointer, b: Pointer | undefined): boolean =>
 export interface CopyState {
   readonly id: StoreId
   readonly vote: Vote
-  /** The copy has once had everything that was committed, so its votes count. */
+  /** Whether the copy has ever had all committed entries, so that its votes count. */
   readonly isVoter: boolean
 }
 
 /** All methods that write throw Fault store/full if the disk refuses, and then change nothing. */
 export interface StoreLog {
   readonly pointer: Pointer | undefined
-  /** It is undefined while this edge has no copy. */
+  /** Undefined while this edge has no copy. */
   readonly state: CopyState | undefined
   readonly first: number
-  /** Its index is `first - 1` in an empty log. */
+  /** Position of the last entry. In an empty log, its index is `first - 1`. */
   readonly last: Position
   readonly bytes: number
   /** The disk refused the last write. */
   readonly isFull: boolean
-  /** These are the last entries of their kinds, whether committed or not. */
+  /** Latest membership entry, committed or not. The same holds for `snapshot`. */
   readonly members: { readonly index: number; readonly list: readonly string[] } | undefined
   readonly snapshot: (Snapshot & { readonly index: number }) | undefined
   /** Pointers and states survive a power cut. Entries do so after `StoreLogs.flush`. */
@@ -102,7 +102,7 @@ export interface StoreLogs {
 
 export const jsonBytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))
 
-/** A log that is still being received begins behind its last snapshot, or has none. */
+/** Returns false for a log that is still being received: it begins after its last snapshot, or has none. */
 export const isComplete = ({ snapshot, first, members }: StoreLog): boolean =>
   members !== undefined && snapshot !== undefined && snapshot.at >= first - 1
 

@@ -21,7 +21,7 @@ const append = v.object({
   /** The reply repeats it, so that the leader can ignore replies from before its last step back. */
   round: wholeNumber,
   from: v.pipe(wholeNumber, v.minValue(1)),
-  /** It is the epoch of the entry before `from`, and missing at the start of the leader's log. */
+  /** Epoch of the entry before `from`; absent at the start of the leader's log. */
   before: v.optional(epoch),
   entries: v.array(v.object({ epoch, kind: v.picklist(entryKinds), bytes })),
   commit: wholeNumber,
@@ -103,7 +103,7 @@ export const storeRequest = v.object({
 export type StoreRequest = Infer<typeof storeRequest>['request']
 
 export const storeReply = v.object({
-  /** It is missing if the edge is not the leader, and so has not run the request. */
+  /** Absent if the edge is not the leader, and so did not run the request. */
   result: v.optional(keyResult),
   /** The edge serves clients in this epoch. */
   leads: v.optional(epoch),
@@ -114,22 +114,22 @@ export const storeReply = v.object({
       position,
       isComplete: v.boolean(),
       isVoter: v.boolean(),
-      /** It is the epoch of the last vote. Release 0.3.0 sends neither of these two. */
+      /** Epoch of the last vote. Release 0.3.0 sends neither this nor `holdsLease`. */
       epoch: v.optional(epoch),
       holdsLease: v.optional(v.boolean()),
     }),
   ),
-  /** The edge has restarted, and these others may know something that it has forgotten (prove-copy.ts). */
+  /** Edges that may know what this one forgot in a restart (prove-copy.ts). */
   waitsFor: v.optional(v.pipe(v.array(text), v.maxLength(20))),
   /** The edge's disk has no room for the store. */
   isFull: v.optional(v.boolean()),
   /** A damaged file may have cost the edge its copy. */
   hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
-  /** It is the format that the edge's engine writes. */
+  /** Format that the edge's engine writes. */
   engine: v.optional(wholeNumber),
   isGranted: v.optional(v.boolean()),
-  /** The site has an edge of release 0.2.0, so its store cannot be created. */
+  /** Whether the site has an edge of release 0.2.0, which prevents creating its store. */
   hasEarlierEdge: v.optional(v.boolean()),
 })
 export type StoreReply = Infer<typeof storeReply>

@@ -50,7 +50,7 @@ export interface DatabasesOptions {
 
 export const overloaded = 'D1 DB is overloaded. Requests queued for too long.'
 const deletionsAtOnce = 500
-/** A copy that is damaged again within this time has its damage from the store, and is not rebuilt. */
+/** Minimum time between rebuilds of a copy. Damage that recurs sooner comes from the store itself. */
 const repairMs = 60_000
 /** An import or export keeps its process for this long between two parts. */
 const transferMs = 60_000

@@ -34,7 +34,7 @@ export function continuesFrom(log: StoreLog, { store, index, epoch }: LogMark): 
   return store === storeOf(log) && log.epochAt(index === log.first - 1 ? log.first : index) === epoch
 }
 
-/** Its readers throw `LogMoved`, and Fault bytes/malformed. */
+/** Read methods throw `LogMoved` or Fault bytes/malformed. */
 export class LogView {
   readonly end: LogMark
   readonly #log: StoreLog

@@ -29,7 +29,7 @@ export interface Page {
   readonly uses: readonly (SiteUse & Partial<Pick<Use, 'isAccepted'>>)[]
 }
 
-/** A period counts as available if the edge served in this share of it, so a restart costs nothing. */
+/** Uptime share at which a period counts as available, so that a restart costs nothing. */
 const servedShareMin = 0.75
 
 const schema = `

@@ -6,7 +6,7 @@ import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { Host } from '../../host.ts'
 import type { OpenExchange } from '../edge-exchange.ts'
 
-/** The longest answer has the counts of all purges. */
+/** Room for the largest response, which has the counts of all purges. */
 const bytesMax = 4 * 1024 * 1024
 const timeoutMs = 10_000
 /** The limit applies to each edge that asks. */

@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { literalOf } from '../../../base/io/public-address.ts'
 import type { Host } from '../../host.ts'
 
-/** The quickest counts, because one handshake may have met a busy machine. */
+/** Number of samples. The fastest counts, because a handshake may hit a busy machine. */
 const handshakes = 3
 const timeoutMs = 700
 

@@ -32,7 +32,7 @@ const queries = {
 
 type Row = { id: number; tenure: string; lastAt: number; bytes: number; checksum: number; text: string }
 
-/** Each transaction holds up the main thread. */
+/** Small, because each transaction blocks the main thread. */
 const stepBytes = 64 * 1024
 
 /** All methods throw the errors of SQLite. */
