@@ -13,7 +13,7 @@ let freeBytes = 0
 
 const classOf = (sizeBytes: number): number => 32 - Math.clz32(Math.max(sizeBytes, smallestBytes) - 1)
 
-/** Returns a buffer of at least this size, with old content. */
+/** Returns an uninitialised buffer of at least this size. */
 export function takeBuffer(sizeBytes: number): Buffer {
   const sizeClass = classOf(sizeBytes)
   const buffer = free[sizeClass]!.pop()
@@ -22,7 +22,7 @@ export function takeBuffer(sizeBytes: number): Buffer {
   return buffer
 }
 
-/** Nothing may refer to the buffer any more. */
+/** Returns a buffer to the pool. The caller must hold no further reference to it. */
 export function releaseBuffer(buffer: Buffer): void {
   free[classOf(buffer.length)]!.push(buffer)
   freeBytes += buffer.length
@@ -39,8 +39,8 @@ const bytesIn = (buffers: readonly Buffer[]): number => buffers.length * (buffer
 const loans = new WeakMap<ArrayBufferLike, { readonly buffer: Buffer; bytes: Uint8Array | undefined }>()
 
 /**
- * Returns bytes with old content, for the body of exactly one response. The server reuses them after it has written
- * them, so nobody else may keep them. Bytes that never reach `endLoan` are ordinary garbage.
+ * Returns uninitialised bytes for the body of exactly one response. The server reuses them after writing, so nobody
+ * else may keep them. Bytes that never reach `endLoan` are garbage-collected as usual.
  */
 export function lendBytes(sizeBytes: number): Uint8Array {
   const buffer = takeBuffer(sizeBytes)
@@ -52,7 +52,7 @@ export function lendBytes(sizeBytes: number): Uint8Array {
   return bytes
 }
 
-/** Ignores all but a result of `lendBytes`, also views of one. */
+/** Releases a result of `lendBytes`. Ignores anything else, including views of such a result. */
 export function endLoan(bytes: Uint8Array): void {
   const loan = loans.get(bytes.buffer)
   if (loan?.bytes !== bytes) return

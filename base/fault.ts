@@ -267,7 +267,7 @@ export class Fault extends Error {
     return [this.message, this.meaning, this.hint]
   }
 
-  /** Returns the three lines for an HTTP response, whose reader has typed no command. */
+  /** Returns the three lines for an HTTP response, without references to the command line. */
   responseLines(): [what: string, meaning: string, hint: string] {
     const [listedMeaning, listedHint] = faultCodes[this.code]
     const [meaning, hint] = responseTexts[this.code] ?? []

@@ -5,7 +5,7 @@
 
 export type Step<In, Out> = (input: In, next: (input: In) => Out) => Out
 
-/** Folds once, at start. The result then costs one call for each step that a request reaches. */
+/** Composes the steps once, at startup. Each step that a request reaches then costs one call. */
 export function joinSteps<In, Out>(
   steps: readonly Step<In, Out>[],
   end: (input: In) => Out,

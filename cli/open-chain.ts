@@ -30,7 +30,7 @@ export interface NetworkOptions {
   readonly data?: string
   /** Several endpoints are separated by commas. */
   readonly rpc?: string
-  /** `inxt network deploy` writes this file. */
+  /** File written by `inxt network deploy`. */
   readonly addresses?: string
   /** Bootstrap edges for a network without a profile. The rest come from the registry. */
   readonly knownEdges?: readonly NetworkEdge[]

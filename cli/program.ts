@@ -119,7 +119,7 @@ example(program.command('completion'), 'inxt completion bash >> ~/.bashrc')
   .addArgument(new Argument('<shell>', 'your shell').choices(shells))
   .action(shell => void process.stdout.write(completionScript(program, shell)))
 
-/** Commands without a result in JSON still report their errors so. */
+/** Makes commands without a JSON result still report their errors as JSON. */
 function addJsonErrors(command: Command): void {
   if (isRunnable(command) && !command.options.some(({ long }) => long === '--json'))
     command.option('--json', 'print an error as JSON')

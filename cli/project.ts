@@ -78,7 +78,7 @@ function withEnvironment<Found extends Project | undefined>(project: Found, { en
 /** The output goes to standard error, because standard output may be JSON. */
 async function runBuild({ command, variables, toolFolders }: BuildStep): Promise<void> {
   process.stderr.write(`\n  $ ${command}\n`)
-  // Windows spells the name in any case.
+  // Variable names are case-insensitive on Windows.
   const path = Object.keys(process.env).find(name => name.toUpperCase() === 'PATH') ?? 'PATH'
   const env = {
     ...variables,

@@ -5,8 +5,8 @@ import { inTurn } from '../base/concurrency/in-turn.ts'
 import { Fault, faultCodes, isFault } from '../base/fault.ts'
 
 /**
- * By default a refusal is an answer, too. If all edges are passed over, the error of the last one that answered is
- * thrown, because it says more than the silence of another.
+ * Tries the edges in order. By default a refusal counts as an answer. If all fail, throws the error of the last edge
+ * that responded, which is more informative than a timeout.
  */
 export function askInTurn<Edge, Answer>(
   edges: Iterable<Edge>,

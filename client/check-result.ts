@@ -9,7 +9,7 @@ export interface CheckResult {
   readonly what: string
   /** Suggested fix; empty for `ok`. */
   readonly hint: string
-  /** With `failed`, this part fails. With `warning`, the check could not find out whether it works. */
+  /** Part that fails (with `failed`), or that could not be checked (with `warning`). */
   readonly affects?: Affected
 }
 

@@ -8,7 +8,7 @@ import { type Signer, signedGrant } from './signed-grant.ts'
 export interface LogRequest {
   readonly wallet: Signer
   readonly edges: readonly EdgeEndpoint[]
-  /** Grants name this holder. */
+  /** Holder to name in grants. */
   readonly holder?: GrantHolder | undefined
   /** Called once for each edge whose lines are missing. */
   readonly onMissing: (fault: Fault) => void
@@ -20,7 +20,7 @@ export interface LogRequest {
 const grantMs = 10 * 60_000
 const timeoutMs = 5000
 
-/** Asks one edge for the lines behind `after`. `last` becomes the `after` of the next call. */
+/** Fetches one edge's lines after `after`. `last` becomes `after` of the next call. */
 type ReadLog<Line> = (
   edge: EdgeEndpoint,
   after: number | undefined,

@@ -12,7 +12,7 @@ function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, na
   return ((...given: unknown[]) => call(...given).catch(explainOldNode)) as Module[Name]
 }
 
-/** Gives a private network, or a request that has one, its present edges. Other arguments stay as they are. */
+/** Refreshes the edge list of a private network, or of a request's network. Returns other arguments unchanged. */
 async function renewed<T>(argument: T): Promise<T> {
   const network = ((argument as { network?: unknown } | undefined)?.network ?? argument) as
     | Network

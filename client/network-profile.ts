@@ -39,9 +39,9 @@ export interface Network {
   /** File format version. */
   readonly version: 1
   readonly suffix: string
-  /** Ethereum endpoints or edges of a private network, with commas. It is empty if each user brings an endpoint. */
+  /** Comma-separated Ethereum endpoints, or edges of a private network. Empty if each user supplies an endpoint. */
   readonly rpc: string
-  /** `inxt network deploy` writes these addresses. Devnets of earlier versions have only `addressesFile`. */
+  /** Contract addresses from `inxt network deploy`. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
   /** Empty if the profile has no wallet. */

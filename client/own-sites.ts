@@ -16,7 +16,7 @@ export interface OwnSite {
   readonly name: string
   /** False for a key or a viewer, who may not change the site's keys and settings. */
   readonly isOwner: boolean
-  /** Only the sites of a team have it. */
+  /** Set only for a team's sites. */
   readonly role?: TeamRole | 'key'
   /** In ms since the epoch. */
   readonly expiresAt: number

@@ -51,11 +51,11 @@ export interface InheritancePlan {
   readonly signedDomains: readonly string[]
   /** Zone files signed by the member. Only the machine with their keys can renew them. */
   readonly expiringZones: readonly ExpiringZone[]
-  /** No edge answered with the records of these domains, so their keys are unknown. */
+  /** Domains whose records no edge returned, so their keys are unknown. */
   readonly unreadDomains: readonly string[]
   /** Versions published by the member, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string }[]
-  /** Edges of release 0.3.0 take an inheritance for a sale, and do not check membership. */
+  /** Edges of release 0.3.0, which treat an inheritance as a sale and do not check membership. */
   readonly earlierEdges: readonly string[]
   readonly silentEdges: readonly string[]
 }

@@ -1,6 +1,6 @@
 // What an operation asks before it goes on. A terminal prints a question, and the dashboard draws it.
 
-/** Amounts are decimal texts in ETH or INXT, rounded for people. */
+/** Amounts are decimal strings in ETH or INXT, rounded for display. */
 export interface CostQuestion {
   readonly kind: 'cost'
   readonly expenses: readonly Readonly<Record<'what' | 'gas' | 'eth' | 'inxt', string>>[]

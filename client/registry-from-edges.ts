@@ -130,7 +130,7 @@ export async function withRegisteredEdges(network: Network, patience?: Patience)
   } catch (error) {
     if (!isFault(error) || network.edges.length === 0) throw error
     if (network.edges.every(({ peerKey }) => peerKey !== undefined)) return network
-    // Whoever can block the endpoint for a moment must not get an upload in clear.
+    // An attacker who briefly blocks the endpoint must not be able to force a plaintext upload.
     return {
       ...network,
       edges: network.edges.map(edge => (edge.peerKey ? edge : { ...edge, lacksKey: true })),

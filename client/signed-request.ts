@@ -14,7 +14,7 @@ export interface SignedRequest
     SessionOptions,
     'network' | 'passphrase' | 'openWallet' | 'onEarlier' | 'onProgress' | 'confirm' | 'ask'
   > {
-  /** Receives what the caller must know although the operation goes on. */
+  /** Called with each non-fatal warning. */
   readonly onWarning?: (text: string) => void
 }
 

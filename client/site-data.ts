@@ -22,7 +22,7 @@ import { type ListedValues, openValueAccess, SiteValues, type ValueAccess } from
 
 export interface DataRequest extends SignedRequest {
   readonly site: string
-  /** Means the data of previews instead of the live data. */
+  /** Use preview data instead of live data. */
   readonly isPreview?: boolean
 }
 
@@ -41,7 +41,7 @@ export interface ValueRequest extends SignedRequest {
 }
 
 export interface KeyRange {
-  /** Only keys that begin with this text are listed. */
+  /** Key prefix to filter by. */
   readonly prefix?: string | undefined
   /** Key after which the list starts, usually `next` of the previous list. */
   readonly after?: string | undefined
@@ -136,7 +136,7 @@ export async function queryDatabase(request: DatabaseRequest & { readonly sql: s
   return { ...results, changes: meta.changes }
 }
 
-/** Returns the SQL of a database as it was at one moment. Faults: input/invalid, access/denied. */
+/** Returns a consistent SQL dump of a database. Faults: input/invalid, access/denied. */
 export function exportDatabase(request: DatabaseRequest): Promise<string> {
   return withDatabase(request, database => database.export())
 }

@@ -24,7 +24,7 @@ export function readLogs(request: SiteRequest): Promise<FunctionLogLine[]> {
   return withLog(request, log => openFunctionLog(log)())
 }
 
-/** Passes on the recent output, and then new lines. Faults as `readLogs`. */
+/** Streams the recent output, then new lines. Faults as `readLogs`. */
 export function followLogs(request: FollowRequest<FunctionLogLine>): Promise<void> {
   return withLog(request, async log => {
     const read = openFunctionLog(log)
@@ -33,7 +33,7 @@ export function followLogs(request: FollowRequest<FunctionLogLine>): Promise<voi
   })
 }
 
-/** Passes on the requests of visitors as they end. Faults as `readLogs`. */
+/** Streams visitors' requests as they complete. Faults as `readLogs`. */
 export function followRequests(
   request: FollowRequest<RequestLogLine> & { readonly fullAddresses?: boolean },
 ): Promise<void> {

@@ -30,7 +30,7 @@ import { labelOf, openWayToEdges, type SignedRequest } from './signed-request.ts
 
 export interface SecretRequest extends SignedRequest {
   readonly site: string
-  /** Means the secrets of previews instead of those of the live site. */
+  /** Use preview secrets instead of those of the live site. */
   readonly isPreview?: boolean | undefined
   /** The number of edges that must store the change. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined

@@ -8,7 +8,7 @@ import type { SettingDefinition } from './setting-definition.ts'
 import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 
 export interface Layer {
-  /** Error messages name the layer by this text, such as `edge.json` or `--set`. */
+  /** Name of the layer in error messages, such as `edge.json` or `--set`. */
   readonly source: string
   /** Names may be flat or nested: `{ dns: { port: 53 } }` sets `dns.port`. */
   readonly values: unknown

@@ -26,7 +26,7 @@ import type { SiteServices } from './site-services.ts'
 export interface RegistryAnswersOptions {
   readonly suffix: string
   readonly names: RegistryNames
-  /** Owners published these zones for their names. */
+  /** Zones that owners have published for their names. */
   readonly zones?: { load(label: string): Promise<void>; zones(): readonly Zone[] }
   /** Answers in place of `zones` if the network withholds them, and else returns undefined. */
   readonly queryEdges?: (name: Name, type: number) => Promise<Message> | undefined
@@ -47,7 +47,7 @@ export interface RegistryAnswers {
   answer(name: Name, type: number): Promise<Resolution> | undefined
 }
 
-/** Edges put as many into an answer. */
+/** Same as in the answers of edges. */
 const addressesMax = 4
 const ttlS = 5
 const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])

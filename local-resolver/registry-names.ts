@@ -166,7 +166,7 @@ export class RegistryNames {
     return made
   }
 
-  /** Also returns the time by which the term of the name is judged. */
+  /** Also returns the time against which the name's expiry is checked. */
   async #fromEndpoint(target: ProofTarget): Promise<Proven & { now: number }> {
     const { headers, clock, wallNow, prove } = this.#options
     if (this.#newest === undefined || clock.now() - this.#newest.at > headerMs)
@@ -178,7 +178,7 @@ export class RegistryNames {
   }
 }
 
-/** Compares blocks and not sequences, because a reorganisation can take a change back. */
+/** Compares blocks rather than sequences, because a reorg can revert a change. */
 function isLater({ block: a }: ProvenName, { block: b }: ProvenName): boolean {
   return (a.minedAt - b.minedAt || a.number - b.number) > 0
 }

@@ -64,7 +64,7 @@ const defaults: ResolverSettings = {
 
 const isSetting = (name: string): name is keyof ResolverSettings => Object.hasOwn(defaults, name)
 
-/** Leaves out the options that are no settings. */
+/** Drops the options that are not settings. */
 export function settingsIn(options: object): GivenSettings {
   return Object.fromEntries(
     Object.entries(options).filter(([name, value]) => isSetting(name) && value !== undefined),

@@ -13,7 +13,7 @@ import { type RegisteredInstance, registrationEntry } from '../services/discover
 export interface SiteServicesOptions {
   /** Signed records of the services of a site that are healthy, the nearest first. Rejects with a Fault. */
   readonly request: (site: string) => Promise<readonly Uint8Array[]>
-  /** Returns the time of a steady clock in ms. */
+  /** Returns monotonic time in ms. */
   readonly now: () => number
   /** Returns the system clock in ms. */
   readonly wallNow: () => number

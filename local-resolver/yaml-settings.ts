@@ -9,7 +9,7 @@ export function parseYaml(text: string, file: string): unknown {
   try {
     return document.toJS()
   } catch (cause) {
-    // A rule that begins with an asterisk looks like a reference.
+    // A rule that begins with an asterisk parses as a YAML alias.
     throw invalid(file, (cause as Error).message)
   }
 }

@@ -6,7 +6,7 @@ import { about, hex, type Infer, recordOf, wholeNumber } from '../schema.ts'
 import { textToSign } from '../signed-texts.ts'
 import { defineRoutes, numberParameter } from './route.ts'
 
-/** Routes give this reason for what they answered in release 0.2.0. */
+/** Reason given by routes that refuse what they still answered in release 0.2.0. */
 export const privateUse =
   'The usage of a site is private on this network. Its owner reads it with `inxt account review`, and ' +
   'the operator of an edge with `inxt earnings show`.'

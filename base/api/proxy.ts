@@ -48,7 +48,7 @@ export const proxyApi = defineRoutes({
     isBelowSites: true,
     rate: { perS: 20, burst: 200 },
     bytesMax: purgeBytesMax,
-    // A misspelt field would be confirmed, and remove nothing.
+    // Otherwise a request with a misspelt field would succeed and purge nothing.
     body: v.strictObject(purge.entries, ({ expected }) =>
       expected === 'never' ? 'is unknown; use urls, prefixes, tags or all' : 'must be an object',
     ),

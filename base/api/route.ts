@@ -62,7 +62,7 @@ export type RouteDefinition = Access &
     readonly response?: Schema | string
     /** Limit of a JSON response that clients accept. Default: 16 MiB. */
     readonly responseBytesMax?: number
-    /** Every site has the route too, below `/.well-known/`, where it has HTTPS. Routes for pages always are. */
+    /** Also served under `/.well-known/` of every site with HTTPS. Always true of routes for pages. */
     readonly isBelowSites?: true
     /** Also served at the suffix, if that has HTTPS. */
     readonly isAtSuffix?: true

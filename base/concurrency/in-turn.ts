@@ -1,15 +1,15 @@
 // Asks one party after the other, until one answers.
 
 export interface TurnRules {
-  /** Any other error ends the round at once. */
+  /** Whether to try the next party after this error. Any other error is thrown immediately. */
   readonly isPassedOver: (error: unknown) => boolean
-  /** Is thrown if there is nobody to ask. */
+  /** Error thrown if there are no parties. */
   readonly nobody: Error
-  /** Such an error does not replace an earlier one that says more. */
+  /** Whether an error is uninformative, and so must not replace an earlier one. */
   readonly saysLittle?: (error: unknown) => boolean
 }
 
-/** Throws the last error if all parties are passed over. */
+/** Tries the parties in order. Throws the last error if all fail. */
 export async function inTurn<Party, Answer>(
   parties: Iterable<Party>,
   ask: (party: Party) => Promise<Answer>,

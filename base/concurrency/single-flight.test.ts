@@ -36,7 +36,7 @@ test('one cancelled caller does not stop the operation, the last one does', asyn
   await assert.rejects(second, /b left/)
   assert.equal(stopped?.aborted, true)
   assert.equal(together.size(), 0)
-  // The next to come starts anew.
+  // The next caller starts a new run.
   assert.equal(await together.join('k', async () => 5), 5)
   await assert.rejects(
     together.join('k', async () => 5, a.signal),

@@ -34,7 +34,7 @@ export type MigrationRule = (typeof migrationRules)[number]
 export interface MigrationState {
   /** Migrations not yet applied, or applied by this call. */
   readonly pending: readonly string[]
-  /** Whether there are some, and the rule allows them. */
+  /** Whether migrations are pending and the rule allows them. */
   readonly isDue: boolean
 }
 
@@ -125,7 +125,7 @@ export interface Outcome {
   readonly answerBytes: number
   /** Size of the database after a write; otherwise 0. */
   readonly pageCount: number
-  /** With an error, the pages are those of an unfinished operation, and the process must end. */
+  /** After an error, the pages belong to an unfinished operation, and the process must be terminated. */
   readonly hasMorePages?: boolean | undefined
   /** Names of the applied migrations. */
   readonly detail?: string | undefined

@@ -45,13 +45,13 @@ export function sqlRequest(database: string, action: keyof Operations, input: Bu
   return { kind: 'sql', database, action, input, isRead }
 }
 
-/** Such a request may be repeated at the next leader. */
+/** Whether the request is read-only, and so safe to retry at the next leader. */
 function onlySelects(input: Buffer): boolean {
   try {
     const queries = input.length <= inspectedBytesMax && [JSON.parse(input.toString())].flat()
     return queries !== false && queries.every(({ sql }) => /^\s*select\b[^;]*(;\s*)?$/i.test(sql))
   } catch {
-    // SQLite's process says what is wrong with it.
+    // The SQLite process reports the error.
     return false
   }
 }

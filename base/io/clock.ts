@@ -39,8 +39,8 @@ export const keepAliveClock: Pick<Clock, 'after'> = {
 }
 
 /**
- * Returns `now` as it was when the current turn of the event loop first asked. Reading the clock can take as long as a
- * tenth of a DNS answer, and a turn answers many.
+ * Caches `now` for each event loop turn. Reading the clock can take a tenth of the time of a DNS answer, and one turn
+ * answers many queries.
  */
 export function oncePerTurn(now: () => number): () => number {
   let time: number | undefined

@@ -52,7 +52,7 @@ export class ConnectionLimiter {
     this.#events = events
   }
 
-  /** Connections above a lower limit stay open. */
+  /** Changes the limits. Existing connections above a lowered limit stay open. */
   setLimits(limits: ConnectionLimits): void {
     this.#limits = limits
   }
@@ -74,7 +74,7 @@ export class ConnectionLimiter {
 
   /** Counts `connection` until `remove`. Returns false if it was closed instead. */
   add(connection: LimitedConnection): boolean {
-    // The client may have left while the connection waited in the kernel's queue.
+    // The client may have disconnected while waiting in the accept queue.
     if (connection.remoteAddress === undefined) {
       connection.destroy()
       return false
@@ -116,7 +116,7 @@ export class ConnectionLimiter {
     if (neighbours.size === 0) this.#networks.delete(network)
   }
 
-  /** Looks at each connection, which takes less time than accepting one. */
+  /** Scans all connections, which is still cheaper than accepting one. */
   #displace(connections: Iterable<LimitedConnection>): boolean {
     let idlest: LimitedConnection | undefined
     let since = Number.POSITIVE_INFINITY

@@ -48,7 +48,7 @@ function contentOf(folder: string, name: string, file: string): v.InferOutput<ty
   try {
     return v.parse(content, JSON.parse(readFileSync(join(marksIn(folder), name), 'utf8')))
   } catch {
-    // A full disk leaves a mark empty. That of a salvage must not stand for the loss of the whole file.
+    // A full disk leaves a mark empty. An empty salvage mark must not be read as the loss of the whole file.
     const part = name === markNameOf({ file, part: salvagePart }) ? salvagePart : ''
     return { part, what: 'the details were not saved', hadPeers: false }
   }

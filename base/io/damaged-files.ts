@@ -65,7 +65,7 @@ export class DamagedFiles {
   readonly log: Pick<Log, 'warn'>
   readonly #classOf: (file: string) => FileClass
   #marks = new Map<string, Damage>()
-  /** Marks that the disk has refused so far. */
+  /** Marks that could not be written to disk yet. */
   readonly #unsaved = new Map<string, Damage>()
   readonly #repairedAt = new Map<string, number>()
   readonly #watched = new Map<string, Watched>()
@@ -152,13 +152,13 @@ export class DamagedFiles {
       const keptAs = keepAside(resolve(this.#folder, path), isLost, isReplacedAtOnce)
       this.log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
     } catch (error) {
-      // An edge must also start on a disk that accepts no change.
+      // An edge must also start on an unwritable disk.
       if (isLost) throw error
       this.log.warn({ file: path, what }, 'a damaged file is ignored')
     }
   }
 
-  /** Call it when the data is on the disk again. Without `part`, all marks of the file end. */
+  /** Clears a mark once the data is back on disk. Without `part`, clears all marks of the file. */
   resolve(path: string, part?: string): void {
     for (const [name, damage] of this.#marks) {
       if (damage.file !== this.#nameOf(path) || damage.part !== (part ?? damage.part)) continue
@@ -180,7 +180,7 @@ export class DamagedFiles {
     this.#repairedAt.set(this.#nameOf(path), realClock.now())
   }
 
-  /** Lets `scrub` call `verify`, which handles the damage that it finds. The returned function ends that. */
+  /** Registers `verify` with `scrub`; it must handle any damage that it finds. Returns a function to unregister. */
   watch(path: string, verify: () => Promise<void>): () => void {
     this.#watched.set(path, { verify })
     return () => void this.#watched.delete(path)

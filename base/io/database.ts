@@ -42,7 +42,7 @@ export const pauseCheckMs = 1000
 /** Checks without a renewal after which a pause expires, because its copier must have been killed. */
 const pauseChecksMax = 15
 
-/** Checkpoints wait while another process renews the time of this file (base/io/copy-database.ts). */
+/** Returns the file that pauses checkpoints while another process keeps touching it (base/io/copy-database.ts). */
 export const pauseFileOf = (path: string): string => `${path}-pause`
 
 /** Returns the marker file that a backup creates if its copy fails the check. The edge then salvages the database. */

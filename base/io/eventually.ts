@@ -4,7 +4,7 @@ import { poll } from './poll.ts'
 
 /** Long enough for a busy machine. */
 const deadlineMs = 60_000
-/** Checks take time from what they wait for. */
+/** Polling competes for CPU time with the awaited work. */
 const pauseMsMax = 100
 
 /** Rejects with `what` if the condition does not become true. */

@@ -109,7 +109,7 @@ async function isComplete(file: string, known: WatchedFile, now: number, log: Lo
   }
   const isCut = known.endedWithNewline && !(await endsWithNewline(file))
   const isShorter = known.latest.size < known.reported.size
-  // Also a copy that was aborted leaves a shorter file whose last line is incomplete.
+  // An aborted copy also leaves a shorter file with an incomplete last line.
   const isClosed = isWritten === false || known.latest.isRenamed
   const isSuspicious = isClosed ? isCut && isShorter : isCut || isShorter
   if (!isSuspicious) return isClosed || quietMs >= pauseMs

@@ -14,7 +14,7 @@ describe('atomic writes', () => {
   })
   after(() => rm(home, { recursive: true, force: true }))
 
-  /** Another process that runs `body`; `write` and the file's `path` are at hand. */
+  /** Runs `body` in another process, with `write` and the file's `path` in scope. */
   const elsewhere = (path: string, body: string, limit = '') => {
     const module = JSON.stringify(new URL('file.ts', import.meta.url).href)
     const program = `import { writeWhole as write } from ${module}; const path = ${JSON.stringify(path)}; ${body}`

@@ -146,7 +146,7 @@ function cleanOnce(folder: string): Promise<void> {
   return cleaning
 }
 
-/** Removes temporary files of ended processes. Those with our own id are older than our first write. */
+/** Removes temporary files of dead processes. Files with our own pid predate our first write. */
 async function clean(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     const pid = Number(temporaryName.exec(name)?.[1] ?? 0)

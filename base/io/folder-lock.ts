@@ -110,10 +110,7 @@ async function isAlive(pid: number, start: string): Promise<boolean> {
   return (await startOf(pid)) === start
 }
 
-/**
- * Field 22 of /proc/<pid>/stat, in clock ticks since boot; '-' where there is no /proc, and 'ended' for a process whose
- * parent has not noticed its end yet.
- */
+/** Returns field 22 of /proc/<pid>/stat, in clock ticks since boot; '-' without /proc, and 'ended' for a zombie. */
 export async function startOf(pid: number): Promise<string> {
   try {
     const text = await readFile(`/proc/${pid}/stat`, 'utf8')

@@ -29,7 +29,7 @@ interface Entries {
 
 const ttlS = { min: 1, unknown: 5, max: 3600 }
 const staleMsMax = 86_400_000
-/** Wait for a new answer while an expired one, or that of the other address family, is at hand. */
+/** How long to wait for a fresh answer when a stale one, or one for the other address family, is available. */
 const patienceMs = 500
 /** For this long after a failure, the name is looked up in the background. */
 const failingMs = 30_000
@@ -121,7 +121,7 @@ export function queryDns(
   }
 }
 
-/** Uses getaddrinfo, which knows /etc/hosts and search domains, but tells no TTL. */
+/** Uses getaddrinfo, which honours /etc/hosts and search domains, but returns no TTL. */
 export const querySystem: Query = async host =>
   (await lookup(host, { all: true })).map(({ address }) => withUnknownTtl(address))
 

@@ -61,14 +61,14 @@ export interface HttpResponse {
   readonly headers: IncomingHttpHeaders
   /** Undefined if the body exceeded `bytesMax`, in which case the connection is closed. */
   readonly body: Buffer | undefined
-  /** Earlier responses on the same connection count too. */
+  /** Includes earlier responses on the same connection. */
   readonly receivedBytes: number
 }
 
 export interface HttpClient {
   /** Rejects with an Error if there is no whole response: an abort, a time limit, or an error of the socket. */
   request(url: string, options: HttpRequestOptions): Promise<HttpResponse>
-  /** Requests in progress end too. */
+  /** Also aborts requests in progress. */
   close(): void
 }
 

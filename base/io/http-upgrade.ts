@@ -13,7 +13,7 @@ export class UpgradeRefused extends Error {
   }
 }
 
-/** `signal` ends only the attempt. A failure closes `socket`. */
+/** `signal` aborts only the attempt. A failure closes `socket`. */
 export function upgrade(
   socket: Socket,
   url: string,

@@ -40,7 +40,7 @@ function covers(entry: string, host: string, port: number): boolean {
   return network !== undefined && isInNetworks(host, [network])
 }
 
-/** `signal` ends only the attempt. Errors never contain the proxy's password. */
+/** `signal` aborts only the attempt. Errors never contain the proxy's password. */
 export async function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const proxy = proxyFor(host, port)
   if (proxy === undefined) return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
@@ -71,7 +71,7 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   throw new Error(`the proxy ${url.host} refused ${path} with status ${statusCode}: ${advice}`)
 }
 
-/** Shakes hands as a client. A failure closes `socket`. */
+/** Performs the client handshake. A failure closes `socket`. */
 export function startTls(
   socket: Socket,
   options: ConnectionOptions,

@@ -3,8 +3,8 @@
 import { type Clock, realClock } from './clock.ts'
 
 /**
- * Runs `action` every `everyMs`, counted from the end of the last run; a function is called before each pause. The
- * returned function ends it.
+ * Runs `action` every `everyMs`, counted from the end of the last run. If `everyMs` is a function, it is called before
+ * each pause. Returns a function that stops the interval.
  */
 export function startInterval(
   everyMs: number | (() => number),

@@ -66,7 +66,7 @@ function* writtenPaths(): Work<{ readonly paths: readonly string[]; readonly isC
         yield
       }
     } catch (error) {
-      // The process has ended, or it belongs to another user.
+      // The process has exited, or belongs to another user.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') isComplete = false
     }
   }
@@ -75,7 +75,7 @@ function* writtenPaths(): Work<{ readonly paths: readonly string[]; readonly isC
 
 function isWritten(processFolder: string, descriptor: string): boolean {
   try {
-    // Sockets and pipes have no path; devices are no files.
+    // Sockets and pipes have no path, and devices are not regular files.
     if (!/^\/(?!dev\/|proc\/)/.test(readlinkSync(`${processFolder}/fd/${descriptor}`))) return false
     const info = readFileSync(`${processFolder}/fdinfo/${descriptor}`, 'latin1')
     return (Number.parseInt(/^flags:\s*([0-7]+)/m.exec(info)?.[1] ?? '0', 8) & writingFlags) !== 0

@@ -12,7 +12,7 @@ export const thisPlatform = {
   hasSandbox: platform === 'linux',
   /** npm is a batch file on Windows, which only a shell starts. */
   needsShellForNpm: isWindows,
-  /** Windows ends a process at once for every signal, and opens a console for each detached one. */
+  /** Windows kills a process on any signal, and opens a console for each detached process. */
   hasSignals: !isWindows,
   programEnding: isWindows ? '.exe' : '',
   /** Windows on ARM runs the programs for x64, and there are no others. */

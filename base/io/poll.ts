@@ -6,9 +6,9 @@ export interface PollRules {
   /** Time after which no further attempt follows. A running attempt is never interrupted. */
   readonly withinMs: number
   readonly pauseMs: number
-  /** With it, each pause is half as long again as the one before, up to this length. */
+  /** Enables backoff: each pause grows by half, up to this maximum. */
   readonly pauseMsMax?: number
-  /** No attempt follows its abort. */
+  /** Stops further attempts when aborted. */
   readonly signal?: AbortSignal | undefined
   /** Defaults to the real clock. */
   readonly time?: { now(): number; pause(delayMs: number, signal?: AbortSignal): Promise<void> }
@@ -16,7 +16,7 @@ export interface PollRules {
 
 const realTime = { now: () => realClock.now(), pause: delay }
 
-/** Returns the first result other than undefined and false, or undefined if the time is over. Errors end the wait. */
+/** Returns the first result other than undefined or false, or undefined on timeout. Errors propagate. */
 export async function poll<T>(
   { withinMs, pauseMs, pauseMsMax = pauseMs, signal, time = realTime }: PollRules,
   attempt: () => T | undefined | false | Promise<T | undefined | false>,
@@ -31,7 +31,7 @@ export async function poll<T>(
   return undefined
 }
 
-/** Repeats `action` while it fails with an error that may pass. Throws the last error if the time is over. */
+/** Retries `action` while it fails with a transient error. Throws the last error on timeout. */
 export async function retry<T>(
   rules: Omit<PollRules, 'signal'>,
   action: () => Promise<T>,

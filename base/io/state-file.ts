@@ -36,7 +36,7 @@ export interface StateCodec<T> {
   parse(json: unknown): readonly T[] | undefined
   /** The current state as JSON; called for each write. */
   text(): string
-  /** Without it, the umask of the process decides. */
+  /** File mode; by default determined by the umask. */
   readonly mode?: number
   /** Policy of the data folder. Without it, the file is rebuildable. */
   readonly damage?: DamagedFiles
@@ -149,7 +149,7 @@ export async function writeState(
     await writeWhole(copy, text, mode === undefined ? {} : { file: mode })
 }
 
-/** Calls `rewrite` if the file is damaged while its state is in memory. The returned function ends that. */
+/** Calls `rewrite` if the file is damaged while its state is in memory. Returns a function that stops watching. */
 export function watchState(file: string, damage: DamagedFiles, rewrite: () => Promise<void>): () => void {
   const ends = copiesOf(resolve(file), damage).map(copy =>
     damage.watch(copy, async () => {

@@ -32,11 +32,11 @@ export interface ClientLimits {
 
 interface Lookup {
   readonly result: Promise<unknown>
-  /** Infinity until it has ended. */
+  /** Infinity while the look-up is running. */
   endsAt: number
 }
 
-/** `now` is a steady clock in ms. */
+/** `now` is a monotonic clock in ms. */
 export function createClientLimits(now: () => number): ClientLimits {
   const limiter = (perS: number): RateLimiter => new RateLimiter({ perS, burst: burstS * perS, clientsMax })
   const [lookups, signatures] = [limiter(lookupsPerS), limiter(signaturesPerS)]
@@ -60,7 +60,7 @@ export function createClientLimits(now: () => number): ClientLimits {
       try {
         return await result
       } catch (error) {
-        // The share of one client must not decide about the next one.
+        // One client's exhausted quota must not fail the next client's look-up.
         if (recent.peek(key) === lookup) recent.delete(key)
         throw error
       } finally {

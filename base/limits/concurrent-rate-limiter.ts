@@ -47,7 +47,7 @@ export class ConcurrentRateLimiter {
     for (;;) {
       const before = Atomics.load(this.#freeAt, slot)
       const ahead = before - nowNs
-      // Far more than a burst ahead is from another rate or clock, and counts as unused.
+      // A value far more than a burst ahead stems from another rate or clock, so the slot counts as unused.
       const from = ahead < 0n || ahead > this.#burstNs + lagNsMax ? nowNs : before
       const after = from + this.#intervalNs
       if (after - nowNs > this.#burstNs) return false

@@ -32,7 +32,7 @@ export interface LimitFinding {
   readonly isUrgent: boolean
 }
 
-/** For processes that have no operator to tell, such as `inxt dev`. */
+/** For processes without an operator to notify, such as `inxt dev`. */
 export const noLimitReports: LimitReports = { watch() {}, refused() {} }
 
 /** Hysteresis: a warning clears at a lower share than triggers it, so that it does not flap. */

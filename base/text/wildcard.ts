@@ -1,8 +1,8 @@
 // Texts with asterisks, which stand for any characters.
 
 /**
- * `parts` is what is between the asterisks. Takes time in proportion to the text, whatever the pattern: regular
- * expressions can take centuries.
+ * `parts` are the texts between the asterisks. Runs in time linear in the text, whereas a regular expression can
+ * backtrack catastrophically.
  */
 export function matchesParts(parts: readonly string[], text: string): boolean {
   const [first, last] = [parts[0]!, parts.at(-1)!]

@@ -35,7 +35,7 @@ import {
 } from './unpacked-backup.ts'
 import { type ContentPart, isPlainPath, writeContent } from './write-content.ts'
 
-/** Folders that contain each other many times have no end in practice. */
+/** Folders that link to each other repeatedly can expand to a practically unlimited number of paths. */
 const entriesMax = 500_000
 
 export async function savedSites(backup: UnpackedBackup): Promise<SavedItem[]> {

@@ -70,7 +70,7 @@ export async function unpackBackup(
   const data = join(scratch.path, 'data')
   const addresses = await addressesIn(scratch.path, manifest)
   const { registry, team } = await readSavedNames(data, addresses)
-  // No term has ended at time 0.
+  // At time 0, no name has expired.
   const nameOf = (label: string) => registry.lookup(label, 0)
   const log = { info() {}, warn() {}, error() {} }
   const damage = new DamagedFiles(data, log, classOfFile).refresh()

@@ -120,8 +120,8 @@ async function listen(
 }
 
 /**
- * Calls `action` when `version` returns another text, once at a time. Returns the function that ends this.
- * Notifications of the system would be faster, but Node.js misses files that editors replace.
+ * Calls `action` when `version` changes, one call at a time. Returns a function that stops polling. File system events
+ * would be faster, but Node.js misses files that editors replace.
  */
 function followVersion(version: () => Promise<string>, action: () => Promise<void>): () => void {
   const end = new AbortController()

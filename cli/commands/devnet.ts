@@ -95,7 +95,7 @@ function interruptible(terminal: Terminal, signal: AbortSignal): Terminal {
   }
 }
 
-/** Starts the parts of a devnet, and leaves their ends to `stack`. */
+/** Starts the parts of a devnet, and registers their shutdown with `stack`. */
 class DevnetStart {
   readonly #plan: DevnetPlan
   readonly #terminal: Terminal
@@ -237,7 +237,7 @@ async function writeWallet(file: string, account: number): Promise<void> {
   await writeFile(file, `${JSON.stringify({ privateKey })}\n`, { mode: 0o600 })
 }
 
-/** Reports edges that end before the devnet stops. */
+/** Reports edges that exit before the devnet stops. */
 function watch(edges: readonly RunningEdge[], terminal: Terminal, stopping: AbortSignal): void {
   for (const { plan, ended } of edges) {
     ended.then(reason => {

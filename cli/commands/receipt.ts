@@ -39,7 +39,7 @@ export function printReceipts(
   if (file !== null) terminal.line(`  receipts  ${file}`)
 }
 
-/** Ends with exit code 1 if a receipt is not valid. */
+/** Exits with 1 if a receipt is invalid. */
 export async function receiptVerify(
   file: string,
   options: NetworkOptions & { json: boolean },

@@ -61,7 +61,7 @@ export interface StartOptions {
   readonly preset?: 'devnet' | 'internet'
   /** Prefix for the edge's command, such as `['ip', 'netns', 'exec', name]`. */
   readonly inside?: readonly string[]
-  /** Replaces those for edges that are mostly idle. */
+  /** Overrides the default flags, which suit mostly idle edges. */
   readonly nodeFlags?: readonly string[] | undefined
 }
 

@@ -20,7 +20,7 @@ export async function removeChainPid(folder: string): Promise<void> {
   await rm(fileIn(folder), { force: true })
 }
 
-/** Returns true if there was an orphaned chain; its process has ended then. */
+/** Terminates an orphaned chain process. Returns true if there was one. */
 export async function endOrphan(folder: string): Promise<boolean> {
   const text = await readFile(fileIn(folder), 'utf8').catch(() => '')
   const [pid, start] = text.trim().split(' ')

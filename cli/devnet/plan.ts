@@ -19,7 +19,7 @@ export interface DevnetOptions {
   network: number
   /** If this is false, only the first site is published. */
   examples?: boolean
-  /** Every edge gets these settings, each in the form `name=value`. */
+  /** Settings for every edge, as `name=value`. */
   set?: readonly string[]
 }
 
@@ -41,7 +41,7 @@ export interface DevnetPlan extends DevnetOptions {
   readonly networkFile: string
   /** Listen address of the local resolver, for DNS (same port as the edges) and for its page. */
   readonly resolverAddress: string
-  /** Browsers find the sites at NAME.localhost and this port. */
+  /** Port at which sites are served as NAME.localhost. */
   readonly localhostPort: number
   readonly resolverPort: number
   readonly members: readonly EdgePlan[]

@@ -67,14 +67,14 @@ export interface DeployRequest extends SessionOptions {
   readonly project: Project
   /** The name of the application. */
   readonly site: string
-  /** Machines near the edges that store this site are preferred. */
+  /** Site whose storing edges the machines should be near. */
   readonly near?: string | undefined
   readonly engine?: EngineName
   /** Allow the new version to omit volumes of the running one. */
   readonly dropVolumes?: boolean | undefined
-  /** Machines that do not answer are given up, with the data that only they have. */
+  /** Abandon unreachable machines, and any data that only they have. */
   readonly dropSilentMachines?: boolean | undefined
-  /** Gets each warning and note at once, so also if the deployment fails. Those of `project` are not repeated. */
+  /** Called immediately with each warning and note, even if the deployment later fails. Omits those of `project`. */
   readonly onRemark?: (kind: 'warning' | 'note', text: string) => void
 }
 

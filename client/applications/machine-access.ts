@@ -83,7 +83,7 @@ export async function withMachine<T>(
       for await (const bytes of input()) await write(stream, encodeFrame(kinds.input, bytes))
       await write(stream, encodeFrame(kinds.inputEnd))
     }
-    // Without the frame for its end, the machine does not take a part of the input for the whole.
+    // Without the end frame, the machine does not mistake truncated input for complete input.
     send().catch(error => stream.destroy(error))
     let cause: unknown
     try {

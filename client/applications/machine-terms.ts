@@ -7,7 +7,7 @@ import { type Machine, mbitOf } from '../../services/hosting/placement.ts'
 import { type FullService, forEarlierMachines } from '../../services/hosting/sealed-services.ts'
 
 export interface Terms {
-  /** Services have no limit for these unless their file sets one. */
+  /** Resources that are unlimited unless the Compose file sets a limit. */
   readonly unlimited: readonly Resource[]
   /** Addresses of machines running release 0.3.0 or earlier. */
   readonly earlier: readonly string[]

@@ -13,7 +13,7 @@ export interface FolderVolume {
   readonly isSeeded: boolean
 }
 
-/** Git cannot keep an empty folder, so people put one of these into it. */
+/** Files commonly used to keep an otherwise empty folder in Git. */
 const placeholders = ['.gitkeep', '.keep', '.gitignore', '.DS_Store']
 
 /**

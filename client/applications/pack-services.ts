@@ -24,7 +24,7 @@ export interface PackOptions extends Pick<Project, 'file' | 'compose'> {
   readonly folder: string
   readonly steps: Steps
   readonly warn: (text: string) => void
-  /** With this, images are only named. Their volumes and health checks are unknown then. */
+  /** If set, images are only referenced by name, so their volumes and health checks are unknown. */
   readonly nameImage?: (service: ComposeService) => string
 }
 

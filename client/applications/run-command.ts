@@ -22,7 +22,7 @@ export interface CommandResult {
 /** Longer than the machine's own command timeout. */
 const timeoutMs = 70_000
 
-/** Runs a command in a container, and returns its output. An exit code is no Fault. Faults: access/denied, app/*. */
+/** Runs a command in a container, and returns its output, whatever the exit code. Faults: access/denied, app/*. */
 export function runInApplication(request: CommandRequest): Promise<CommandResult> {
   const { service = '', command } = request
   return withMachine(request, async ({ name, edge, sign }) => {

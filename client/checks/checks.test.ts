@@ -74,7 +74,7 @@ test('CAA records are read with their parameters', () => {
   assert.equal(caaObstacle(['0 issue ";"'], 'issue', undefined), 'allow no certificates')
 })
 
-/** Edge 1 is the sequencer. `null` stands for an edge that does not answer, and that the others have missed. */
+/** Edge 1 is the sequencer. `null` stands for an edge that does not answer, and that the others consider down. */
 function reportsOf(
   ...edges: ({ obstacle?: string; problem?: string; isEarlier?: true } | null)[]
 ): EdgeReport[] {

@@ -18,11 +18,11 @@ export interface DelegationCheck {
   readonly outdated: readonly string[]
   /** Why the parent zone could not be read. All records then count as missing. */
   readonly unclear?: string
-  /** No name server in the parent zone can be an edge, so resolvers find none. */
+  /** True if no name server in the parent zone can be an edge, so resolvers find none. */
   readonly isCutOff?: boolean
 }
 
-/** So many name servers fit a response of 512 octets with their addresses. RFC 1034 §4.1 requires two. */
+/** Name servers that fit in a 512-octet response with their addresses. RFC 1034 §4.1 requires two. */
 const serversMax = 6
 
 export const hostOf = (suffix: string, { peerKey }: Pick<Edge, 'peerKey'>): string =>

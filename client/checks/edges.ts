@@ -87,7 +87,7 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
     // Edges of release 0.3.0 name only an obstacle that has lasted.
     if (sequencer === undefined) return problemOf(status, 'changes')
     if (obstacle !== undefined) return obstacle
-    // An edge takes longer to give up its request to a dead sequencer than to miss it as a member.
+    // An edge's request to a dead sequencer times out only after membership has detected the failure.
     const isAlive = status.members.some(({ host, standing }) => host === sequencer && standing === 'alive')
     const own = live.find(({ address }) => address === sequencer)
     if (own === undefined && !isAlive)

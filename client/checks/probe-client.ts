@@ -35,7 +35,9 @@ const client = createHttpClient({ connectionsMax: 1 })
 export class ProbeClient {
   /** Host without a site or certificate, so that a probe triggers no certificate order or key transfer. */
   readonly neutralHost: string
-  /** Whether a front ends TLS; undefined before `tlsPort`. Only a front can be asked for any certificate for free. */
+  /**
+   * Whether a front terminates TLS; undefined before `tlsPort`. Only a front can be asked for any certificate for free.
+   */
   hasTlsFront: boolean | undefined
   readonly #target: () => WebServer
   /** Times of the last TCP handshakes. A full queue on a slow link lengthens single ones. */

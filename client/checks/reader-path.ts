@@ -53,7 +53,7 @@ const localHint =
   'The local authority issues only for the suffix. Set certificates.authority to an ACME directory on the servers.'
 
 const edgesMax = 8
-/** With these reasons, DNS names an edge to other readers or at other times. */
+/** Reasons that still let DNS return an edge to other readers or at other times. */
 const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 
 export class ReaderPath {
@@ -246,7 +246,7 @@ export class ReaderPath {
     const fronts = atBrowserPorts(edges)
     const visits = visited.map(async edge => {
       const address = reachedAt(viewpoint, edge.address)
-      // Behind address translation, a server reaches its own edge only where that listens.
+      // Behind NAT, a server reaches its own edge only at the listen address.
       const front = address === edge.address ? fronts[edges.indexOf(edge)]! : edge
       const visit = await visitHost(host, front, address)
       if (site === undefined || !visit.page?.status) return visit
@@ -265,7 +265,7 @@ export class ReaderPath {
   }
 }
 
-/** Readers notice such a record only when a certificate ends, so it is a warning. */
+/** Only warns, because readers notice such a record only when a certificate expires. */
 function checkCaa(caa: CaaSet | undefined, hasWildcards: boolean, visits: readonly Visit[]): CheckResult {
   const issuers = visits.flatMap(({ issuer }) => issuer ?? [])
   const isUsual = issuers.length === 0 || issuers.some(issuer => issuer.includes("Let's Encrypt"))

@@ -35,7 +35,7 @@ export function unknown(part: Affected, name: string, what: string, hint: string
   return { name, state: 'warning', what, hint, affects: part }
 }
 
-/** Use it for a fault that other edges make up for. */
+/** Downgrades a failure that other edges compensate for. */
 export function asWarning(result: CheckResult): CheckResult {
   const { name, state, what, hint } = result
   return state === 'failed' ? warning(name, what, hint) : result

@@ -114,7 +114,7 @@ export class ZonePath implements Disposable {
       .map(address => ({ address, port: 53 }))
   }
 
-  /** Asks all servers at once. Resolvers pass over one that fails, so only the failure of all is one of readers. */
+  /** Queries all servers at once. Resolvers skip a failing server, so readers are affected only if all fail. */
   async ask(
     zone: string,
     hosts: readonly string[],

@@ -42,7 +42,7 @@ export interface ContractsPlan extends DeploymentPlan, Pick<DeployOptions, 'para
 export interface Deployment {
   readonly addresses: Addresses
   readonly file: string
-  /** `openNetwork` takes this file. */
+  /** Profile file for `openNetwork`. */
   readonly profile: string
   /** Undefined if an earlier run finished the deployment. */
   readonly created?: { readonly token: TokenSource; readonly sharedRpc: string }

@@ -20,7 +20,7 @@ type Roles = { readonly [K in keyof Receivers]?: string }
 export interface DeploymentTerms extends Roles {
   /** Defaults to `production`, or to `devnet` on a development chain without a source of INXT. */
   readonly preset?: string
-  /** INXT is the existing token at this address. */
+  /** Address of an existing token to use as INXT. */
   readonly token?: string
   /** Supply of a new token in whole INXT, all assigned to `holder`. */
   readonly supply?: number

@@ -3,6 +3,6 @@
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { localFileOf, openLocalDatabases } from '../../services/key-value/io/local-databases.ts'
 
-/** By default, these are the databases of `inxt dev` in the working folder. */
+/** Opens the databases of `inxt dev`, by default in the working directory. */
 export const openLocal = (file = localFileOf('.')) =>
   openLocalDatabases(file, settingDefinitions['functions.databaseBytesMax'].default)

@@ -60,7 +60,7 @@ export class SiteDatabase {
     )
   }
 
-  /** Returns the SQL of the database as it was at one moment. */
+  /** Returns a consistent SQL dump of the database. */
   async export(): Promise<string> {
     let text = ''
     for await (const part of this.exportParts()) {

@@ -33,7 +33,7 @@ export interface ForwardRequest extends OfferRequest {
   readonly signal: AbortSignal
   /** Receives the address of each edge that begins to forward. */
   readonly onEdge?: (address: string) => void
-  /** Is called once, when the first edge forwards. */
+  /** Called once, when the first edge starts forwarding. */
   readonly onOpen?: (service: ForwardedService) => void
 }
 
@@ -190,7 +190,7 @@ class Tunnel {
       this.#lostAt.set(edge.address, performance.now())
       if (!this.#ended.aborted)
         this.#request.onWarning?.(`the edge ${edge.address} ${loss}: ${this.#failure}`)
-      // The lease ends soon if no edge can be reached.
+      // The lease expires soon if no edge can be reached.
       await keeping.catch(withoutFault)
       this.#carrying.delete(edge.address)
     }

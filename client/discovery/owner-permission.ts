@@ -13,14 +13,14 @@ import { openSession, type SessionOptions } from '../publish/publication-session
 import { openMachineKey } from './machine-key.ts'
 import { serviceFolder } from './settings-folder.ts'
 
-/** Long enough for a machine that nobody logs in to, and an end for a lost one. */
+/** Long enough for an unattended machine, yet a lost machine's permission expires. */
 const admissionMs = 180 * 24 * 3_600_000
 
 export interface ServiceKey {
   readonly identity: Identity
   /** The kept permission for a site, if it lasts until `untilAt`. */
   kept(site: string, untilAt: number): Promise<Admission | undefined>
-  /** Asks the wallet for a new one and keeps it. Faults of `admitKey`. */
+  /** Has the wallet sign a new permission, and stores it. Faults of `admitKey`. */
   admit(site: string, options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Admission>
 }
 

@@ -42,7 +42,7 @@ export interface RegisteredService {
   readonly confirmedBy: number
   readonly tookMs: number
   readonly notes: readonly string[]
-  /** Is present with `keep`. It renews and checks the service until the signal aborts, and then withdraws it. */
+  /** Renews and checks the service until the signal aborts, then withdraws it. Present only with `keep`. */
   readonly keepUntil?: (signal: AbortSignal) => Promise<void>
 }
 

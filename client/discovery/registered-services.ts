@@ -15,13 +15,13 @@ export interface ServicesRequest {
   readonly network: Network
   /** A site, or a name below it such as `lab.mysite`. */
   readonly under: string
-  /** Only services of this type are meant, such as `http` or `_http._tcp`. */
+  /** Service type to filter by, such as `http` or `_http._tcp`. */
   readonly type?: string | undefined
 }
 
 export interface ServiceRequest extends SignedRequest, ServicesRequest {
   readonly name: string
-  /** Only the registration with this IP address is meant. */
+  /** IP address that selects one registration. */
   readonly host?: string | undefined
 }
 

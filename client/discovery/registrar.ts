@@ -137,7 +137,7 @@ export class Registrar {
     return own && decodeRegistration(own.value, key).state
   }
 
-  /** Whether this machine has a service in maintenance at any address. It is undefined if none is registered. */
+  /** Whether this machine has a service in maintenance at any address; undefined if none is registered. */
   async isInMaintenance({ domain, type }: ServiceKind, name: string): Promise<boolean | undefined> {
     const named = (await this.#ownRecords(domain))
       .filter(({ key }) => key.startsWith(`${domainPrefix(domain)}${type}/`))

@@ -24,7 +24,7 @@ export interface OfferRequest extends SignedRequest {
   readonly subtypes?: readonly string[]
   /** The share of the clients among equally near machines. The default is 1. */
   readonly weight?: number
-  /** Only clients in these networks find the service. If omitted, all do. An empty list is refused. */
+  /** Networks whose clients can discover the service; all if omitted. An empty list is rejected. */
   readonly allow?: readonly string[] | undefined
   /** `tcp`, `udp`, `http:PATH` or `none`. `script:COMMAND` runs in a shell of this machine. */
   readonly check?: string | undefined

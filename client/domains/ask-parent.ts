@@ -12,12 +12,12 @@ import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 export interface Parent {
   /** False if no edge got an answer, or the edges disagree. */
   readonly isClear: boolean
-  /** No edge answered, so the other fields say nothing. */
+  /** True if no edge answered, which makes the other fields meaningless. */
   readonly isUnanswered?: boolean
   readonly hosts: readonly NameServer[]
   /** RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
-  /** One of the hosts has the token of the owner. */
+  /** Whether one of the hosts contains the owner's token. */
   readonly isDelegated: boolean
   /** Whether an edge answers for the domain, possibly because of its TXT record. */
   readonly isServed: boolean

@@ -32,9 +32,9 @@ export interface RecordRequest extends ChangeRequest {
   readonly ttlS?: number | undefined
   /** The share of the answers that name this server. */
   readonly weight?: number | undefined
-  /** Answers leave the server out while `tcp:PORT` or `http:PORT/PATH` fails. */
+  /** Health check, `tcp:PORT` or `http:PORT/PATH`. A failing server is left out of answers. */
   readonly check?: string | undefined
-  /** Answers name this server only while all others fail. */
+  /** Return this server only while all others are failing. */
   readonly isBackup?: boolean | undefined
   /** The address of the edge that is nearest to the server. */
   readonly near?: string | undefined
@@ -45,7 +45,7 @@ const defaultTtlS = 300
 const chosenTtlS = 30
 
 /**
- * Adds a record beside those of its name and type. The record with the data `insteadOf` goes in the same change.
+ * Adds a record to the set of its name and type, and removes the record with the data `insteadOf` in the same change.
  * Faults: input/invalid, access/denied, dns/*, net/unreachable, chain/*.
  */
 export async function addRecord(
@@ -58,7 +58,7 @@ export async function addRecord(
   return await carryOut(session, 'add', request, draft => {
     begin(draft)
     if (insteadOf !== undefined) removeRecords(draft, name, type, typedData(type, insteadOf, draft.log.apex))
-    // Without a TTL, a record joins its set as it is.
+    // Without a TTL, the record inherits that of its set.
     const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
   })
@@ -98,7 +98,7 @@ export interface UndoRequest extends ChangeRequest {
   readonly dropMx?: boolean | undefined
 }
 
-/** Takes a change of records back by a new one. Faults as `addRecord`. */
+/** Reverts a record change with a new change. Faults as `addRecord`. */
 export async function undoRecordChange(request: UndoRequest): Promise<RecordChange> {
   await using session = await openDomain(request)
   const change = changeToUndo(session.zone.log, request.change)

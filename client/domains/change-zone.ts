@@ -20,7 +20,7 @@ export interface RecordChange {
   readonly warnings: readonly string[]
 }
 
-/** Returns the mistakes that `writes` bring to the records `before`, which become `after`. */
+/** Returns the mistakes that `writes` introduce when they turn the records `before` into `after`. */
 async function newMistakes(
   domain: string,
   before: readonly RecordSet[],

@@ -34,7 +34,7 @@ import { teamOf } from './open-zone.ts'
 export interface ClaimRequest extends SignedRequest {
   readonly domain: string
   readonly site: string
-  /** One host shows the site by `records` at the present provider, and the name servers stay. */
+  /** Connect a single host through `records` at the current provider, without changing name servers. */
   readonly cname?: boolean | undefined
   /** Who claims for a site of a team on an open network. The default is the team for its members. */
   readonly owner?: 'team' | 'wallet' | undefined
@@ -48,15 +48,15 @@ export interface DomainClaim {
   readonly servers: readonly NameServer[]
   /** Addresses of name servers that do not answer this machine. */
   readonly silent: readonly string[]
-  /** With `cname`, the owner adds these at the provider. */
+  /** With `cname`, the records to add at the provider. */
   readonly records: readonly HostRecord[] | undefined
-  /** Somebody else claims the domain too. */
+  /** Whether somebody else also claims the domain. */
   readonly isContested: boolean
   /** Undefined if nothing had to change. */
   readonly transaction: string | undefined
 }
 
-/** Lets a domain show a site. Faults: input/invalid, name/*, access/denied, wallet/*, chain/*. */
+/** Connects a domain to a site. Faults: input/invalid, name/*, access/denied, wallet/*, chain/*. */
 export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const domain = requireDomain(request.domain)
   const label = await labelOf(request.site)

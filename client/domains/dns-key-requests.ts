@@ -34,7 +34,7 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly types?: readonly string[] | undefined
   /** Create a read-only key, for zone transfers. */
   readonly isReadOnly?: boolean
-  /** No edge learns the secret, so RFC 2136 needs a bridge. */
+  /** Keep the secret from all edges, so RFC 2136 needs a bridge. */
   readonly isLocal?: boolean
   /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
   readonly edges?: string | undefined
@@ -137,7 +137,7 @@ async function makersOf(session: DomainSession): Promise<{ madeBy: string; isVal
   return keys.map(({ maker, isValid }) => ({ madeBy: nameOf(roster, maker), isValid }))
 }
 
-/** Ends a key. Zone transfers with `stoppedServers` have used it. Faults as `createDnsKey`. */
+/** Revokes a key. `stoppedServers` lists servers whose zone transfers used it. Faults as `createDnsKey`. */
 export async function revokeDnsKey(
   request: DnsKeyRequest,
 ): Promise<RecordChange & { stoppedServers: string[] }> {

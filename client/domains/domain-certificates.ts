@@ -46,7 +46,7 @@ export async function certificatesBeforeMove(
   return { certificates, certificateWarnings: await exposureOf(session) }
 }
 
-/** Returns the addresses of those edges. */
+/** Returns the addresses of the edges that use a local certificate authority. */
 async function withLocalAuthority(edges: readonly RegisteredEdge[]): Promise<string[]> {
   const asked = edges.map(async ({ addresses: [address = ''], httpsPort }) =>
     (await usesLocalAuthority(address, httpsPort)) ? address : [],

@@ -16,7 +16,7 @@ export interface DnsKey extends Pick<Grant, 'name' | 'names' | 'types'> {
   /** False while none of the key's makers may change the domain. */
   readonly isValid: boolean
   readonly isKnownToEdges: boolean
-  /** Zone transfers with these addresses use the key. */
+  /** Addresses of servers whose zone transfers use the key. */
   readonly servers: readonly string[]
 }
 

@@ -14,7 +14,7 @@ import { inParallel } from './scan-zone.ts'
 export interface EarlyCertificate {
   /** Host name or wildcard. */
   readonly host: string
-  /** With this record at the present provider, an authority can validate the host. */
+  /** Record to add at the current provider, so that a CA can validate the host. */
   readonly record: string
 }
 

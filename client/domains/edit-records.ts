@@ -57,7 +57,7 @@ export function changeToUndo({ changes, id: { domain } }: ChangeLog, prefix: str
   throw new Fault('input/invalid', what, { hint: `\`inxt domain dns history ${domain}\` lists the changes.` })
 }
 
-/** Takes back what a change did to records. Fault dns/conflict if a later change has replaced its result. */
+/** Reverts a change's effect on records. Fault dns/conflict if a later change has replaced its result. */
 export function undoChange(draft: Draft, change: Change): void {
   for (const { name, type, before, after, isWhole } of change.writes) {
     if (before === undefined || (type === 'SOA' && before.length === 0)) continue

@@ -84,7 +84,7 @@ export interface StoredImport extends RecordChange {
   /** Name servers to enter at the registrar, unless `isDelegated`. */
   readonly servers: readonly NameServer[]
   readonly isDelegated: boolean
-  /** With this TXT record at the provider, the edges answer before the move. They do already if `isServed`. */
+  /** TXT record at the provider that makes the edges answer before the move. Not needed if `isServed`. */
   readonly confirmation: { readonly host: string; readonly text: string }
   readonly isServed: boolean
   readonly certificates: readonly EarlyCertificate[]

@@ -34,7 +34,7 @@ export interface ProxiedZone {
   readonly scheme: 'http' | 'https'
   /** The certificates to trust instead of the public authorities, as PEM. */
   readonly ca?: string | undefined
-  /** Whether an address or a host is one of the network. Edges would forward requests to it in a circle. */
+  /** Whether an address or host belongs to the network, which would cause a forwarding loop. */
   readonly isEdge: (server: string) => boolean
 }
 

@@ -23,7 +23,7 @@ export interface ImportChoices {
   readonly proxied: 'site' | 'direct' | 'origin' | 'origin-http' | undefined
   /** The certificates that origins are checked with instead of the public authorities, as PEM. */
   readonly ca: string | undefined
-  /** Whether an address or a host is one of the network. */
+  /** Whether an address or host belongs to the network. */
   readonly isEdge: (server: string) => boolean
   readonly place: (site: OriginSite) => Promise<PlacedSite>
 }

@@ -31,7 +31,7 @@ export interface SigningChoices {
   /** Returns the passphrase of an encrypted key in that folder. */
   readonly keyPassphrase?: ((file: string) => Promise<string>) | undefined
   readonly algorithm?: string | undefined
-  /** New keys replace those of a lost folder. */
+  /** Generate new keys to replace those of a lost folder. */
   readonly newKey?: boolean | undefined
   /** Validity of the key set's signature, in days. */
   readonly days?: number | undefined
@@ -46,7 +46,7 @@ export interface SigningRecords {
   /** DS records for the registrar. Some registrars take `parentDnskey` instead. */
   readonly ds: readonly string[]
   readonly parentDnskey: readonly string[]
-  /** Another provider must publish these while it serves the zone too. */
+  /** DNSKEY records that another provider must publish while it also serves the zone. */
   readonly dnskey: readonly string[]
   readonly hasOtherProvider: boolean
   /** Whether a DS record of the parent matches a key (`secure`), or the parent has none (`island`). */
@@ -57,7 +57,7 @@ export const keySetDays = 3650
 
 export interface PreparedSigning {
   readonly signing: Signing
-  /** Keys of an earlier key folder stay until this time. */
+  /** Time until which the keys of an earlier key folder are kept. */
   readonly inheritedUntilS: number | undefined
   /** Call it once the edges have the change, because the waiting periods of a rollover begin then. */
   commit(): Promise<void>

@@ -23,7 +23,7 @@ interface Service {
   readonly what: string
 }
 
-/** Visitors of proxied hosts get addresses from these of Cloudflare's published networks. */
+/** Subset of Cloudflare's published networks that proxied hosts resolve to. */
 const proxyNetworks = ['104.16.0.0/13', '104.24.0.0/14', '172.64.0.0/13', '188.114.96.0/20'].map(
   text => parseIpNetwork(text)!,
 )

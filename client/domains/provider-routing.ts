@@ -23,7 +23,7 @@ const addCheck = 'add one with `inxt domain dns add --check`'
 const unusedBackups = (key: string): string =>
   `${key} has no health check now, so its backup servers are never used: ${addCheck}`
 
-/** Names the sets whose backups wait for a failure that nobody looks for. */
+/** Warns of sets that have backups but no health check to trigger a failover. */
 export function backupWarnings(sets: readonly RecordSet[]): string[] {
   return sets.flatMap(set => {
     const usual = set.entries.filter(({ isBackup }) => !isBackup)

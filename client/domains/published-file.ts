@@ -44,7 +44,7 @@ export async function readPublishedFile(
 export type NamedFile = { readonly root: string } & ({ readonly site: string } | { readonly domain: string })
 
 export interface ExpiringZone {
-  /** If the file cannot be read, this is its site or domain, and the time is null. */
+  /** Zone name. For an unreadable file, its site or domain instead, with a null time. */
   readonly name: string
   readonly endsAtS: number | null
 }

@@ -16,7 +16,7 @@ import { teamOf } from './open-zone.ts'
 export interface DomainReport {
   readonly claims: readonly {
     readonly owner: string
-    /** On a private network, this is "the team" or the name of a member. */
+    /** On a private network, "the team" or a member's name. */
     readonly ownerName: string
     readonly isOfTeam: boolean
     readonly site: string | null

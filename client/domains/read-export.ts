@@ -55,7 +55,7 @@ const aliasTtlS = 60
 const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+informational/m
 /** Matches exports that put the SOA at the root and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m
-/** Some of them end a record with this word, which is no part of it. */
+/** Stray word that some exports append to a record. */
 const strayWord = /\tArray(?=[ \t]*\r?$)/gm
 const aliasType = /(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))/.source
 /** After the target, cli53 writes its zone and whether Route 53 follows its health. */
@@ -160,7 +160,7 @@ function withCommentedAliases(text: string, warnings: string[]): string[] {
   })
 }
 
-/** Rewrites what a zone file cannot say. A comment tells `Import` what it was. */
+/** Rewrites what zone file syntax cannot express, and leaves a comment that identifies the original for `Import`. */
 function standardLine(line: string): string {
   const [, head, policy, comment = ''] = barePolicyLine.exec(line) ?? []
   if (policy !== undefined && /[ ;]/.test(policy.trim()))
@@ -284,13 +284,13 @@ class Import {
       this.warnings.add(`${name} was limited to IPv${family} at Cloudflare, and that limit is not imported`)
     if (comment.startsWith('; unquoted '))
       this.#changed.add(`${name} TXT had no quotes, and is read as one string`)
-    // A name such as that of a DKIM key is no website, even if the provider's proxy was switched on for it.
+    // A name such as a DKIM key's is not a website, even if the provider's proxy was enabled for it.
     if (comment.includes('cf-proxied:true') && !/(^|\.)_/.test(name)) this.#proxied.add(name)
     const isAddress = ['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type)
     return [{ name, type, entry: { ...entry, ...(isAddress && choiceOf(comment)) }, comment }]
   }
 
-  /** Providers resolve a CNAME themselves where DNS allows none. */
+  /** Providers flatten a CNAME where DNS does not allow one. */
   #flatten(set: RecordSet, setsAtName: number): RecordSet {
     const isChosen = set.entries.length > 1 || choiceText(set.entries[0]!) !== ''
     if (set.type !== 'CNAME' || (set.name !== '@' && setsAtName === 1 && !isChosen)) return set

@@ -38,7 +38,7 @@ export interface ChangeResult {
 export type Edit = (draft: Draft) => void | Promise<void>
 
 export interface ZoneOptions {
-  /** Edges may take this long to see a new claim. */
+  /** Time allowed for edges to see a new claim. */
   readonly claimMs?: number
   /** With 1, any edge that answers is enough for a change. */
   readonly copies?: number | undefined
@@ -56,10 +56,10 @@ interface Download {
 }
 
 const readFromMax = 8
-/** Edges pass a change on to all others. The client sends it to this many itself. */
+/** Maximum edges that the client sends a change to. They propagate it to the rest. */
 const sentToMax = 32
 const timeoutMs = 15_000
-/** Once one edge has answered, the others get this long. */
+/** How long to wait for the other edges once one has answered. */
 const graceMs = 1500
 /** An edge that stalls in the middle of a large log delays the others by this time. */
 const headStartMs = 3000
@@ -68,7 +68,7 @@ const downloadMsMax = 120_000
 const claimPauseMs = 500
 const attemptsMax = 10
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
-/** Above this many changes or bytes, the owner's next change states the whole zone. */
+/** Thresholds above which the owner's next change is a snapshot of the whole zone. */
 const compactAbove = { changes: 300, bytes: changeBytesMax }
 
 export class RemoteZone {

@@ -14,7 +14,7 @@ import { RemoteZone } from './remote-zone.ts'
 
 export interface TsigRequest {
   readonly privateKey: string
-  /** On an open network, this is the account of the team. */
+  /** Team account, on an open network. */
   readonly team?: string | undefined
   /** Edges that get the secret, and so can change every domain of the key. A private network admits all. */
   readonly edges?: Admission | undefined
@@ -25,7 +25,7 @@ export interface Tsig {
   readonly algorithm: string
   /** In base64. */
   readonly secret: string
-  /** BIND and `nsupdate -k` read this text. */
+  /** Key file for BIND and `nsupdate -k`. */
   readonly fileText: string
 }
 

@@ -116,7 +116,7 @@ function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {
   const hasWildcardRule = records.some(record => /^\d+ issuewild /i.test(record))
   return (['issue', 'issuewild'] as const).flatMap(tag => {
     const obstacle = caaObstacle(records, tag, usualAuthority)
-    // The record for `issue` mends wildcards too, unless they have a rule of their own.
+    // Fixing `issue` also fixes wildcards, unless they have their own rule.
     if (obstacle === undefined || (tag === 'issuewild' && !hasWildcardRule)) return []
     const fix = `inxt domain dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
     return `the CAA records of ${hostOf(name, domain)} ${obstacle}; if the edges use it: ${fix}`

@@ -8,7 +8,7 @@ export interface SiteKey {
   readonly salt?: Uint8Array
   /** Set if the key came from a link. Commands do not print such a key, because build servers keep their output. */
   readonly isFromLink?: true
-  /** Only a key that was made just now has this. It is called when the publication has passed its checks. */
+  /** Saves a newly generated key, once the publication has passed its checks. Absent for existing keys. */
   readonly store?: () => Promise<void>
 }
 

@@ -14,7 +14,7 @@ import { decodeMessage, type Message } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 
-/** Addresses whose DNS port has just been silent. */
+/** Addresses whose DNS port recently timed out. */
 const silent = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
 
 /** Throws a Fault if neither way gives an answer. */

@@ -36,7 +36,7 @@ export interface DeployKeyRequest extends SignedRequest {
   readonly keyPassphrase?: () => Promise<string>
   /** What the key may do besides publishing. Without it, the present key keeps its scopes, and a new one has none. */
   readonly scopes?: readonly string[] | undefined
-  /** On an open network, the key's balance is raised to this. The default is 0.01 ETH. */
+  /** Balance to top the key up to, on an open network. Defaults to 0.01 ETH. */
   readonly gasWei?: bigint
 }
 
@@ -117,7 +117,7 @@ async function openKeystore({ file, keyPassphrase }: DeployKeyRequest): Promise<
   })
 }
 
-/** Ends the deploy key of a site, if it has one. Faults: access/denied, wallet/*, chain/*. */
+/** Revokes the deploy key of a site, if it has one. Faults: access/denied, wallet/*, chain/*. */
 export async function revokeDeployKey(
   request: SignedRequest & { readonly site: string },
 ): Promise<RevokedDeployKey> {
@@ -135,7 +135,7 @@ export async function revokeDeployKey(
     request,
   )
   await warnOfSource(chain, name, request.onWarning)
-  // The key is revoked by now, so a silent chain is no error.
+  // The key is already revoked, so an unreachable chain is not an error.
   const last = await lastPublication(chain, name).catch(error => {
     withoutFault(error)
     request.onWarning?.(`It is unknown who published the live version. Check \`inxt history ${name}\`.`)

@@ -25,9 +25,9 @@ export interface KeyRequest extends KeysRequest {
   readonly scopes: readonly string[]
   /** Expiry time, in ms since the epoch. */
   readonly untilAt?: number | undefined
-  /** On an open network, the key gets this for gas. The default is 0.01 ETH if it may publish. */
+  /** Gas funding for the key on an open network. Defaults to 0.01 ETH if it may publish. */
   readonly gasWei?: bigint | undefined
-  /** Only these edges get the TSIG secret of a key with the scope `dns`. */
+  /** Edges that get the TSIG secret of a key with the scope `dns`. */
   readonly edges?: Admission | undefined
 }
 

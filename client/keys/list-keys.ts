@@ -24,7 +24,7 @@ import { lastTransactionAt } from './last-transaction.ts'
 
 /** Times are in ms since the epoch. What nobody has recorded is null. */
 export interface ListedKey {
-  /** `revokeKey` takes it. */
+  /** Name to pass to `revokeKey`. */
   readonly name: string
   readonly kind: Exclude<KeyName['kind'], 'purge' | 'redis'>
   readonly account: string | null
@@ -49,9 +49,9 @@ export interface KeyList {
 }
 
 export interface KeyFilter {
-  /** Only the keys for this site and its domains are listed. */
+  /** List only the keys for this site and its domains. */
   readonly site?: string | undefined
-  /** Keys that are expired or revoked are listed too. */
+  /** Include expired and revoked keys. */
   readonly hasEnded?: boolean | undefined
 }
 

@@ -31,7 +31,7 @@ export interface NewKey extends KeyTerms, AppliedChange {
   readonly account: string
   /** Secret token, which is not stored anywhere. */
   readonly token: string
-  /** Only a key with the scope dns has it. */
+  /** Present only for a key with the scope `dns`. */
   readonly tsig?: Awaited<ReturnType<typeof setUpTsig>>
   /** What the key cannot do yet. */
   readonly warnings: readonly string[]

@@ -22,7 +22,7 @@ export interface RedisRequest extends SignedRequest {
   readonly site: string
   /** Validity of the passwords in days: 90 by default, 365 at most. */
   readonly days?: number
-  /** Asks for encrypted addresses, which name the site instead of an edge. */
+  /** Return TLS URLs, which name the site instead of an edge. */
   readonly tls?: boolean
 }
 
@@ -92,7 +92,7 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
   })
 }
 
-/** Ends all Redis passwords of a site that were made until now. Faults: access/denied, wallet/*, chain/*. */
+/** Revokes all existing Redis passwords of a site. Faults: access/denied, wallet/*, chain/*. */
 export async function revokeRedisAccess(
   request: SignedRequest & { readonly site: string },
 ): Promise<{ readonly generation: number }> {

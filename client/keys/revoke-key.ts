@@ -23,7 +23,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { parseKeyName } from './key-names.ts'
 import { type KeySession, requireKeyTeam, sendChange } from './key-team.ts'
 
-/** Such a version goes on running with the secrets of its site. */
+/** Version that keeps running with its site's secrets after the revocation. */
 export interface LeftVersion {
   readonly site: string
   /** Null if the site follows a source. */
@@ -39,7 +39,7 @@ export interface RevokedKey extends Partial<AppliedChange> {
   readonly liveVersions: readonly LeftVersion[]
   /** Sites whose live version has an unknown publisher. */
   readonly unreadSites: readonly string[]
-  /** Zone transfers with these addresses used the key. */
+  /** Addresses of servers whose zone transfers used the key. */
   readonly stoppedTransfers: readonly string[]
 }
 
@@ -140,7 +140,7 @@ async function revokePinningKey(session: KeySession, site: string): Promise<Outc
   return { ...sent, liveVersions: cid === undefined ? [] : [{ site, cid }] }
 }
 
-/** Finds the live versions of some accounts. They may have lost their rights by now, so a silent chain is no error. */
+/** Finds the accounts' live versions. Their rights may already be revoked, so an unreachable chain is not an error. */
 export async function leftBehind(
   chain: OpenChain,
   accounts: readonly string[],

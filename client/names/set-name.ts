@@ -26,7 +26,7 @@ export interface SetNameRequest extends SiteRequest {
   readonly zoneDelegate?: string
   /** Does not check that an edge stores the content. */
   readonly force?: boolean
-  /** Content that everybody can read may replace an encrypted site. */
+  /** Allow public content to replace an encrypted site. */
   readonly makePublic?: boolean
 }
 

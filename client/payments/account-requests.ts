@@ -14,7 +14,7 @@ import type { Review } from './review-edges.ts'
 import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
 
 export interface RulesRequest extends AccountRequest {
-  /** Edges take at most this much a day, in 1e-18 INXT. */
+  /** Maximum that edges may bill per day, in 1e-18 INXT. */
   readonly dailyMax?: bigint | undefined
   /** Accounts that sign bills, on a network that pays through its first contract. */
   readonly approvers?: readonly string[] | undefined
@@ -32,7 +32,7 @@ export interface ChangedAccount extends AccountState {
 export interface ReviewRequest extends Omit<AccountRequest, 'team'> {
   /** Multiple of the other edges' bills at which an edge counts as an outlier. */
   readonly factor?: number
-  /** Edges with problems may no longer bill the account. */
+  /** Stop edges with problems from billing the account. */
   readonly drop?: boolean
   /** Receives the findings before any edge is dropped. */
   readonly onReview?: ((review: Review) => void) | undefined
@@ -63,14 +63,16 @@ export function setAccountRules(request: RulesRequest): Promise<ChangedAccount> 
   return change(request, account => account.setRules(request.dailyMax, approversIn(account, request)))
 }
 
-/** Announces a withdrawal. Without `amount`, takes the due one, or announces one of all. Faults as `deposit`. */
+/**
+ * Announces a withdrawal. Without `amount`, executes the due one, or announces the full balance. Faults as `deposit`.
+ */
 export function withdraw(
   request: AccountRequest & { readonly amount?: bigint | undefined },
 ): Promise<ChangedAccount> {
   return change(request, account => account.withdraw(request.amount))
 }
 
-/** Leaves the announced amount in the account. Faults as `deposit`. */
+/** Cancels an announced withdrawal. Faults as `deposit`. */
 export function cancelWithdrawal(request: AccountRequest): Promise<ChangedAccount> {
   return change(request, account => account.cancelWithdrawal())
 }
@@ -81,7 +83,7 @@ export async function allowEdges(request: AllowRequest): Promise<ChangedAccount>
   return change(request, account => account.allow(request))
 }
 
-/** Ends the right of edges to bill the account. Each is an address or an entry. Faults as `deposit`. */
+/** Revokes the right of edges, given by address or entry, to bill the account. Faults as `deposit`. */
 export function dropEdges(
   request: AccountRequest & { readonly edges: readonly string[] },
 ): Promise<ChangedAccount> {

@@ -24,7 +24,7 @@ export interface Claim {
 export interface Unpaid {
   readonly dues: readonly Owed[]
   readonly claims: readonly Claim[]
-  /** No owner pays this many INXT wei of the use. */
+  /** Usage that no owner pays for, in INXT wei. */
   readonly uncovered: bigint
 }
 

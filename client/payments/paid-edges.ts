@@ -15,7 +15,7 @@ export interface PaidEdge extends RegisteredEdge, EntryOnChain {
   readonly address: string
 }
 
-/** So many edges are read or asked at a time. */
+/** Edges read or queried concurrently. */
 export const batchSize = 20
 const timeoutMs = 5000
 /** One of three edges may lie about another one. */

@@ -11,7 +11,7 @@ import { sendSteps } from '../wallet/send-steps.ts'
 import type { AccountChange, OwnerAccount } from './owner-account.ts'
 
 export interface AccountRequest extends SignedRequest {
-  /** Means the account of this team instead of the signer's own. */
+  /** Team whose account to use instead of the signer's. */
   readonly team?: string | undefined
   /** Receives what will change, before the cost is confirmed. */
   readonly onDetails?: (lines: readonly string[]) => void

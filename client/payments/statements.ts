@@ -19,7 +19,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { newestTime } from './owner-account.ts'
 import { inBatches, type PaidEdge } from './paid-edges.ts'
 
-/** What one edge says that one account used, and what the chain says about both. */
+/** One account's usage as reported by one edge, with the on-chain state of both. */
 export interface Statement {
   readonly payer: string
   /** Oldest first. */

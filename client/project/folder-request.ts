@@ -13,7 +13,7 @@ export interface PreparedFolder
 }
 
 export interface FolderOptions {
-  /** What edges cannot run is left out, instead of stopping the publication. */
+  /** Skip features that edges cannot run, instead of failing the publication. */
   readonly skipUnsupported?: boolean | undefined
   readonly encrypt?: boolean | undefined
 }

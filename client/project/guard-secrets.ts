@@ -6,7 +6,7 @@
 import { readTextFile } from '../../base/io/file.ts'
 import { withoutTypes } from '../../content/io/bundle-functions.ts'
 
-/** Code that matches may turn visitors away. */
+/** Matches code that may deny visitors access. */
 const checksVisitors =
   /\b40[134]\b|auth(?!or(?!i[sz]))|cookie|jwt|redirect|login|pass(word|wd|phrase|code)|[._]pass\b/i
 /** Names that suggest a credential, which is required even if the code has a default. */

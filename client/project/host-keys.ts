@@ -23,10 +23,10 @@ export const netlifyRedirectKeys: KeyTable = {
 
 const netlifyBuild: KeyTable = {
   ...keysWith('applied', 'base publish command environment functions edge_functions'),
-  // It only decides whether a commit starts a build.
+  // Only decides whether a commit triggers a build.
   ignore: 'harmless',
   processing: {
-    // These make files smaller, and change no page.
+    // Size optimisations, which change no page.
     ...keysWith('harmless', 'skip_processing css js images'),
     html: { pretty_urls: ['note', 'links are not rewritten, and pages open with and without .html'] },
   },
@@ -89,7 +89,7 @@ export const vercelKeys: KeyTable = {
       experimentalTriggers: ['refuse', 'Edges have no queues.'],
     },
   },
-  // These concern the account, the installation, or where functions run.
+  // Settings for the account, the installation, or where functions run.
   ...keysWith(
     'harmless',
     `$schema version name scope framework installCommand devCommand ignoreCommand regions passiveRegions

@@ -16,7 +16,7 @@ const pagesFolder = 'cdn-cgi/_next_cache'
 /** The Worker must run before these paths, which makes their files private. */
 export const pagesPattern = `/${pagesFolder}/*`
 
-/** Returns `before` of the Worker's entry, or undefined if the Worker is no build of OpenNext. */
+/** Returns `before` for the Worker's entry, or undefined if the Worker is not an OpenNext build. */
 export async function addOpenNext(draft: SiteDraft, config: Wrangler): Promise<string | undefined> {
   const output = dirname(assetsFolderOf(config) ?? draft.root)
   const compiled = join(output, '.build', 'open-next.config.edge.mjs')

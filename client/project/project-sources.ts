@@ -38,7 +38,7 @@ export class ProjectSources {
     if (path && isBuilt) this.#output = [`/${path.replace(/\/client$/, '')}/`]
   }
 
-  /** Returns another text after each change. */
+  /** Returns a fingerprint that changes with the sources. */
   async version(): Promise<string> {
     const own = [...(await this.#stamps())].filter(([path]) => !this.#written.has(path))
     return hash('sha256', own.join('\n'))

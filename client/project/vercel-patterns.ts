@@ -84,7 +84,7 @@ function choicesOf(name: string, parameter: Parameter): Choice[] | undefined {
   if (group === undefined || group === '[^/]+') {
     if (modifier === '*' && isLast) return [star]
     if (modifier === '*' || modifier === '+') return [...absent, ...several]
-    // Edges take a colon after any other character for text.
+    // Edges treat a colon after any other character as a literal.
     const mayBegin = slash === '/' || /[-._]$/.test(start)
     return mayBegin && /^(\/|$|\\?[-.])/.test(rest) ? [...absent, [slash + name, name]] : undefined
   }

@@ -73,7 +73,7 @@ function functionFiles(root: string): string[] {
     exclude: ['**/node_modules'],
   })
   const paths = found.map(path => path.replaceAll('\\', '/')).filter(path => !/\/_|\.d\.ts$/.test(path))
-  // A fixed name precedes a parameter, and a parameter the rest of the path.
+  // Precedence: literal name, then parameter, then catch-all.
   const rank = (path: string): string => path.replace(/\[+\.\.\./g, '\uffff').replaceAll('[', '\ufffe')
   return paths.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }

@@ -25,10 +25,10 @@ export interface FunctionRewrite {
   readonly prefix?: string
 }
 
-/** At the times of `cron`, a function is called: that of a path, or that in a file. */
+/** Cron schedule that calls a function, identified by path or file. */
 export type Schedule = { readonly cron: string } & ({ readonly path: string } | { readonly file: string })
 
-/** Responses of functions get these fields, unless they have their own. `source` is a regular expression. */
+/** Default headers for function responses. `source` is a regular expression. */
 export interface FunctionHeaders {
   readonly source: string
   readonly fields: readonly (readonly [name: string, value: string])[]

@@ -93,7 +93,7 @@ ${binding(metadata?.binding, "{ id: '', tag: '', timestamp: '' }")}${imported.jo
   const worker = isListener
     ? `import ${path}\nconst worker = globalThis[Symbol.for('inxt.listeners')]`
     : `import worker from ${path}`
-  // The runtime does not start if a module exports values that are no handlers.
+  // The runtime does not start if a module exports values that are not handlers.
   const named = services.some(({ entrypoint }) => entrypoint !== undefined) ? `export * from ${path}\n` : ''
   // Handlers compare `controller.cron` with the text of the configuration.
   const crons = (config?.triggers?.crons ?? []).map(cron => [withSundayAsZero(cron), cron])

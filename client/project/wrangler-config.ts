@@ -197,7 +197,7 @@ export function functionOptionsOf(config: Wrangler | undefined) {
   }
 }
 
-/** Cloudflare counts weekdays from 1 for Sunday. A number after "/" or "#" is no weekday. */
+/** Cloudflare counts weekdays from 1 for Sunday. A number after "/" or "#" is not a weekday. */
 export function withSundayAsZero(cron: string): string {
   return cron.trim().replace(/\S+$/, days => days.replace(/(?<![/#\d])[1-7]/g, day => `${Number(day) - 1}`))
 }

@@ -22,7 +22,7 @@ const database = v.object({
   migrations_dir: text,
   migrations_pattern: text,
   migrations_table: text,
-  // These concern Cloudflare's account.
+  // Cloudflare account settings.
   database_id: text,
   preview_database_id: text,
   database_internal_env: text,

@@ -32,7 +32,7 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
     d1_databases.migrations_pattern`,
     { kind: 'applied' },
   ),
-  // These concern the account, Wrangler's own commands, or what Cloudflare measures.
+  // Settings for the account, Wrangler's own commands, or Cloudflare's metrics.
   ...each(
     `$schema account_id workers_dev preview_urls placement dev keep_vars upload_source_maps send_metrics usage_model
     python_modules first_party_worker dependencies_instrumentation build.watch_dir access.dev legacy_env

@@ -11,7 +11,9 @@ import { pathWithin, type SiteDraft } from './site-draft.ts'
 import { type EntryOptions, entryOf } from './worker-entry.ts'
 import type { Wrangler } from './wrangler-config.ts'
 
-/** Edges tell the kind of a module by its ending. Each media type has those that fit, and one to add otherwise. */
+/**
+ * Edges detect a module's type by its extension. Lists each media type's valid extensions, and one to add otherwise.
+ */
 const endings: Readonly<Record<string, readonly [fitting: RegExp, added: string]>> = {
   'application/javascript+module': [/\.m?js$/, '.js'],
   'application/javascript': [/\.cjs$/, '.cjs'],

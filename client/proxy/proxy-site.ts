@@ -28,7 +28,7 @@ export function requireOrigin(text: string): string {
 /** Returns the text of each file by its name. Fault input/invalid. */
 export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<string, string> {
   const url = requireOrigin(origin)
-  // An origin that is reached by HTTPS takes every visitor for one of HTTPS. Its cookies would not reach the others.
+  // An origin reached over HTTPS assumes that all visitors use HTTPS, so its cookies would not reach HTTP visitors.
   const file = { httpsOnly: url.startsWith('https:'), origins: { [url]: settings }, cache: [], access: [] }
   const json = `${JSON.stringify(file, null, 2)}\n`
   const { errors } = parseProxyFile(json)

@@ -103,7 +103,7 @@ export async function makePurgeKey(request: SiteRequest & { readonly days: numbe
   })
 }
 
-/** Ends all purge keys of a site within ten seconds. Faults: access/denied, wallet/*, chain/*. */
+/** Revokes all purge keys of a site within ten seconds. Faults: access/denied, wallet/*, chain/*. */
 export async function revokePurgeKeys(request: SiteRequest): Promise<{ name: string; generation: number }> {
   const name = await siteOf(request)
   return withWallet(request, async (chain, wallet) => {

@@ -66,7 +66,7 @@ export async function stopFollowing(request: SourceRequest): Promise<SwitchedVer
   return switchVersion({ ...request, name, root })
 }
 
-/** Makes a key whose pins replace the site. Earlier pinning keys end. Faults: name/*, publish/*. */
+/** Creates a key whose pins replace the site, and revokes earlier pinning keys. Faults: name/*, publish/*. */
 export async function makePinningKey(request: SourceRequest): Promise<NewPinningKey> {
   const name = await siteOf(request)
   const { token: key, root, edges } = await followPins({ ...request, name })

@@ -38,7 +38,7 @@ export interface FolderRequest extends SessionOptions, SelectionOptions, Private
   readonly newKey?: boolean | undefined
   /** Leave function code and the files it guards unencrypted. */
   readonly publicCode?: boolean | undefined
-  /** `inxt history` shows it. */
+  /** Shown by `inxt history`. */
   readonly source?: VersionSource | undefined
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
@@ -48,7 +48,7 @@ export interface FolderSummary
   extends Pick<Imported, 'files' | 'bytes' | 'skipped' | 'foldersWithoutIndex' | 'ruleNotes'> {
   readonly name: string
   readonly root: string
-  /** So many names begin with a dot and were not published. */
+  /** Number of dotfiles left out of the publication. */
   readonly hiddenLeftOut: number
 }
 

@@ -13,11 +13,11 @@ import type { ImportedSite } from './hash-folder.ts'
 import { importDag } from './import-dag.ts'
 
 export interface ImportOptions {
-  /** With these URLs or `router`, no public source learns the CID. */
+  /** Gateway URLs. If this or `router` is set, no public source learns the CID. */
   readonly gateway?: readonly string[]
   /** URLs of delegated routers. */
   readonly router?: readonly string[]
-  /** Providers may have addresses in these private networks. */
+  /** Private networks in which providers may have addresses. */
   readonly providerNetwork?: readonly string[]
   readonly include?: readonly string[]
   readonly skipUnsupported?: boolean

@@ -35,7 +35,7 @@ export interface Account {
 /** Shows the cost to the payer. Throws Fault wallet/refused without consent. */
 export type ConfirmCost = (cost: CostSummary) => Promise<void>
 
-/** Setting the content of a name for the first time usually takes this gas. A later change takes less. */
+/** Typical gas for setting a name's content for the first time. Later changes cost less. */
 const contentGas = 90_000
 
 /** `commitGas` is the result of `estimateCommit`. */

@@ -25,7 +25,7 @@ export interface PreparedSite extends PublishRequest, SiteChoices {
 }
 
 export interface PublishedPreview extends Preview {
-  /** Unlike `branchUrls`, these contain the key of an encrypted site. */
+  /** Like `branchUrls`, but with the key of an encrypted site. */
   readonly branchLinks: readonly string[]
 }
 

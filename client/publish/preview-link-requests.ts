@@ -13,7 +13,7 @@ export async function listPreviewLinks(request: SiteRequest): Promise<SitePrevie
   return withWallet(request, (chain, wallet) => linkPreviews(chain, wallet, request.network.edges, name))
 }
 
-/** Ends all links to a site's previews, and names the edges that are late. Faults as `listPreviewLinks`. */
+/** Revokes all links to a site's previews, and lists edges that have not confirmed. Faults as `listPreviewLinks`. */
 export async function revokePreviewLinks(
   request: SiteRequest,
 ): Promise<{ generation: number; unconfirmed: string[] }> {

@@ -21,7 +21,7 @@ export async function keepsPrivate({ rpc, addresses }: Chain): Promise<boolean> 
   return addresses.builtIn !== undefined && (await readTeam(rpc, addresses))?.rosterOf('') !== undefined
 }
 
-/** Whether the edges tell the wallet the previews of a site, and the notes of its versions. Faults: chain/*. */
+/** Whether edges let the wallet see a site's previews and version notes. Faults: chain/*. */
 export async function seesVersions(chain: OpenChain, name: string): Promise<boolean> {
   if (!(await keepsPrivate(chain))) return true
   const wallet = await chain.usedWallet().catch(withoutFault)
@@ -74,7 +74,7 @@ export async function linkPreviews(
   })
 }
 
-/** Returns the transaction that ends all links to the previews of a site. Faults as `linkPreviews`. */
+/** Returns the transaction that revokes all links to a site's previews. Faults as `linkPreviews`. */
 export async function revokeLinksCall(chain: OpenChain, account: string, name: string) {
   await requireLinks(chain)
   await requireRight(chain, account, 'manage', name)

@@ -20,7 +20,7 @@ export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, Stored
   readonly branchUrls: readonly string[]
   /** Whether the preview opens only through its URLs, which contain a token, as in a team. */
   readonly isPrivate: boolean
-  /** Edges serve the preview until this time, in ms since the epoch. */
+  /** Expiry of the preview, in ms since the epoch. */
   readonly expiresAt: number
   /** Addresses of the edges that serve the preview. */
   readonly edges: readonly string[]

@@ -27,7 +27,7 @@ export interface SwitchRequest extends SessionOptions, SelectionOptions {
   readonly name: string
   /** CID of the version. */
   readonly root: string
-  /** If no edge stores the version any more, it is uploaded again from this folder. */
+  /** Folder to upload the version from again if no edge stores it any more. */
   readonly folder?: string | undefined
 }
 

@@ -40,7 +40,7 @@ export interface SessionOptions extends TrialOptions {
   readonly onWarning?: (text: string) => void
   /** Returns the passphrase of the wallet if its file is encrypted. */
   readonly passphrase?: (walletFile: string) => Promise<string>
-  /** Replaces the wallet of the network profile: one whose key is elsewhere. */
+  /** Opens an external wallet instead of the network profile's. */
   readonly openWallet?: OpenWallet | undefined
   /** Called for a transaction that an earlier run has sent, and that is not sent again. */
   readonly onEarlier?: ChainOptions['onEarlier']

@@ -21,7 +21,7 @@ import { type Publication, type PublishRequest, publishFolder } from './publish.
 export interface PublishOptions
   extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'>,
     SiteChoices {
-  /** What edges cannot run is left out of a project of another host, instead of stopping the publication. */
+  /** Skip features of another host's project that edges cannot run, instead of failing the publication. */
   readonly skipUnsupported?: boolean
 }
 

@@ -36,7 +36,7 @@ import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 
 export interface PrivateFiles {
-  /** Only the edges of the site get this key. */
+  /** Key given only to the site's edges. */
   readonly key: Uint8Array
   readonly codeFiles: number
   readonly guardedFiles: number

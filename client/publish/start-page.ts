@@ -40,7 +40,7 @@ export async function requestStartPage(
     const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
     const request = { headers: sent, bytesMax, totalMs: startPageMs, ...options }
     let response = await requestEdge(edge, path, request, client)
-    // Through a proxy that ends TLS, pinned TLS reaches no site. An authority must vouch for the host then.
+    // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
     if (response.status === 421 && edge.peerKey !== undefined) {
       const signal = AbortSignal.timeout(request.totalMs)
       const socket = await openTcp(edge.address, edge.httpsPort || 443, signal)

@@ -20,7 +20,7 @@ import { type Delivery, type StoredSite, storeCopies } from './store-copies.ts'
 
 /** One CAR stream is large compared with a round trip, and small enough to be sent again. */
 const streamBytes = 4 * 1024 * 1024
-/** One stream travels while the edge stores the end of the other, and its response returns. */
+/** One stream is in flight while the edge stores the end of the other and responds. */
 const streamsMax = 2
 const uploadTimeoutMs = 600_000
 /** Time allowed for an edge to read the block with a new registration. */

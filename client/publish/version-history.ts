@@ -57,7 +57,7 @@ export interface SitePreview extends VersionSource {
   readonly cid: string
   readonly at: number
   readonly url: string | null
-  /** Only the newest preview of a branch has it. */
+  /** Set only for the newest preview of a branch. */
   readonly branchUrl: string | null
 }
 

@@ -29,7 +29,7 @@ import { readAccess } from './version-access.ts'
 
 type NoteSession = Delivery & { readonly account: Account }
 
-/** Anybody can read these members, except in a team. */
+/** Public metadata, except in a team. */
 export type VersionSource = Omit<NotedVersion, 'root'>
 
 /** The subject of the commit stands in for a missing message, but only where strangers cannot read it. */

@@ -7,7 +7,7 @@ export interface RuleEvent {
   /** Time on the signer's clock, in ms since the epoch. */
   readonly at: number
   readonly account: string
-  /** Name of the member. `what` continues the sentence. */
+  /** Name of the member; the subject of the sentence that `what` completes. */
   readonly by: string
   readonly what: string
 }

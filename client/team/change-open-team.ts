@@ -142,7 +142,7 @@ export function roleCall(access: TeamAccess, member: TeamMember, grant: Grant): 
   return teamChangeCall(addresses, team.address, { kind: 'role', account: member.account, ...grant })
 }
 
-/** Also returns the keys that end with the member. Faults: access/denied, input/invalid. */
+/** Also returns the keys that are revoked with the member. Faults: access/denied, input/invalid. */
 export function planRemoval(access: TeamAccess, member: TeamMember): { call: Call; keys: TeamKey[] } {
   const { addresses, team, by } = access
   const { account } = member

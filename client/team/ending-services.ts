@@ -11,7 +11,7 @@ import type { RemovalChoices, RemovalPlan } from './remove-member.ts'
 
 export interface EndingServices {
   readonly services: readonly string[]
-  /** No edge answered with the services of these sites. */
+  /** Sites whose services no edge returned. */
   readonly unreadSites: readonly string[]
 }
 

@@ -27,7 +27,7 @@ export interface HistoryEntry {
   /** `by` is the name of the member or key, and `what` continues the sentence. */
   readonly by: string
   readonly what: string
-  /** Changes on the chain have it. */
+  /** Set for on-chain changes. */
   readonly block?: number
   /** Diff of a record change; lines begin with + or -. */
   readonly difference?: readonly string[]

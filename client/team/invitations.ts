@@ -41,7 +41,7 @@ export interface InvitationRequest {
 export interface MadeInvitation {
   /** Secret token for the guest. */
   readonly invitation: string
-  /** Opens the invitation in the team's dashboard. Only one for a single person has it. */
+  /** Link that opens the invitation in the team's dashboard. Only for single-person invitations. */
   readonly link?: string
   readonly id: string
   readonly role: MemberRole

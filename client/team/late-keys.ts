@@ -14,7 +14,7 @@ import { planRemoval, type RemovalPlan } from './remove-member.ts'
 type Removal = Pick<RemovalPlan, 'member' | 'dnsKeys' | 'unreadDomains'> &
   (({ readonly isTeam: true } & EndingKeys) | { readonly isTeam: false })
 
-/** Call it after the removal. It warns of each finding, and throws no Fault, because the removal has happened. */
+/** Warns of each key found after the removal. Throws no Fault, because the removal has already happened. */
 export async function findLateKeys(
   chain: OpenChain,
   removal: Removal,

@@ -43,7 +43,7 @@ export interface MemberList {
   readonly invitations: readonly ListedInvitation[]
 }
 
-/** People name an invitation by the start of its key's address. */
+/** Returns an invitation's short id: the start of its key's address. */
 export const invitationId = ({ key }: Pick<OpenInvitation, 'key'>): string => key.slice(2, 10)
 
 /** Faults: input/invalid on an open network, and those of the chain. */

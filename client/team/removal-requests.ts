@@ -37,7 +37,9 @@ export interface RemovalRequest extends SignedRequest {
   readonly stopsTransfers?: boolean | undefined
   /** Remove an edge even if it stores the only copy of some site versions. */
   readonly discardsCopies?: boolean | undefined
-  /** Receives what ends, before anything changes. Without it, a removal that ends keys or services is declined. */
+  /**
+   * Called with the consequences before any change. If omitted, a removal that revokes keys or services is declined.
+   */
   readonly approve?: (removal: Removal) => Promise<boolean>
 }
 
@@ -73,7 +75,7 @@ export interface RemovedMember extends AppliedChange {
   readonly warnings: readonly string[]
 }
 
-/** Returns what would end with a member, and changes nothing. Faults: access/denied, input/invalid, chain/*. */
+/** Previews the consequences of removing a member. Faults: access/denied, input/invalid, chain/*. */
 export function previewRemoval(request: RemovalRequest): Promise<Removal> {
   return withWallet(request, (chain, wallet) => readRemoval(chain, wallet, request))
 }

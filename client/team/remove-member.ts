@@ -151,7 +151,7 @@ async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
   return { liveVersions, followedKeys }
 }
 
-/** Fault input/invalid if zone transfers use a key that would end. */
+/** Fault input/invalid if zone transfers use a key that would be revoked. */
 export function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
   const transfers = dnsKeys.flatMap(({ domain, servers }) =>
     servers.length === 0 ? [] : `${domain} with ${servers.join(', ')}`,

@@ -36,7 +36,7 @@ export interface ChangesRequest extends SignedRequest {
 }
 
 export interface TeamMember extends members.ListedMember {
-  /** Whether the edge of the member answers with its key. It is undefined without an edge. */
+  /** Whether the member's edge answers with its key; undefined without an edge. */
   readonly isAnswering: boolean | undefined
 }
 
@@ -67,7 +67,7 @@ export async function inviteMember(request: InviteRequest): Promise<invitations.
   return withWallet(request, (chain, wallet) => invitations.invite(chain, wallet, { ...request, sites }))
 }
 
-/** Ends an invitation. Those who have used it stay members. Faults: access/denied, input/invalid, chain/*. */
+/** Revokes an invitation. Members who have used it stay. Faults: access/denied, input/invalid, chain/*. */
 export function revokeInvitation(request: SignedRequest & { readonly id: string }): Promise<void> {
   return withWallet(request, (chain, wallet) => invitations.revokeInvitation(chain, wallet, request.id))
 }

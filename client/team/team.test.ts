@@ -60,7 +60,7 @@ describe('the administration of a private network', () => {
     chain = { rpc: edge.rpc, reader: server, addresses: network.addresses, edges: [] } as unknown as OpenChain
     ada = await admit(server, 'ada', { role: 'publisher' })
     ben = await admit(server, 'ben', { role: 'publisher' })
-    // Before a conversion the sequencer accepts namesakes, as release 0.4.0 always did.
+    // Before a conversion the sequencer accepts duplicate names, as release 0.4.0 always did.
     firstBea = await admit(server, 'bea', { role: 'publisher' })
     await admit(server, 'bea', { role: 'publisher' })
     await names(ben).register('shop', { contenthash: content('a') })

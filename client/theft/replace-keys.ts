@@ -42,8 +42,8 @@ const grantMs = 10 * 60_000
 const timeoutMs = 40_000
 
 /**
- * Needs the consent of `ask`. A key that could not be replaced is an outcome, and no error. Faults: access/denied,
- * input/invalid, input/declined, chain/*.
+ * Needs consent from `ask`. A key that could not be replaced is reported as an outcome, not thrown. Faults:
+ * access/denied, input/invalid, input/declined, chain/*.
  */
 export function replaceKeys(request: ReplaceKeysRequest): Promise<ReplacedKeys> {
   return withWallet(request, async (chain, wallet) => {

@@ -79,7 +79,7 @@ async function beginRollover(
   return await roll(folder, { zone, role: 'zsk' })
 }
 
-/** Keeps the end of the signature that the owner chose, and the admitted edges that are left. */
+/** Keeps the signature expiry that the owner chose, and the remaining admitted edges. */
 function signAgain(request: Request, log: ChangeLog) {
   const { edges } = log.settings
   const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())

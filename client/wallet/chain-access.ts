@@ -33,7 +33,7 @@ export interface ChainOptions {
   /** Edges to query if the endpoint cannot list registry events. */
   readonly edges?: readonly EdgeEndpoint[]
   readonly walletFile: string
-  /** Replaces the wallet in the file: one whose key is elsewhere. */
+  /** Opens an external wallet instead of the wallet file. */
   readonly openWallet?: OpenWallet | undefined
   /** Called once for an encrypted wallet, when something must be signed. */
   readonly passphrase: (walletFile: string) => Promise<string>
@@ -54,7 +54,7 @@ export interface OpenChain extends AsyncDisposable {
   openWallet(): Promise<Wallet>
   /** Returns the wallet that was opened last, which saves a second passphrase, or else opens it. */
   usedWallet(): Promise<Wallet>
-  /** What is added here ends with the chain. */
+  /** Resources disposed together with the chain. */
   readonly stack: AsyncDisposableStack
   openRegistrar(): Promise<{ wallet: Wallet; registrar: NameTransactions }>
 }
@@ -135,6 +135,6 @@ export function openEndpoints(list: string, patience?: Patience): Rpc[] {
       'input/invalid',
       `--rpc: ${urls.length > 1 ? `entry ${wrong + 1}` : 'this'} is not an http or https URL`,
     )
-  // An edge asks again with the next block. A command would end at the first lost request.
+  // An edge retries with the next block, but a command would fail at the first lost request.
   return createRpcs(list, { retryPausesMs: [100, 500, 1000], ...patience })
 }

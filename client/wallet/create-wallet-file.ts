@@ -14,7 +14,7 @@ export interface WalletFileRequest {
   readonly file?: string | undefined
   /** Private key, or mnemonic of 12 to 24 words. If omitted, a new key is generated. */
   readonly secret?: string | undefined
-  /** Is called after the check of `secret`. */
+  /** Called after `secret` has been validated. */
   readonly passphrase: () => Promise<string>
 }
 

@@ -6,7 +6,10 @@ import { Fault } from '../../base/fault.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { requireHex } from '../../registry-contract/io/wallet/encode-name-calls.ts'
 
-/** Returns it in lower case. `what` completes the error "… is not". Fault input/invalid, also for the zero address. */
+/**
+ * Returns the address in lower case. `what` completes the error "… is not". Fault input/invalid, also for the zero
+ * address.
+ */
 export function requireAddress(text: string, what: string): string {
   const address = requireHex(text, what, 20, 20)
   if (address === zeroAddress)

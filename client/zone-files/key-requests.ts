@@ -24,7 +24,7 @@ import { openZoneKeys, type ParentRecords, parentRecords, ringOf, type ZoneKeyRe
 export interface ZoneKeysRequest extends ZoneKeyRequest {
   /** Makes the first keys, for servers that sign online. */
   readonly make?: boolean
-  /** Makes one key for the key set and one for the zone. */
+  /** Creates separate key-signing and zone-signing keys. */
   readonly split?: boolean
   /** Defaults to p256. */
   readonly algorithm?: string

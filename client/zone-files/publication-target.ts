@@ -89,7 +89,7 @@ export class PublicationTarget {
     return this.#served.file?.root
   }
 
-  /** Edges refuse a version with a lower serial than this one. */
+  /** Lowest serial that edges accept. */
   get serial(): number | undefined {
     const soa = this.#served.file?.sets.find(({ type }) => type === 'SOA')?.entries[0]
     return soa && Number(soa.data.split(' ')[2])

@@ -66,7 +66,7 @@ export interface ZoneFileRequest
   readonly asIs?: boolean
   /** Goes on although MX records are lost, or cannot be compared. */
   readonly dropMx?: boolean
-  /** New keys replace those of a lost folder. */
+  /** Generate new keys to replace those of a lost folder. */
   readonly newKey?: boolean
   /** Replace the records stored by `addRecord` and similar calls. */
   readonly replaceRecords?: boolean

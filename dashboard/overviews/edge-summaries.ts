@@ -34,7 +34,7 @@ export interface EdgeFigures {
   /** Sites that keep returning server errors. Monitored only in private networks. */
   readonly brokenSites: readonly string[]
   readonly closedPorts: readonly string[]
-  /** Other edges received wrong data from it, so DNS does not name it. */
+  /** Whether the edge is excluded from DNS because it sent other edges wrong data. */
   readonly isExcluded: boolean
   /** Total since the edge started. */
   readonly requests: number

@@ -38,7 +38,7 @@ export interface DomainOverview {
   readonly state: string
   /** Name servers to enter at the registrar. */
   readonly nameServers: readonly { readonly host: string; readonly addresses: readonly string[] }[]
-  /** With these records instead, the domain stays at its DNS provider. */
+  /** Alternative records that let the domain stay at its DNS provider. */
   readonly records: readonly { readonly name: string; readonly type: string; readonly data: string }[]
   /** Whether the edges answer for the domain because TXT records confirm the claim. */
   readonly isConfirmedByText: boolean

@@ -92,7 +92,7 @@ export class PaymentOverviews {
     }
   }
 
-  /** Returns what is behind one row. `url` leads to the reports. Fault `access/denied` for use that is private. */
+  /** Returns the receipts for one row. `url` links to the reports. Fault `access/denied` for private usage. */
   async receipts(request: ReceiptRequest, now: number): Promise<(Receipt & { url: string })[]> {
     const { day, site, service, payer, edge } = request
     const [contracts, edges] = [new PaymentContracts(this.#sources), await this.#sources.registeredEdges()]

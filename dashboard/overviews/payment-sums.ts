@@ -66,9 +66,9 @@ export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'mo
   /** Null, like the other usage-based amounts, if usage is private. */
   readonly dueWei: string | null
   readonly lostWei: string | null
-  /** Reports of others list the edge in so many periods of the last week. Both are 0 without public reports. */
+  /** Periods of the last week in which other edges' reports list this edge. Both are 0 without public reports. */
   readonly seen: { readonly periods: number; readonly of: number }
-  /** So many of the other edges have reported correct data from it. Both are 0 without public reports. */
+  /** Number of other edges that reported correct data from this edge. Both are 0 without public reports. */
   readonly verified: { readonly by: number; readonly of: number }
   /** Why `days` and `monthWei` are based only on the on-chain bills. */
   readonly withheld?: string
@@ -78,11 +78,11 @@ export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'mo
 export interface EarningsDetails {
   readonly address: string
   readonly dueWei: string
-  /** No terms of an owner cover this use. */
+  /** Usage not covered by any owner's terms. */
   readonly lostWei: string
   /** Start of the oldest usage that an account could pay for now. */
   readonly dueSince: number | null
-  /** What owners have agreed to pay in the shown days is projected to 30 days, before the burned share. */
+  /** Agreed payments for the days shown, projected to 30 days, before the burned share. */
   readonly monthWei: string
   readonly days: readonly UseOfDay[]
 }

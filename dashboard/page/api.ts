@@ -35,7 +35,7 @@ async function requestWith({ token, home }: Pass, path: string, init: RequestIni
 
 export const posting = (fields: object): RequestInit => ({ method: 'POST', body: JSON.stringify(fields) })
 
-/** Signs in with a signature. With an invitation, a key that is no member yet gets a pass for joining. */
+/** Signs in with a signature. With an invitation, a key that is not yet a member gets a pass for joining. */
 export async function proveKey(
   key: string,
   invitation?: string,

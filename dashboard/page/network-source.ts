@@ -64,7 +64,7 @@ function chainReader({ rpc, addresses }: NetworkProfile) {
   }
 }
 
-/** Edges have certificates for names only, so a page that came over HTTPS can ask just the edge that sent it. */
+/** Edges have certificates only for names, so a page loaded over HTTPS can query only the edge that served it. */
 const canAskEdges = location.protocol === 'http:'
 
 let opened: Promise<PublicNetwork> | undefined

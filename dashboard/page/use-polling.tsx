@@ -6,8 +6,8 @@ import { afterFailure, type ShownAnswer } from './shown-answer.ts'
 import { runAction } from './wallet/run-action.ts'
 
 /**
- * Returns undefined while there is no question. `query` is the query of the URL. A new `round` asks again at once,
- * after the visitor has changed something.
+ * Returns undefined while there is no request. `query` is the URL's query string. Changing `round` refetches
+ * immediately, after the visitor has changed something.
  */
 export function useAnswer<Answer>(
   path: string,
@@ -42,7 +42,7 @@ export function useAnswer<Answer>(
   return shown
 }
 
-/** Returns a number for the dependencies of a request, and the function that makes it grow. */
+/** Returns a counter to use as a request dependency, and a function that increments it. */
 export function useRound(): [round: number, reload: () => void] {
   const [round, setRound] = useState(0)
   return [round, () => setRound(before => before + 1)]

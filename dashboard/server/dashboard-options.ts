@@ -10,9 +10,9 @@ export interface OwnServer {
 }
 
 export interface DashboardOptions extends AccountOptions {
-  /** On a private network, it takes the place of the passphrase. */
+  /** Replaces the passphrase on a private network. */
   readonly signInCode?: string
-  /** Domains are looked up from these root servers. The default is the public ones. */
+  /** Root servers for domain look-ups. Defaults to the public ones. */
   readonly roots?: string | undefined
   readonly servers?: readonly OwnServer[]
   /** Set at https://SUFFIX/, where everything needs a member, and nobody acts as this machine. */

@@ -31,7 +31,7 @@ const closed = (): WalletError => new WalletError(4900, 'The page was closed.')
 
 const stopped = (): Fault => new Fault('net/limited', 'The page has stopped reading.')
 
-/** One account gets at most three quarters of these. */
+/** Maximum concurrent actions. One account gets at most three quarters. */
 const runningMax = 48
 /** Number of unread events at which a page counts as disconnected. */
 const unreadMax = 20_000

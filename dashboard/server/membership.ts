@@ -10,7 +10,7 @@ import type { TeamRights } from '../overviews/network-overview.ts'
 export interface Membership {
   readonly members: readonly string[]
   readonly removed?: readonly string[]
-  /** Only a team has them. */
+  /** Set only for a team. */
   readonly rights?: ReadonlyMap<string, TeamRights>
 }
 

@@ -36,7 +36,7 @@ import type { DashboardOptions } from './dashboard-options.ts'
 const versionsMax = 20
 const namesMax = 50
 const pageSize = 12
-/** Several pages share one question to the edges. */
+/** Cache lifetime, so that several pages share one query to the edges. */
 const keptMs = 1000
 
 export class NetworkAnswers {
@@ -50,7 +50,7 @@ export class NetworkAnswers {
   }
 
   edges(now: number): Promise<NetworkOverview> {
-    // An edge tells its own machine the names and paths behind its problems.
+    // An edge reveals the names and paths behind its problems to callers on its own machine.
     const shown = this.#options.isTeamAddress ? publicStatus : undefined
     if (this.#asked === undefined || now - this.#asked.at > keptMs)
       this.#asked = {

@@ -24,7 +24,7 @@ const sessionMs = 12 * 3_600_000
 /** Strangers can ask for prompts, and each new one displaces the oldest. One takes about 1 kB. */
 const promptsMax = 10_000
 const visitorsMax = 1000
-/** Sign-ins of one account, so that it cannot displace those of others. */
+/** Maximum sessions per account, so that one account cannot evict those of others. */
 const accountSignInsMax = 20
 const invitationHint = 'Ask an administrator for an invitation.'
 /** Requests that come often, such as those of an upload, share the list of members for this long. */
@@ -207,8 +207,8 @@ export class SignIn {
   }
 
   /**
-   * Checks a request while it runs. The signal aborts when the sign-in ends, or when `check` throws access/denied. A
-   * silent chain ends nothing, because the edges check each signature themselves.
+   * Rechecks a running request. The signal aborts when the session ends, or when `check` throws access/denied. An
+   * unreachable chain aborts nothing, because the edges verify each signature themselves.
    */
   watch(authorization: string | undefined, check?: (rights: TeamRights | null) => void): Watch {
     const { signedOut } = this.visitorOf(authorization, Date.now())

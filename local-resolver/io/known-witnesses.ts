@@ -34,7 +34,7 @@ export interface WitnessReader {
 
 const pausesMs = { afterSuccess: 6 * 3_600_000, afterFailure: 10 * 60_000 }
 
-/** `place` tells the registry from others, whose edges are not restored. */
+/** `place` identifies the registry. Edges saved for another registry are not restored. */
 export async function openWitnesses(
   file: string,
   place: string,

@@ -206,7 +206,7 @@ export class LocalResolver implements AsyncDisposable {
     return this.recursor.flush(other => isWithin(other, name))
   }
 
-  /** No list blocks a name for this time; 0 ends the pause. Returns its end. */
+  /** Pauses all block lists; 0 resumes them. Returns when the pause ends. */
   pause(minutes: number): number | null {
     const pauseMs = minutes * 60_000
     this.#pause?.cancel()

@@ -20,7 +20,7 @@ export interface EdgeTime {
   readonly rttMs: number | undefined
 }
 
-/** Kept from one round to the next; the others are drawn anew. */
+/** Nearest edges kept between rounds; the others are resampled. */
 const nearestKept = 12
 const sampleMax = 32
 /** A dead edge is dropped from answers within this time, as it is by the edges themselves. */
@@ -50,7 +50,7 @@ export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Ra
         const rttMs = await handshakeMs(edge)
         // This process is busy when it starts, so the first value is often too high.
         const earlier = before.get(edge.address) ?? (rttMs && (await handshakeMs(edge)))
-        // One of two values may have met a busy moment.
+        // One of the two samples may be inflated by load.
         const smoothed = Math.min(rttMs ?? 0, 1.2 * (earlier ?? Number.POSITIVE_INFINITY))
         found.push({ edge, rttMs: rttMs && smoothed })
         if (!isFirst || found.filter(one => one.rttMs !== undefined).length < enough) return

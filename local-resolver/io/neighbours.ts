@@ -12,7 +12,7 @@ const strangersMax = 1000
 const discoveryMs = 100
 const discardPort = 9
 
-/** Returns the text as the kernel writes it, or undefined if it is no hardware address. */
+/** Normalises a MAC address to the kernel's format. Returns undefined for other text. */
 export function hardwareAddressIn(text: string): string | undefined {
   return /^[\da-f]{2}([:-][\da-f]{2}){5}$/i.test(text) ? text.toLowerCase().replaceAll('-', ':') : undefined
 }

@@ -28,14 +28,14 @@ const content = v.object({
 
 const namesMax = 2000
 
-/** `place` tells the registry from others, whose names are not restored. */
+/** `place` identifies the registry. Names saved for another registry are not restored. */
 export async function openSavedNames(file: string, place: string, names: () => RegistryNames, log: Log) {
   const state = await openStateFile<SavedName>(
     file,
     {
       parse(json) {
         if (!v.is(content, json)) return undefined
-        // The steady clock begins anew, and a proof from the future must not count as fresh.
+        // The monotonic clock restarts with the process, and a proof from the future must not count as fresh.
         const onOwnClock = (at: number): number => realClock.now() - Math.max(60_000, Date.now() - at)
         return json.place === place
           ? json.names.map(name => ({ ...name, provedAt: onOwnClock(name.provedAt) }))

@@ -34,7 +34,7 @@ const prunedEveryMs = 60_000
 export interface QuerySearch {
   /** Substring of a name or a client address. */
   readonly search: string
-  /** Queries of these addresses match too. */
+  /** Client addresses whose queries also match. */
   readonly clients: readonly string[]
   readonly only: 'all' | 'blocked' | 'failed'
   /** Only queries with a lower id match. */
@@ -161,7 +161,7 @@ export class SavedQueries implements Disposable {
     })
   }
 
-  /** If the file `isFull`, a tenth of the queries makes room. */
+  /** If the file `isFull`, deletes a tenth of the queries. */
   #prune(isFull: boolean): void {
     const now = (this.#prunedAt = Date.now())
     const [first, last] = this.#ids()

@@ -46,7 +46,7 @@ export interface ContentOptions {
 
 export interface SiteGatewayOptions extends ContentOptions {
   readonly http: ListenAddress
-  /** Visited sites are shared with the local network at this address. */
+  /** Address at which visited sites are shared with the local network. */
   readonly share?: ListenAddress | undefined
   /** Only the edges of a private network are believed if they withhold a version. */
   readonly isPrivate?: boolean

@@ -51,7 +51,7 @@ export function otherKeyIn({ cause }: Error): string | undefined {
   return cause instanceof DialError ? cause.errors.find(error => error instanceof WrongKey)?.key : undefined
 }
 
-/** Has the message and the code of the most telling attempt. */
+/** Carries the message and code of the most informative attempt. */
 export class DialError extends AggregateError {
   readonly code: string | undefined
 

@@ -26,7 +26,7 @@ function allocateCounts(): CountsMemory {
 
 export class SharedCounts {
   readonly member: number
-  /** For those who wait for a count. The end of a thread notifies all of them. */
+  /** Signals for threads waiting on a count. All waiters are notified when a thread exits. */
   readonly signals: SharedSignals
   readonly #memory: CountsMemory
   readonly #table: SharedTable

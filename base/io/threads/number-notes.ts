@@ -11,7 +11,7 @@ export interface Notes {
 const number = new Float64Array(1)
 const numberBytes = new Uint8Array(number.buffer)
 
-/** Notes with different scopes have nothing in common. */
+/** Returns notes that are isolated from other scopes. */
 export function notesIn(cache: SharedCache, scope: number): Notes {
   const prefix = `${scope.toString(36)} `
   return {

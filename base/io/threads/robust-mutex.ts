@@ -14,7 +14,7 @@ const spinsMax = 200
 /** A thread that waits for ever could not notice that the holder has exited. */
 const waitMsMax = 250
 
-/** Without /proc, a holder counts as ended after this many timeouts in a row. */
+/** Without /proc, a holder is presumed dead after this many consecutive timeouts. */
 const timeoutsMax = 40
 /** The state is followed by the number of waiters, and by pairs of a holder and the kernel's id of its thread. */
 const [waitersAt, tasksAt, tasksMax] = [1, 2, 128]
@@ -45,7 +45,7 @@ export class SharedMutex {
   readonly #state: MutexMemory
   readonly #repair: () => void
 
-  /** `repair` runs with the lock held, after a thread has ended in the middle of a change. */
+  /** `repair` runs with the lock held, after a thread has died in the middle of a change. */
   constructor(memory: MutexMemory, repair: () => void) {
     this.#state = memory
     this.#repair = repair

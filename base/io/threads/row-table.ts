@@ -87,7 +87,7 @@ export class SharedTable {
     }
   }
 
-  /** For frequent code that cannot throw. Returns false within a transaction; otherwise `end` must follow. */
+  /** Begins a transaction, for hot paths that cannot throw. Returns false if nested; otherwise `end` must follow. */
   begin(): boolean {
     if (this.#isLocked) return false
     this.#mutex.lockWithoutTimeout()
@@ -133,7 +133,7 @@ export class SharedTable {
     return sum
   }
 
-  /** Returns a number above all that it has returned in any thread. */
+  /** Returns a number that increases strictly across all threads. */
   nextSerial(): number {
     return this.add(serialAt, 1)
   }

@@ -67,7 +67,7 @@ export async function exportedText(file: string, name: string, options: ExportOp
   if (variables.length > 0 || all.some(({ kind }) => kind === 'Secret'))
     printWarning('the output has the values of all variables and mounted files, so keep it private')
   printWarning('images are not read, so the Compose file must repeat their VOLUME and HEALTHCHECK')
-  // kubectl reads YAML 1.1, in which `yes` and `on` are no texts.
+  // kubectl reads YAML 1.1, in which `yes` and `on` are booleans.
   const format = { aliasDuplicateObjects: false, version: '1.1' } as const
   return all.map(one => stringify(one, format)).join('---\n')
 }

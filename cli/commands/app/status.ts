@@ -57,7 +57,7 @@ export function machineRows({ machines }: Machines): string[][] {
   })
 }
 
-/** Returns the way out if the application waits for machines that do not answer. */
+/** Returns recovery advice if the application is waiting for unreachable machines. */
 export function lostMachinesHint(name: string, { machines }: Machines): string[] | undefined {
   const has = (wanted: string): boolean => machines.some(({ state }) => state === wanted)
   if (

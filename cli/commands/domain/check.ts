@@ -5,7 +5,7 @@ import { createTerminal, printJson } from '../../terminal.ts'
 import { type DnsOptions, domainRequest } from '../dns/session.ts'
 import { printServers } from './print-servers.ts'
 
-/** Ends with exit code 1 if there is a problem. */
+/** Exits with 1 if there is a problem. */
 export async function domainCheck(domain: string, options: DnsOptions & { from?: string }): Promise<void> {
   const report = await checkDomain({ ...(await domainRequest(domain, options)), from: options.from })
   const { claim, problems, notes, certificates, isDelegated } = report

@@ -108,7 +108,7 @@ export class MachineCheck {
         : `Behind NAT, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
       return failed(name, `this machine does not have the address ${missing}`, hint)
     }
-    // Behind address translation, only other machines know the public address.
+    // Behind NAT, only other machines know the public address.
     const isTranslated = !local.includes(address) && !address.startsWith('127.')
     const ask = async (edge: EdgeEndpoint): Promise<string> =>
       (await callEdge(edge, edgeApi.ports, { query: {}, timeoutMs: 2000 })).address.replace(/^::ffff:/, '')

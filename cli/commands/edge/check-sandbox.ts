@@ -8,7 +8,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { tryFunctions, tryStores } from '../../../daemon/health/try-sandboxes.ts'
 import { printWarning } from '../../terminal.ts'
 
-/** Without a result of the running edge, this command tries them itself, and says so. */
+/** Uses the running edge's result. Without one, tests the sandboxes itself and says so. */
 export async function checkSandbox(
   settings: Settings,
   status: EdgeStatus | undefined,

@@ -41,7 +41,7 @@ export interface SettingOptions {
   foreground?: boolean
 }
 
-/** What the network tells an edge. */
+/** Information that an edge gets from the network. */
 export interface Surroundings {
   readonly suffix: string
   /** Empty for the first edge, or without an invitation. */

@@ -15,7 +15,7 @@ export type Offer = MachinesResponse['machines'][number]
 export const volumesHint = 'Volumes need btrfs-progs, a kernel with btrfs, and /dev/loop-control.'
 const offerMs = 120_000
 
-/** Returns all that the edge and the system do not need. */
+/** Returns the resources that the edge and the system do not need. */
 export function usualOffer({
   cores,
   memoryBytes,

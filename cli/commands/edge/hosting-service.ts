@@ -32,7 +32,7 @@ import {
 } from './systemd-service.ts'
 
 const unit = 'inxt-hosting'
-/** Debian's packages, by a program of theirs. */
+/** Debian packages, keyed by a program that they provide. */
 const packages = {
   podman: 'podman',
   runc: 'runc',
@@ -138,7 +138,7 @@ export async function settleRestored(paths: ServicePaths): Promise<void> {
   giveToService(paths)
 }
 
-/** Ends the containers of the service, and removes its unit and the images. The volumes stay. Fault app/failed. */
+/** Stops the service's containers, and removes its unit and the images. Keeps the volumes. Fault app/failed. */
 export async function removeHostingService(data: string): Promise<void> {
   if ((await runtimeFolderOf(join(data, 'hosting'))) !== serviceFolder) return
   if (existsSync(unitFileOf(unit))) {

@@ -31,7 +31,7 @@ export async function edgeJoin(
   const server = await ServerSetup.open(options)
   const { joined } = server
   if (joined !== undefined && joined.chainId !== invitation.chainId) throw server.foreignFolder()
-  // A container runs this command at every start, also while all other edges are away.
+  // A container runs this command at every start, even while all other edges are down.
   await using network = await InvitingNetwork.open(invitation, server.knownEdges).catch(error => {
     if (joined === undefined || !isFault(error, 'chain/unreachable')) throw error
     return undefined

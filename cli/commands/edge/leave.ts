@@ -66,7 +66,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     // Containers would outlive the edge.
     return await (await import('./hosting-service.ts')).removeHostingService(resolve(data))
   }
-  // A backup is the way to the stake of a lost server.
+  // A backup is how the stake of a lost server is recovered.
   const original = await readOriginal(data)
   if (original !== undefined) await requireOriginalGone(data, original)
   const operator = createEdgeTransactions({ wallet, addresses })

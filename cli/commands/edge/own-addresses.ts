@@ -11,11 +11,11 @@ import { addressText, isPrivateAddress, parseIpv4 } from '../../../base/ip-addre
 export interface Machine {
   /** Addresses of all interfaces. */
   readonly addresses: readonly string[]
-  /** Requests over IPv4 leave from this address. */
+  /** Source address of outgoing IPv4 requests. */
   readonly source: string | undefined
   /** Public, stable, routable IPv6 addresses, preferred one first. */
   readonly ipv6: readonly string[]
-  /** Returns the address that another edge sees, which is the public one even behind address translation. */
+  /** Returns the address that another edge sees, which is the public one even behind NAT. */
   seenAddress(): Promise<string | undefined>
 }
 
@@ -28,7 +28,7 @@ export function ownAddresses(): string[] {
   return Object.values(networkInterfaces()).flatMap(entries => entries?.map(({ address }) => address) ?? [])
 }
 
-/** Other machines cannot reach such an address from outside its network. */
+/** Whether an address is unreachable from outside its network. */
 export function isLocalAddress(address: string): boolean {
   return isPrivateAddress(address) || /^(127|169\.254)\./.test(address)
 }

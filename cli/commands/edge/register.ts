@@ -37,7 +37,7 @@ import { printJson, resultTerminal } from '../../terminal.ts'
 const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))
 
-/** `authorize` prints this, and `register` reads it. */
+/** Printed by `authorize` and read by `register`. */
 const authorizationFile = v.object({
   owner: accountAddress,
   /** Account used by the edge's server. */

@@ -41,7 +41,7 @@ export async function removeUnits(): Promise<string[]> {
   if (units.length > 0) run('systemctl', 'daemon-reload')
   const profiles = (await ownNamesIn(profileFolder)).map(name => join(profileFolder, name))
   for (const path of profiles) {
-    // It fails for a profile that is not loaded.
+    // Fails for a profile that is not loaded.
     spawnSync('apparmor_parser', ['--remove', path])
     await rm(path, { force: true })
   }

@@ -21,7 +21,7 @@ import { requirePresent } from './register.ts'
 
 const policy = new Interface(slashCalls)
 const registry = new Interface(edgeCalls)
-/** Collecting a reward usually takes this gas. It cannot be estimated before there is a reward. */
+/** Typical gas for collecting a reward, which cannot be estimated before there is one. */
 const collectGas = 80_000
 
 export async function edgeReport(file: string, options: AccountOptions & SpendingOptions): Promise<void> {

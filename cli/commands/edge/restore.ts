@@ -101,7 +101,7 @@ export async function edgeRestore(
       await rememberNetwork({ ...network, addresses: network.addresses })
   }
   const isStarted = isService && options.start && (await startRestored(restored))
-  // The timer of a backup that is only tried out would delete archives of the real server.
+  // The timer of a test restore would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const command = schedule === undefined ? restored.scheduleCommand : undefined
   if (options.json) return printJson({ ...restored, scheduleCommand: command, schedule, isStarted })
@@ -282,7 +282,7 @@ export async function resumeSchedule(
   const schedule = await readSchedule(data).catch(withoutFault)
   if (schedule === undefined) return undefined
   const { folder, period, keep, hasContent } = schedule
-  // The archive chooses this text, which goes into a unit of systemd. A command is never taken from it.
+  // The path is untrusted and goes into a systemd unit. Commands are never taken from the archive.
   if (!isAbsolute(folder) || /\p{Cc}/u.test(folder)) return undefined
   if (!(await fs.stat(folder).catch(() => undefined))?.isDirectory()) return undefined
   try {
@@ -296,7 +296,7 @@ export async function resumeSchedule(
   }
 }
 
-/** Until the timer is installed, the edge asks for a person. */
+/** Makes the edge report a problem until the timer is installed. */
 async function suspendSchedule(folder: string, paths: ServicePaths): Promise<string | undefined> {
   const schedule = await readSchedule(folder).catch(withoutFault)
   if (schedule === undefined) return undefined

@@ -42,7 +42,7 @@ export async function writeServerFiles(
   return text !== before || hasNewProfile || hasNewContracts
 }
 
-/** `sudo inxt status` and the like then need no option. */
+/** Saves the profile, so that `sudo inxt status` and the like need no option. */
 export async function rememberNetwork(profile: OwnNetwork): Promise<void> {
   await saveNetwork(profile.addresses.suffix, profile)
   if ((await currentNetwork()) === undefined) await useNetwork(profile.addresses.suffix)
@@ -63,7 +63,7 @@ export async function giveToOwner({ data, config }: ServicePaths, isNewConfig: b
   // The edge can put a link in place of a folder at any time. `chown` follows none, and Node.js would.
   const paths = files.map(name => join(data, name)).filter(existsSync)
   const give = async () => run('chown', '-RP', `${uid}:${gid}`, ...paths)
-  // It fails if the running edge deletes a file meanwhile.
+  // Fails if the running edge deletes a file meanwhile.
   await give().catch(give)
   if (!isNewConfig) return
   await chown(config, config.startsWith(`${data}/`) ? uid : 0, gid)

@@ -34,7 +34,7 @@ export function withUsualPaths<Options extends EdgeOptions>(options: Options): O
   return Object.assign({}, options, data && { data }, config && { config })
 }
 
-/** Commands on a server call its edge here, because address translation may have no way back in. */
+/** Returns the endpoint at which commands on a server call its edge, because NAT may not support hairpinning. */
 export function ownEndpoint(settings: Settings): EdgeEndpoint {
   return { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
 }

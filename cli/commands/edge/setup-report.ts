@@ -30,7 +30,7 @@ interface Outcome extends DerivedSettings {
   readonly addresses: Addresses
   readonly isChanged: boolean
   readonly isRunning: boolean
-  /** With --hosting, publishers find the machine like this. */
+  /** With --hosting, the machine as publishers see it. */
   readonly offer: Offer | undefined
 }
 

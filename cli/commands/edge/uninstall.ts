@@ -209,7 +209,7 @@ async function leave(
   return await findRecordChanges(chain, others, settings)
 }
 
-/** Ends an edge that runs without the service. Fault state/locked. */
+/** Stops an edge that runs without the service. Fault state/locked. */
 async function stopProcess(data: string): Promise<void> {
   const pid = await lockOwner(data)
   if (pid === undefined) return

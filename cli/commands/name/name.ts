@@ -92,7 +92,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
   printChange(await transferName({ ...request, to, onAllowed }), options)
 }
 
-/** `inxt rollback` brings it back. */
+/** Takes a site offline; `inxt rollback` restores it. */
 export async function unpublishSite(typed: string | undefined, options: NameOptions): Promise<void> {
   printChange(await unpublish(await nameRequest(await siteLabel(typed), options)), options)
 }

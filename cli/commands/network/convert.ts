@@ -22,7 +22,7 @@ export async function networkConvert(
     ...request,
     administrators: options.administrator,
     async approve(members) {
-      // Standard error has the question, so that it also appears with --json.
+      // Prompt on standard error, so that the question also appears with --json.
       const { line, table } = createTerminal(process.stderr)
       line('\n  Sites, domains and their data will belong to the team. Its members will have these rights:\n')
       table(

@@ -14,7 +14,7 @@ export interface Parties {
   readonly names: readonly string[]
 }
 
-/** Standard error has the question, so that it also appears with --json. Fault input/declined. */
+/** Prompts on standard error, so that the question also appears with --json. Fault input/declined. */
 export async function confirmInheritance(
   plan: InheritancePlan,
   parties: Parties,

@@ -13,7 +13,7 @@ import { type AdministrationOptions, administrator } from './administration.ts'
 import { readInvitation } from './read-invitation.ts'
 import { roleText } from './role-text.ts'
 
-/** Standard output has the invitation alone, so that a script can pass it on. */
+/** Prints only the invitation to standard output, so that a script can pass it on. */
 export async function networkInvite(
   role: MemberRole,
   options: AdministrationOptions & { site: string[]; hours: number; uses?: number },

@@ -15,7 +15,7 @@ import { wording } from './inheritance-text.ts'
 
 type Removal = RemovalPlan & EndingServices
 
-/** Standard error has the question, so that it also appears with --json. Fault input/declined. */
+/** Prompts on standard error, so that the question also appears with --json. Fault input/declined. */
 export async function confirmRemoval(plan: Removal, choices: RemovalChoices, yes: boolean): Promise<void> {
   createTerminal(process.stderr).line(`\n  ${removalLines(plan, choices).join('\n  ')}\n`)
   if (needsConsent(plan, choices)) await requireConsent(yes)

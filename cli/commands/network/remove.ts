@@ -76,7 +76,7 @@ async function approve(removal: Removal, request: RemovalRequest, options: Remov
   // Scripts for release 0.4.0 remove a server without --yes.
   const asksForEdge = isEdge && canAsk() && (removal.isTeam ? endsNothing : removal.names.length === 0)
   if (asksForEdge) await requireConsent(options.yes)
-  // The question may have been open for long.
+  // The prompt may have been open for a long time.
   if (!options.yes && (asksForEdge || !endsNothing))
     requireShownRemoval(removalDigest(removal), await previewRemoval(request))
   resultTerminal(options).line()

@@ -15,7 +15,7 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
     if (options.json) return printJson({ isChanged: false })
     return createTerminal().line('\n  No reachable edge has a different chain. Nothing was changed.\n')
   }
-  // Standard error has the question, so that it also appears with --json.
+  // Prompt on standard error, so that the question also appears with --json.
   const { line } = createTerminal(process.stderr)
   line(
     `\n  This edge discards its blocks ${split.from} to ${split.to}, and takes the chain of ${split.edge}.`,

@@ -230,7 +230,7 @@ function powerShell({ run }: Desktop, ...lines: string[]): Promise<string> {
   return run('powershell.exe', '-NoProfile', '-NonInteractive', '-EncodedCommand', script.toString('base64'))
 }
 
-/** Cached answers end by themselves if this fails. */
+/** If this fails, cached answers still expire. */
 async function flushCache({ platform, run }: Desktop): Promise<void> {
   await (platform === 'darwin' ? run('dscacheutil', '-flushcache') : run('ipconfig', '/flushdns')).catch(
     () => {},

@@ -28,8 +28,7 @@ export interface BeaconOptions {
 }
 
 /**
- * Faults: config/unreadable, config/invalid, input/invalid. An endpoint that does not answer is none: it may do so
- * later.
+ * Faults: config/unreadable, config/invalid, input/invalid. An unreachable endpoint is not an error: it may recover.
  */
 export async function resolverNetwork(
   network: Network,

@@ -62,7 +62,7 @@ function printReport(report: SignedZone, asJson: boolean): void {
   terminal.line()
 }
 
-/** Ends with exit code 1 if a validator rejects the zone, or will soon. */
+/** Exits with 1 if a validator rejects the zone, or soon will. */
 export async function zoneCheck(file: string, options: { zone: string; json: boolean }): Promise<void> {
   const { zone, serial, records, warnings, isSigned, findings, endsAtS, freshness } = await checkZoneFile({
     ...options,

@@ -47,7 +47,7 @@ async function open(key: Uint8Array | undefined, otherwise: string): Promise<voi
       'This browser does not run the worker that decrypts the site. A private window may be the cause.',
     )
   sessionStorage.setItem(reloadedAt, `${Date.now()}`)
-  // The address without the key: who copies it does not share the site by accident.
+  // Strip the key from the URL, so that copying it does not share the site by accident.
   history.replaceState(null, '', location.pathname + location.search)
   location.reload()
 }

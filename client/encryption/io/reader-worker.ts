@@ -83,7 +83,7 @@ async function loadIndex(secret: Uint8Array<ArrayBuffer>): Promise<SiteIndex | u
 }
 
 async function answer(request: Request): Promise<Response> {
-  // A new version of the site begins with its next page.
+  // A new version of the site takes effect at the next navigation.
   if (siteIndex === undefined || request.mode === 'navigate') {
     const secret = await storedKey()
     if (secret === undefined) return fetch(request)

@@ -21,7 +21,7 @@ interface ChartProps {
   readonly step?: 'day' | 'hour'
   /** Later series are drawn over earlier ones. */
   readonly series: readonly Series[]
-  /** With it, values are no counts, and may be fractions. */
+  /** Formatter for values that are not counts and may be fractional. */
   readonly valueText?: (value: number) => string
 }
 

@@ -13,9 +13,9 @@ type FieldProps = Pick<
   readonly hint?: ComponentChildren
   readonly value?: string | number | undefined
   readonly type?: 'text' | 'number' | 'password'
-  /** With it, the field has several lines. */
+  /** Number of rows, for a multi-line field. */
   readonly rows?: number
-  /** With them, the field is a list. Each has its value and its title. */
+  /** Options as value and title, for a select field. */
   readonly choices?: readonly (readonly [string, string])[]
 }
 

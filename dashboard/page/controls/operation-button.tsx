@@ -39,7 +39,7 @@ interface ButtonProps<Result> {
 
 interface Review {
   readonly difference: readonly string[]
-  /** With it, the server refuses to do anything but what was reviewed. */
+  /** Digest of the review. The server refuses any change that does not match it. */
   readonly digest?: string
 }
 

@@ -13,7 +13,7 @@ const kinds: Readonly<Record<string, string>> = {
   records: 'records',
 }
 
-/** People who have no list yet can choose one of these. */
+/** Suggested lists for users who have none yet. */
 const suggestions = {
   'https://adguardteam.github.io/AdGuardSDNSFilter/Filters/filter.txt': 'AdGuard DNS filter',
   'https://raw.githubusercontent.com/StevenBlack/hosts/master/hosts': "Steven Black's hosts",

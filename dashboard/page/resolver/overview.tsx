@@ -122,7 +122,7 @@ interface TopProps {
   readonly rows:
     | readonly { readonly name: string; readonly count: number; readonly label?: string }[]
     | undefined
-  /** Clients have no such value, and no button. */
+  /** Absent for clients, which have no button. */
   readonly wasBlocked?: boolean
 }
 

@@ -62,7 +62,7 @@ function Queries() {
   const [search, setSearch] = useState('')
   const [only, setOnly] = useState('all')
   const [before, setBefore] = useState<number>()
-  // New rows would move the button that the visitor aims at.
+  // New rows would move the button that the visitor is about to click.
   const [round, setRound] = useState(0)
   const query = new URLSearchParams({ search, only, ...(before !== undefined && { before: `${before}` }) })
   const { answer, problem } = useAnswer<Found>('/queries', `${query}`, round, 3_600_000)

@@ -23,7 +23,7 @@ export function chosenFiles(list: FileList): SiteFile[] {
 
 /** The files of a folder, or single files, that were dropped on the page. */
 export async function droppedFiles({ items }: DataTransfer): Promise<SiteFile[]> {
-  // The list is empty after the first wait.
+  // The browser empties the list after the first await.
   const entries = [...items].flatMap(item => item.webkitGetAsEntry() ?? [])
   const [first] = entries
   const top =

@@ -47,7 +47,7 @@ export function SiteList() {
   )
   if (answer === undefined && typed === undefined) return waiting
   if (answer?.count === 0 && typed === undefined && !isViewer) return <FirstSteps />
-  // The answer to the question before stays until the new one arrives.
+  // The previous result stays until the new one arrives.
   const isCurrent = question.endsWith(`?${query}`)
   return (
     <>

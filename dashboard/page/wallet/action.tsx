@@ -33,7 +33,7 @@ export function useAction() {
         setQuestion((open.current = undefined))
         resolve(isYes)
       }
-      // The answer takes note of the warnings so far.
+      // Answering acknowledges the warnings so far.
       setWarnings([])
       setQuestion((open.current = { asked, warnings: warned.current.splice(0), answer }))
     })
@@ -63,7 +63,7 @@ export function useAction() {
     }
   }
   const perform: Perform = (name, input) => run('operation', { name, input })
-  /** Says whether the last action has warned. It is current at once, unlike `warnings`. */
+  /** Whether the last action issued a warning. Updated synchronously, unlike `warnings`. */
   const hasWarned = (): boolean => warned.current.length > 0
   return { isRunning, steps, warnings, question, problem, run, perform, hasWarned }
 }

@@ -14,7 +14,7 @@ export interface BrowserWallet {
   }
 }
 
-/** Calls back for each wallet that announces itself, once. Returns a function that ends it. */
+/** Calls back once for each wallet that announces itself. Returns a function that unsubscribes. */
 export function watchWallets(onWallet: (wallet: BrowserWallet) => void): () => void {
   const seen = new Set<string>()
   const announced = (event: Event): void => {
@@ -28,7 +28,7 @@ export function watchWallets(onWallet: (wallet: BrowserWallet) => void): () => v
   return () => removeEventListener('eip6963:announceProvider', announced)
 }
 
-/** Wallets reject with objects that are no errors. */
+/** Wallets reject with objects that are not instances of Error. */
 export function walletError(error: unknown): { readonly code: number; readonly message: string } {
   const { code, message } = (error ?? {}) as { code?: unknown; message?: unknown }
   return {

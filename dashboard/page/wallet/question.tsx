@@ -38,7 +38,7 @@ export function YesButton({ question: { asked, answer }, isDangerous }: YesProps
       type="button"
       ref={reveal}
       class={isDangerous || weakens(asked) ? 'main danger' : 'main'}
-      // The second click of a double click on the earlier button is no consent.
+      // The second click of a double click on the previous button is not consent.
       onClick={({ detail }) => detail < 2 && answer(true)}
     >
       {asked.kind === 'cost' ? 'Yes, pay' : 'Yes, continue'}

@@ -18,7 +18,7 @@ export interface ActionListeners {
   readonly onProgress?: (event: ProgressEvent) => void
   readonly onWarning?: (text: string) => void
   readonly onLines?: (lines: readonly object[]) => void
-  /** Without it, a question of an operation is answered with no. */
+  /** Answers an operation's questions. If omitted, the answer is no. */
   readonly ask?: (question: Question) => Promise<boolean>
 }
 

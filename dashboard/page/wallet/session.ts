@@ -1,6 +1,6 @@
 // The sign-in of this tab, which the other tabs of the origin share. Cookies are never used: sites could set them.
 
-/** What a request needs to reach its sign-in. */
+/** What a request needs to reach its session. */
 export interface Pass {
   readonly token?: string | undefined
   /** Edge that holds the sign-in, at the address of a team. */

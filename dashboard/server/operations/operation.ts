@@ -13,7 +13,7 @@ export interface OperationContext {
   readonly commandOptions: AccountOptions
   /** Sends lines of a log to the page. */
   readonly onLines: (lines: readonly object[]) => void
-  /** Aborts when the page has left. */
+  /** Aborted when the page disconnects. */
   readonly signal: AbortSignal
 }
 
