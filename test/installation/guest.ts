@@ -38,6 +38,8 @@ export async function prepareGuest(root: string): Promise<void> {
     mkdir -p ~/.ssh`,
   )
   const files = {
+    // btrfs-progs would rebuild the image, which takes minutes under emulation.
+    'etc/initramfs-tools/update-initramfs.conf': 'update_initramfs=no\n',
     'etc/hostname': 'guest\n',
     'etc/hosts': '127.0.0.1 localhost guest\n',
     'etc/resolv.conf': `nameserver ${gateway}\n`,
