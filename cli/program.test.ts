@@ -64,7 +64,7 @@ test('the options of `edge --standalone` are accepted and not listed', () => {
   }
 })
 
-test('a mistyped publication is told what to type', async () => {
+test('a mistyped publication gets a usage hint', async () => {
   const rows: [words: string, expected: object][] = [
     ['mysite.eth', { message: /is an ENS name/, hint: /content hash.*inxt follow NAME mysite\.eth/ }],
     ['./site mysite.eth', { message: /is an ENS name/ }],

@@ -184,7 +184,7 @@ test('a proved name is answered after a restart without a network, in its own re
   )
 })
 
-test('a wrong clock of this machine ends no name', async () => {
+test('a wrong local clock does not expire names', async () => {
   for (const days of [-30, 4000])
     assert.match(await setUp({ clockErrorMs: days * 86_400_000 }).ask('mysite.inxt A'), /^NOERROR 203/)
 })

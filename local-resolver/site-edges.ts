@@ -22,7 +22,7 @@ export interface SiteEdgesOptions<Edge> {
 type Known = { shares: Shares; at: number; asking?: Promise<void> | undefined }
 
 const sitesMax = 1000
-/** Age after which shares are refreshed in the background. Past the next limit, they are refreshed before answering. */
+/** Age after which shares are refreshed in the background. Past `usableMs`, they are refreshed before answering. */
 const freshMs = 5000
 const usableMs = 20_000
 

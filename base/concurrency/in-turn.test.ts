@@ -29,7 +29,7 @@ test('nobody is asked after the first answer', async () => {
   assert.deepEqual([await answer, asked], ['first', [full, 'first']])
 })
 
-test('an error that is not passed over ends the round', async () => {
+test('a non-retryable error stops further attempts', async () => {
   const refusal = new TypeError('refused')
   const { asked, answer } = ask([refusal, 'answer'])
   await assert.rejects(answer, refusal)

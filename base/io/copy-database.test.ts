@@ -15,7 +15,7 @@ async function temporaryFolder(t: TestContext): Promise<string> {
   return folder
 }
 
-test('a database that starts its log anew all the time is copied whole', async t => {
+test('a database that keeps restarting its log is copied whole', async t => {
   const folder = await temporaryFolder(t)
   const [path, to] = [join(folder, 'busy.sqlite'), join(folder, 'copy.sqlite')]
   const schema = 'CREATE TABLE counts (n INTEGER, bytes BLOB); INSERT INTO counts VALUES (0, 0), (0, 0)'

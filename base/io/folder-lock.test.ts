@@ -25,7 +25,7 @@ test('a folder has one owner at a time; the lock of a dead process does not coun
   await assert.rejects(lockFolder(folder), (e: unknown) => isFault(e, 'state/locked'))
 })
 
-test('a start waits for a killed owner that still ends', async t => {
+test('startup waits for a killed owner to exit', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-lock-'))
   t.after(() => rm(folder, { recursive: true }))
   const { pid } = spawn('sleep', ['60'])

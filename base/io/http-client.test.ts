@@ -220,7 +220,7 @@ describe('connections', () => {
     own.close()
   })
 
-  test('closing the client ends running and waiting requests', async () => {
+  test('closing the client aborts running and queued requests', async () => {
     const own = createHttpClient({ connectionsMax: 1 })
     const arrived = Promise.withResolvers<void>()
     const { url, sockets } = await serve(() => arrived.resolve())

@@ -116,7 +116,7 @@ describe('an endpoint with narrow ranges', () => {
     )
   })
 
-  test('a new edge takes the registry over from another one, and finds a false one out', async () => {
+  test('a new edge copies the registry from a peer, and detects a forged one', async () => {
     const requests: string[] = []
     const warnings: string[] = []
     const counting: Rpc = {

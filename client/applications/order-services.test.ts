@@ -26,7 +26,7 @@ async function requestTo(t: TestContext, ...states: readonly string[]): Promise<
   } as unknown as OrderRequest
 }
 
-test('a stop or a restart is no success while only a silent machine can have the containers', async t => {
+test('stop and restart fail while only an unreachable machine can have the containers', async t => {
   const request = await requestTo(t, 'silent', 'none')
   await assert.rejects(
     orderServices('stop', request),

@@ -93,7 +93,7 @@ function reportsOf(
   })
 }
 
-test('changes fail exactly if no edge could take one', () => {
+test('changes fail exactly if no edge accepts them', () => {
   const rows = [
     [[{}], 'ok'],
     [[{}, {}, null], 'ok'],

@@ -54,7 +54,7 @@ test('aliases lead to a server, and never back to the edges', () => {
   assert.equal(plan(lines, { shown: ['home'] }).origins.nas, 'https://198.51.100.2')
 })
 
-test('several addresses take turns, and prove the host of the visitor', () => {
+test('several addresses are used round-robin, and verified for the host', () => {
   const { files } = plan(['a A 198.51.100.2!', 'a A 198.51.100.1!']).sites[0]!
   assert.equal(files.get('_redirects'), '/* https://198.51.100.1/:splat 200!\n')
   assert.deepEqual(parseProxyFile(files.get('_proxy.json')!).errors, [])

@@ -58,7 +58,7 @@ interface Parameter {
   readonly slash: string
   readonly group: string | undefined
   readonly modifier: string
-  /** Source text before the parameter. The next field is the text after it. */
+  /** Source text before the parameter; `rest` is the text after it. */
   readonly start: string
   readonly rest: string
   readonly takesFolder: boolean

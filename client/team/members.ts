@@ -20,7 +20,7 @@ export interface ListedMember {
   /** Set only in a team, like `domains`, which lists domains in addition to those of the sites. */
   readonly sites: Sites | undefined
   readonly domains: readonly string[] | undefined
-  /** Undefined, like the next field, until the member has registered an edge. */
+  /** Undefined, like `address`, until the member has registered an edge. */
   readonly peerKey: string | undefined
   readonly address: string | undefined
   /** In ms since the epoch. Undefined for the founder, or if the network is not a team. */

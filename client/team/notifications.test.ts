@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatOf, receiverUrl } from './notifications.ts'
 
-test('the host of a webhook tells its format', () => {
+test('the format of a webhook is inferred from its host', () => {
   const formats = {
     'https://hooks.slack.com/services/a/b/c': 'slack',
     'https://discord.com/api/webhooks/1/a': 'discord',

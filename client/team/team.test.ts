@@ -117,7 +117,7 @@ describe('the administration of a private network', () => {
     await admit(wallet, 'invited by an edge', { role: 'administrator' })
   })
 
-  test('a removal names the keys that end and the versions that stay, and an heir gets the sites', async () => {
+  test('a removal lists revoked keys and remaining versions, and an heir gets the sites', async () => {
     await names(ben).register('docs', { contenthash: content('a') })
     await names(ben).register('wiki', { contenthash: content('a') })
     const [key, deployKey] = [await newKey(ben, 'ci', 'shop'), await edge.wallet(newPrivateKey())]

@@ -63,7 +63,7 @@ export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'mo
   readonly peerKey: string
   readonly address: string
   readonly paidWei: string
-  /** Null, like the other usage-based amounts, if usage is private. */
+  /** Null, like `lostWei`, if usage is private. */
   readonly dueWei: string | null
   readonly lostWei: string | null
   /** Periods of the last week in which other edges' reports list this edge. Both are 0 without public reports. */

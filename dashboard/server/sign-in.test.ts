@@ -55,7 +55,7 @@ test('answers for another page, too late, of another account or without a signat
   assert.throws(() => signIn.visitorOf(undefined, now), { code: 'wallet/refused' })
 })
 
-test('a sign-in that newer ones displace ends its actions, and one in use stays', () => {
+test('an evicted session aborts its actions, and an active one stays', () => {
   const signIn = new SignIn(openNetwork)
   const admit = (): string => `Bearer ${signIn.admit({ address: wallet.address }, now).token}`
   const [active, idle] = [admit(), admit()]

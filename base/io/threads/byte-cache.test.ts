@@ -94,7 +94,7 @@ test('no value is torn while another thread overwrites the ring', async t => {
   }
 })
 
-test('a thread that ends in the middle of a write leaves a working cache', async () => {
+test('a thread that dies mid-write leaves a working cache', async () => {
   const cache = createCache(64 * 1024)
   cache.set('a', filled(10, 1))
   const worker = runInThread(

@@ -74,7 +74,7 @@ test('concurrent threads lose no change', async () => {
   assert.deepEqual([counts.get(1), counts.get(2)], [60_000, 0])
 })
 
-test('a transaction whose thread ends is undone, also while the main thread waits for it', () => {
+test('a dead thread has its transaction undone, also while the main thread waits for it', () => {
   const counts = new SharedCounts()
   const flag = new Int32Array(new SharedArrayBuffer(4))
   const code = `counts.add(1, 5)

@@ -52,7 +52,7 @@ test('before a conversion, a member without names is not harmless to remove if D
   assert.equal(harmless({ unreadDomains: ['corp.example'] }), false)
 })
 
-test('only the services that the leaver has admitted end', async () => {
+test('only services admitted by the removed member stop', async () => {
   const records = [await signedRegistration(), await signedRegistration({ name: 'other' }, { by: stranger })]
   assert.deepEqual(servicesBy([owner.address], records.map(recordText)), ['"demo" of lab.mysite'])
 })
