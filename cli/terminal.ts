@@ -56,7 +56,7 @@ function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnPr
     const draw = (): void => {
       stream.write(`${clearLine}  ${paint('cyan', frames[frame++ % frames.length]!)} ${step.text}`)
     }
-    const spinner = stream.isTTY ? setInterval(draw, frameMs) : undefined
+    const spinner = stream.isTTY && process.env['TERM'] !== 'dumb' ? setInterval(draw, frameMs) : undefined
     const step: RunningStep = { startedAt: performance.now(), spinner, text: '' }
     return step
   }

@@ -188,6 +188,12 @@ describe('a server', () => {
       await keepsNotes()
     })
 
+    test('goes back from a release whose edge starts, but is not healthy', async () => {
+      await refuses(upgradeWith('test "$2" != runtime || exit 1'), /The earlier release runs again/)
+      await guest.run('test -s /var/backups/inxt/before-upgrade-*.older')
+      await keepsNotes()
+    })
+
     test('keeps all data through an upgrade with a strict umask, and a reboot', async () => {
       await follow('Upgrade', /apt/, line => guest.run(`umask 027; ${line}`))
       assert.equal((await status()).version, next)

@@ -2,7 +2,7 @@
 // it. The Debian package runs this command too.
 
 import { existsSync } from 'node:fs'
-import { lstat, mkdir, realpath } from 'node:fs/promises'
+import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -185,6 +185,8 @@ async function backUp(
   release: Release,
 ): Promise<void> {
   await makeFolder(dirname(file), 0o700)
+  // Going back is an upgrade too, and must not replace the backup from before a bad release.
+  await rename(file, `${file}.older`).catch(unlessMissing)
   const words = program.every(existsSync) ? program : [launcherIn(release.folder)]
   await runProgram([...words, 'edge', 'backup', file, '--data', data, '--config', config]).catch(
     ({ message }: Fault) => {
