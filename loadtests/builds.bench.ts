@@ -8,8 +8,9 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { poll } from '../base/io/poll.ts'
+import { stopProcess } from '../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../test/private-network.ts'
-import { cpuTimeUs, stop } from './server-process.ts'
+import { cpuTimeUs } from './server-process.ts'
 
 enterPrivateNetwork()
 const builds = process.argv.length > 2 ? process.argv.slice(2) : ['.']
@@ -32,7 +33,7 @@ async function measure(build: string): Promise<void> {
   const create = `network create --domain cdn.test --authority none --address ${address} --listen ${address}`
   const flags = ['--data', 'edge', '--foreground', ...settings.flatMap(one => ['--set', one])]
   const edge = spawn(process.execPath, [launcher, ...create.split(' '), ...flags], options)
-  await using _ = { [Symbol.asyncDispose]: () => stop(edge) }
+  await using _ = { [Symbol.asyncDispose]: async () => void (await stopProcess(edge)) }
   const sampleEdge = (row: string, sinceUs: number): void => {
     const mib = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${edge.pid}/status`, 'utf8'))![1]) / 1024
     samples.push({ row: `edge, ${row}, ${build}`, ms: (cpuTimeUs(edge) - sinceUs) / 1000, mib })

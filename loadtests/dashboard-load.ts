@@ -82,7 +82,7 @@ async function measure(round: number, action: string, act: () => Promise<unknown
 
 const rows = []
 for (let round = 1; round <= rounds; round++) {
-  const open = () => (round === 1 ? page.goto(address.exec(server.output)![0]) : page.reload())
+  const open = () => (round === 1 ? page.goto(address.exec(server.output())![0]) : page.reload())
   rows.push(await measure(round, 'open', open, nameOf(0)))
   assert.equal(Number((await page.textContent('h1 + p'))!.replace(/\D/g, '')), sites)
   rows.push(

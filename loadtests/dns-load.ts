@@ -11,10 +11,11 @@ import { mkdtempSync, readlinkSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { stopProcess } from '../test/harness/processes.ts'
 import { type DnsServer, dnsServers } from './dns-servers.ts'
 import { cookieOf, type DnsRun, type DnsTarget, drive, latencies } from './dnsperf.ts'
 import { dohLatencies, driveDoh } from './doh-client.ts'
-import { isInstalled, residentMb, startOn, stop, whenAnswering } from './server-process.ts'
+import { isInstalled, residentMb, startOn, whenAnswering } from './server-process.ts'
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -172,7 +173,7 @@ async function compare(): Promise<void> {
     }
     for (const name of names) print(await measure(processes, name, folder))
   } finally {
-    await Promise.all([...processes.values()].map(stop))
+    await Promise.all([...processes.values()].map(child => stopProcess(child)))
     rmSync(folder, { recursive: true, force: true })
   }
 }

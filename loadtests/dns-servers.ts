@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createTestCertificate } from '../base/io/testing-certificate.ts'
-import { inxtPath } from './devnet.ts'
+import { inxtPath } from '../test/harness/processes.ts'
 import type { DnsTarget } from './dnsperf.ts'
 import type { ServerCommand } from './server-process.ts'
 

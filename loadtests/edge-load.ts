@@ -12,7 +12,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Devnet, onDevnet } from './devnet.ts'
+import { type Devnet, onDevnet } from '../test/harness/launcher.ts'
 import { DnsRows } from './edge/dns-rows.ts'
 import { HttpRows } from './edge/http-rows.ts'
 import { devnetFlags, MeasuredNetwork } from './edge/measured-network.ts'

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import { delay } from '../base/io/clock.ts'
-import { type Devnet, onDevnet } from './devnet.ts'
+import { type Devnet, onDevnet } from '../test/harness/launcher.ts'
 import { cpuTimeUs } from './server-process.ts'
 
 /** After the start, an edge stores records, fetches sites and compiles code for a while. */

@@ -12,9 +12,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
+import { stopProcess } from '../test/harness/processes.ts'
 import { curl, type HttpClient, type HttpRun, h2load, wrk, wrkVaried } from './http-clients.ts'
 import { cachingServers, type HttpServer, httpServers, originServer } from './http-servers.ts'
-import { cpuTimeUs, isInstalled, residentMb, startOn, stop } from './server-process.ts'
+import { cpuTimeUs, isInstalled, residentMb, startOn } from './server-process.ts'
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
@@ -110,7 +111,7 @@ async function measure(all: readonly Running[], name: string, scratch: string): 
   for (let i = 0; i < Number(flags.rounds); i++) {
     for (const [running, own] of rounds) {
       if (one.isCold) {
-        await stop(running.child)
+        await stopProcess(running.child)
         running.child = startOn(0, running.server)
         await untilListening(running)
       }
@@ -236,7 +237,7 @@ async function compare(): Promise<void> {
     if (others!.length > 0) await compareServers(httpServers(folder, site, address), others!, folder)
     if (cached!.length === 0) return
     const origin = startOn(1, originServer(folder, site, address))
-    await compareServers(cachingServers(folder, address), cached!, folder).finally(() => stop(origin))
+    await compareServers(cachingServers(folder, address), cached!, folder).finally(() => stopProcess(origin))
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
@@ -260,7 +261,7 @@ async function compareServers(
       else print(name, await measure(running, name, join(folder, 'requests')))
     }
   } finally {
-    await Promise.all(running.map(({ child }) => stop(child)))
+    await Promise.all(running.map(({ child }) => stopProcess(child)))
   }
 }
 

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createTestCertificate } from '../base/io/testing-certificate.ts'
-import { inxtPath } from './devnet.ts'
+import { inxtPath } from '../test/harness/processes.ts'
 import type { ServerCommand } from './server-process.ts'
 
 export interface HttpServer extends ServerCommand {

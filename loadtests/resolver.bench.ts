@@ -10,16 +10,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { seededRandom } from '../base/random.ts'
-import { inxtPath } from './devnet.ts'
+import { inxtPath, stopProcess } from '../test/harness/processes.ts'
 import { drive } from './dnsperf.ts'
-import {
-  isInstalled,
-  residentMb,
-  type ServerCommand,
-  startOn,
-  stop,
-  whenAnswering,
-} from './server-process.ts'
+import { isInstalled, residentMb, type ServerCommand, startOn, whenAnswering } from './server-process.ts'
 
 const spanS = 3
 const hotNames = 10_000
@@ -152,7 +145,7 @@ async function measure(server: Server): Promise<Figures> {
     const coldPerS = await ask(server, child, join(folder, 'cold'), ['-n', '1'])
     return { hotPerS, coldPerS, memoryMb: residentMb(child) }
   } finally {
-    await stop(child)
+    await stopProcess(child)
   }
 }
 
@@ -175,7 +168,7 @@ async function run(): Promise<void> {
       console.log(`  ${server.name.padEnd(8)}${hot} cached, ${cold} new names per CPU second, ${memory}`)
     }
   } finally {
-    await stop(source)
+    await stopProcess(source)
   }
   const ours = figures.get('ours')!
   for (const [name, { hotPerS, coldPerS }] of figures) {

@@ -2,7 +2,6 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
-import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { delay } from '../base/io/clock.ts'
 
@@ -15,13 +14,6 @@ export interface ServerCommand {
 /** `core`: the only one that the server may use. */
 export function startOn(core: number, { command, words }: ServerCommand): ChildProcess {
   return spawn('taskset', ['-c', `${core}`, command, ...words], { stdio: 'ignore' })
-}
-
-export async function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return
-  const ended = once(child, 'exit')
-  child.kill('SIGTERM')
-  await ended
 }
 
 /** Resolves when the server answers `probe`, a DNS query. */

@@ -3,21 +3,19 @@
 // tcpdump.
 
 import assert from 'node:assert/strict'
-import { chmod, copyFile, mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openOutsideWorld } from './bed/outside-world.ts'
 import { bootServer, installPackage, type Server } from './bed/servers.ts'
 import { openTestbed } from './bed/testbed.ts'
-import { until } from './e2e/devnet.ts'
+import { temporaryFolder } from './harness/place.ts'
+import { until } from './harness/processes.ts'
 import { commandsIn } from './manual/commands-in.ts'
 import { enterPrivateNetwork } from './private-network.ts'
-import { removeFolder } from './remove-folder.ts'
 
 enterPrivateNetwork()
 await using stack = new AsyncDisposableStack()
-const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
-stack.defer(() => removeFolder(folder))
+const folder = await temporaryFolder('proxy', stack)
 const bed = await openTestbed([0, 1, 2, 3].map((i, _, all) => all.map(k => (i === k ? 0 : 5))))
 stack.defer(() => bed.close())
 const [prefix, world] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 3, folder)])

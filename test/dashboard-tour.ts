@@ -3,16 +3,13 @@
 // nothing listens.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
-import { projectRoot, until } from './e2e/devnet.ts'
 import {
   confirm,
   errorCodeOf,
@@ -23,8 +20,10 @@ import {
   publishFrom,
   visit,
 } from './e2e/owner-pages.ts'
-import { fetchSite } from './e2e/reader.ts'
-import { removeFolder } from './remove-folder.ts'
+import { startInxt } from './harness/launcher.ts'
+import { temporaryFolder } from './harness/place.ts'
+import { until } from './harness/processes.ts'
+import { fetchSite } from './harness/reader.ts'
 import { toolsMissing } from './tools.ts'
 import { useBuild } from './use-build.ts'
 
@@ -38,25 +37,14 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   let [owner, operator, viewer] = [] as unknown as [Page, Page, Page]
 
   /** Runs a command until the suite ends, and returns the first match in its output. */
-  async function start(words: readonly string[], wanted: RegExp): Promise<string> {
-    const env = { ...process.env, XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder }
-    const child = spawn(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...words], {
-      env,
-      cwd: folder,
-    })
-    const ended = once(child, 'exit')
-    stack.defer(async () => void (child.kill('SIGKILL') && (await ended)))
-    let printed = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', text => (printed += text))
-    return until(`inxt ${words[0]} is ready`, 180_000, async () => wanted.exec(printed)?.[0]).catch(cause =>
-      assert.fail(`${cause}\n${printed}`),
-    )
+  async function start(words: readonly string[], wanted: RegExp, set: string[] = []): Promise<string> {
+    const started = stack.use(startInxt(words, { home: folder, cwd: folder, set, stopSignal: 'SIGKILL' }))
+    return (await started.printed(wanted))[0]
   }
 
   before(async () => {
     useBuild()
-    folder = await mkdtemp(join(tmpdir(), 'inxt-dashboard-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('dashboard', stack)
     const settings = [
       'domains.roots=127.0.77.9',
       `http.port=${edge.httpPort}`,
@@ -70,18 +58,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       chromium
         .launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })
         .then(one => stack.adopt(one, () => one.close())),
-      start(
-        [
-          'network',
-          'create',
-          ...place,
-          '--foreground',
-          '--authority',
-          'none',
-          ...settings.flatMap(one => ['--set', one]),
-        ],
-        /inxt1_\S+\s/,
-      ),
+      start(['network', 'create', ...place, '--foreground', '--authority', 'none'], /inxt1_\S+\s/, settings),
     ])
     const address = await start(
       ['dashboard', '--data', 'edge', '--listen', `${edge.address}:15390`],

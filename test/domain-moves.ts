@@ -6,13 +6,13 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { projectRoot, until } from './e2e/devnet.ts'
 import { DomainLab, delegationIn, privateRoot, recordIn, resolverAddress } from './e2e/domain-lab.ts'
+import { invitationFor, startInxt } from './harness/launcher.ts'
+import type { Started } from './harness/processes.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
 
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const edges = ['46.1.1.1', '47.1.1.1'] as const
 const servers = Array.from({ length: 12 }, (_, i) => `60.1.1.${i + 1}`)
 const hosts = Array.from(
@@ -30,33 +30,9 @@ describe('domains in a private network', () => {
   let lab: DomainLab
   let claimed: string
   const inxt = (words: string): Promise<string> => lab.type(`inxt ${words} --data e0`)
-  const start = (label: string, words: string) =>
-    lab.namespace.start(label, 'env', [
-      `XDG_CONFIG_HOME=${join(lab.namespace.folder, 'first')}`,
-      process.execPath,
-      inxtPath,
-      ...words.split(' '),
-    ])
-  async function logged(label: string, pattern: RegExp): Promise<string> {
-    const read = (): Promise<string> => lab.namespace.logOf(label).catch(() => '')
-    return until(`${pattern} in the log of ${label}`, 180_000, async () => {
-      const log = await read()
-      assert.doesNotMatch(log, /^error/m)
-      return pattern.exec(log)?.at(0)
-    })
-  }
-
-  async function startEdge(index: number, command: string): Promise<void> {
-    const place = `--data e${index} --address ${edges[index]} --listen ${edges[index]} --as e${index}`
-    // The origins of the lab are addresses of the edges' own machine, which only this setting opens.
-    const settings = [
-      `admin.port=948${index}`,
-      `domains.roots=${privateRoot}`,
-      'domains.retryMs=1000',
-      'origin.privateNetworks=60.1.1.0/24',
-    ]
-    await start(`e${index}`, `${command} --foreground ${place} --set ${settings.join(' --set ')}`)
-  }
+  const environment = () => ({ XDG_CONFIG_HOME: join(lab.namespace.folder, 'first') })
+  const startEdge = async (index: number, command: string): Promise<Started> =>
+    stack.use(await lab.setUpEdge(command, index, edges[index]!, '60.1.1.0/24', environment()))
 
   async function passesZonemaster(more = ''): Promise<void> {
     const glue = [...delegationIn(claimed).matchAll(/^(\S+)\. A (\S+)$/gm)]
@@ -73,8 +49,8 @@ describe('domains in a private network', () => {
     lab = await DomainLab.withoutEdges(stack, '', [...edges, ...servers])
     await lab.setParent('')
     await lab.startResolver(resolverAddress)
-    await startEdge(0, 'network create --domain cdn.example.org --authority none')
-    await startEdge(1, `edge join ${await logged('e0', /inxt1_\S+/)}`)
+    const founder = await startEdge(0, 'network create --domain cdn.example.org --authority none')
+    await startEdge(1, `edge join ${await invitationFor('edge', founder)}`)
     await lab.type('mkdir mysite && echo home >mysite/index.html')
     await inxt('publish mysite mysite --yes')
     for (const edge of edges) await lab.answered(edge, '+short mysite.cdn.example.org A', /^4[67]\./m)
@@ -104,10 +80,13 @@ describe('domains in a private network', () => {
       (await inxt(`${command} --dry-run`)).match(/the new site/g)?.length ?? 0
     assert.equal(await newSites(), servers.length)
 
-    const interrupted = await start('import', `${command} --data e0`)
-    await logged('import', /(was free and is registered.*){3}/s)
-    interrupted.kill('SIGKILL')
-    await once(interrupted, 'exit')
+    const interrupted = stack.use(
+      startInxt(`${command} --data e0`.split(' '), { ...lab.namespace.launch, env: environment() }),
+    )
+    await interrupted.printed(/(was free and is registered.*){3}/s)
+    assert.doesNotMatch(interrupted.output(), /^error/m)
+    interrupted.child.kill('SIGKILL')
+    await once(interrupted.child, 'exit')
     const left = await newSites()
     assert.ok(left > 0 && left < servers.length, `${left} sites are left`)
     assert.match(await inxt(command), /need 62 certificates.*is stored on 2 edges/s)

@@ -11,8 +11,9 @@ import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { projectRoot, until } from './e2e/devnet.ts'
 import { DomainLab, delegationIn, providerAddress, resolverAddress } from './e2e/domain-lab.ts'
+import { startInxt } from './harness/launcher.ts'
+import { inxtPath, until } from './harness/processes.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
@@ -165,7 +166,7 @@ describe('the records of a domain, with real tools', () => {
   test('certbot gets one through the bridge, with a key that no edge knows', async t => {
     await lab.type('inxt dns key add example.com local --local --name _acme-challenge --type TXT')
     const words = ['dns', 'bridge', 'example.com', '--key', 'local.example.com.key']
-    await lab.namespace.start('bridge', process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...words])
+    await lab.namespace.start('bridge', process.execPath, [inxtPath, ...words])
     await lab.answered('127.0.0.1', '-p 5335 example.com SOA', /flags: qr aa/)
     const values = { server: '127.0.0.1', port: 5335, name: 'local.example.com.', algorithm: 'HMAC-SHA256' }
     const lines = Object.entries({ ...values, secret: await secretOf('local') })
@@ -268,14 +269,7 @@ describe('the records of a domain, with real tools', () => {
     await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 3,/s, 10_000)
     await lab.type('mkdir next && cp export.zone next')
     await lab.type('inxt zone sign next/export.zone --zone example.com --keys other --out other.zone')
-    const words = [
-      join(projectRoot, 'cli', 'inxt.mjs'),
-      'serve',
-      'dns',
-      'example.com=other.zone',
-      '--dns',
-      `${spare}:53`,
-    ]
+    const words = [inxtPath, 'serve', 'dns', 'example.com=other.zone', '--dns', `${spare}:53`]
     await lab.namespace.start('other', process.execPath, words)
     await lab.answered(spare, 'example.com DNSKEY', /ANSWER: 1,/)
     await lab.type(`inxt dns sign example.com --with ${spare}`)
@@ -288,12 +282,15 @@ describe('the records of a domain, with real tools', () => {
   test('a private network signs by default', async () => {
     const create =
       'network create --domain cdn.provider.com --address 127.0.2.2 --data own --foreground --authority local'
-    const words = [join(projectRoot, 'cli', 'inxt.mjs'), ...create.split(' '), '--set', 'admin.port=0']
-    await lab.namespace.start('own', 'env', [
-      `XDG_CONFIG_HOME=${lab.namespace.folder}/own-settings`,
-      process.execPath,
-      ...words,
-    ])
+    const env = { XDG_CONFIG_HOME: `${lab.namespace.folder}/own-settings` }
+    stack.use(
+      startInxt(create.split(' '), {
+        ...lab.namespace.launch,
+        env,
+        set: ['admin.port=0'],
+        stopSignal: 'SIGKILL',
+      }),
+    )
     await lab.answered('127.0.2.2', 'cdn.provider.com SOA', /flags: qr aa/)
     await until('the network', 60_000, () => inPrivate('publish blog blog --yes').catch(() => undefined))
     await inPrivate('domain claim other.com blog --yes')

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { projectRoot } from './e2e/devnet.ts'
+import { projectRoot } from './harness/processes.ts'
 import { withRegistries } from './private-network.ts'
 
 /** Release 0.4.0, from which a rolling upgrade is promised. */

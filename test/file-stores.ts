@@ -6,7 +6,8 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type Namespace, openNamespace } from './conformance/namespace.ts'
-import { projectRoot, until } from './e2e/devnet.ts'
+import { invitationFor, startPrivateEdge } from './harness/launcher.ts'
+import { inxtPath, outputOf } from './harness/processes.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
@@ -33,17 +34,13 @@ const event = (uid: string, summary: string): string =>
 describe('file stores behind a proxy, with real clients', () => {
   const stack = new AsyncDisposableStack()
   let namespace: Namespace
-  const program = `${process.execPath} ${join(projectRoot, 'cli', 'inxt.mjs')}`
-  const shell = (line: string): string[] => [
-    ...['-i', `PATH=${searchPath}`, `HOME=${namespace.folder}`, 'NO_COLOR=1'],
-    ...['sh', '-ec', line],
-  ]
+  const program = `${process.execPath} ${inxtPath}`
+  const variables = (): string[] => ['-i', `PATH=${searchPath}`, `HOME=${namespace.folder}`, 'NO_COLOR=1']
+  const shell = (line: string): string[] => [...variables(), 'sh', '-ec', line]
   const start = (label: string, line: string) => namespace.start(label, 'env', shell(`exec ${line}`))
 
   async function type(line: string): Promise<string> {
-    const { code, stdout, stderr } = await namespace.run('env', shell(line), 120_000)
-    assert.equal(code, 0, `${line}\n${stdout}\n${stderr}`)
-    return stdout
+    return outputOf(await namespace.run('env', shell(line), 120_000), line)
   }
 
   async function startServers(): Promise<void> {
@@ -65,15 +62,10 @@ describe('file stores behind a proxy, with real clients', () => {
   before(async () => {
     namespace = await openNamespace([edge, nginx, ...Object.values(origins)], edge, stack)
     await startServers()
-    const place = `--domain cdn.lab --authority none --address ${edge} --listen ${edge} --data edge`
-    await start(
-      'edge',
-      `${program} network create --foreground ${place} --set origin.privateNetworks=10.9.0.0/24`,
-    )
-    const invitation = await until('the network', 120_000, async () => {
-      const log = await namespace.logOf('edge').catch(() => '')
-      return /network join (inxt1_\S+)/.exec(log)?.[1]
-    })
+    const launch = { cwd: namespace.folder, inside: [...namespace.launch.inside, 'env', ...variables()] }
+    const options = { ...launch, address: edge, data: 'edge', set: ['origin.privateNetworks=10.9.0.0/24'] }
+    const founder = await startPrivateEdge('network create --domain cdn.lab --authority none', options)
+    const invitation = await invitationFor('publisher', stack.use(founder))
     await type(`${program} network join ${invitation}`)
     for (const site of sites) {
       await type(`${program} proxy ${site} http://${origins[site]}`)

@@ -9,9 +9,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { SiteRules } from '../client/rules/site-rules.ts'
-import { projectRoot, until } from './e2e/devnet.ts'
 import { DomainLab, delegationIn, privateRoot, resolverAddress } from './e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, startHttps } from './e2e/https-lab.ts'
+import { invitationFor } from './harness/launcher.ts'
+import { projectRoot, type Started, until } from './harness/processes.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
@@ -61,26 +62,10 @@ describe('the recipes', () => {
     await once(running.get(address)!, 'exit')
   }
 
-  /** Returns the edge's log, as soon as it matches `ready`. */
-  async function startEdge(index: number, command: string, ready: RegExp): Promise<string> {
-    const address = edges[index]!
-    const settings = [
-      `admin.port=948${index}`,
-      `domains.roots=${privateRoot}`,
-      'domains.retryMs=1000',
-      'origin.privateNetworks=192.0.2.0/24',
-    ]
-    const place = `--data e${index} --address ${address} --listen ${address} --as e${index}`
-    const words = `${command} --foreground ${place} --set ${settings.join(' --set ')}`.split(' ')
-    running.set(
-      address,
-      await lab.namespace.start(address, process.execPath, [join(projectRoot, 'cli/inxt.mjs'), ...words]),
-    )
-    return until(`${address} serves`, 180_000, async () => {
-      const log = await lab.namespace.logOf(address)
-      assert.match(log, ready)
-      return log
-    })
+  async function startEdge(index: number, command: string): Promise<Started> {
+    const edge = stack.use(await lab.setUpEdge(command, index, edges[index]!, '192.0.2.0/24'))
+    running.set(edges[index]!, edge.child)
+    return edge
   }
 
   /** Returns the response of each edge, with its head. */
@@ -139,14 +124,12 @@ describe('the recipes', () => {
     for (const address of [resolverAddress, authorityResolver]) await lab.startResolver(address)
     await startHttps(lab.namespace)
     for (const address of servers) await startOrigin(address)
-    const log = await startEdge(
+    const founder = await startEdge(
       0,
       `network create --domain cdn.provider.com --authority https://${authorityAddress}:14000/dir`,
-      /(inxt1_\S+\s.*){3}/s,
     )
-    const [ofEdges, , ofAdministrator] = log.match(/inxt1_\S+/g)!
-    await startEdge(1, `edge join ${ofEdges}`, /the edge serves/)
-    await lab.type(`inxt network join ${ofAdministrator} --as admin`)
+    await startEdge(1, `edge join ${await invitationFor('edge', founder)}`)
+    await lab.type(`inxt network join ${await invitationFor('administrator', founder)} --as admin`)
     suffixRecords = (await lab.type('inxt network delegation')).match(/\S+\. .*\b(NS|A) +\S+\n/g)!.join('')
     await lab.setParent(suffixRecords)
   })

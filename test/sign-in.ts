@@ -2,7 +2,6 @@
 // edges. It needs curl, and conda-forge's oauth2-proxy in PATH. All servers listen on loopback.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { generateKeyPairSync, hash, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -12,8 +11,10 @@ import { text } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { startOrigin } from '../edge/io/testing-proxy.ts'
 import { startCommandProcess } from './e2e/command-process.ts'
-import { freePorts, projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
 import { allServe } from './e2e/suite-devnet.ts'
+import { startDevnet } from './harness/launcher.ts'
+import { freePorts, reservePlace } from './harness/place.ts'
+import { inxtPath, ran, startProcess, until } from './harness/processes.ts'
 
 const middleware = `export const onRequest = ({ request, next }) =>
   request.headers.get('user-agent') === 'Crawler' ? new Response('no', { status: 403 }) : next()`
@@ -47,10 +48,10 @@ async function startProvider(t: TestContext): Promise<string> {
 
 test('a server behind a router', async t => {
   await using stack = new AsyncDisposableStack()
-  const place = stack.adopt(await reservePlace(), one => one.remove())
+  const place = stack.use(await reservePlace())
   const file = (name: string): string => join(place.folder, name)
   process.env['HOME'] = place.folder
-  const network = await stack.adopt(await startDevnet(place), async one => void (await one.stop())).network()
+  const network = await stack.use(await startDevnet(place)).network()
   const commands = stack.adopt(startCommandProcess(), one => one.stop())
   const { edges } = network
   const site = `https://home.inxt:${edges[0]!.httpsPort}`
@@ -63,16 +64,8 @@ test('a server behind a router', async t => {
     return stdout + stderr
   }
   async function start(program: string, words: string[], isReady: (output: string) => Promise<boolean>) {
-    const child = spawn(program, words)
-    const ended = once(child, 'exit')
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
-    const stop = async (): Promise<void> => {
-      child.kill('SIGINT')
-      await ended
-    }
-    stack.defer(stop)
-    await until(program, 60_000, async () => (await isReady(output)) || assert.fail(output))
+    const { output, stop } = stack.use(startProcess([program, ...words], { stopSignal: 'SIGINT' }))
+    await until(program, 60_000, async () => (await isReady(output())) || assert.fail(output()))
     return stop
   }
   async function curl(url: string, flags: string[] = [], { address } = edges[0]!) {
@@ -128,7 +121,7 @@ test('a server behind a router', async t => {
   const originPort = new URL(origin.url).port
   const register = `service register nas --type inxt-origin --port ${originPort} --under home --through-edge`
   const openTunnel = () =>
-    start(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...wordsOf(register)], async output => {
+    start(process.execPath, [inxtPath, ...wordsOf(register)], async output => {
       if (!output.includes('tunnel:nas\n')) return false
       return (await Promise.all(edges.map(edge => curl('/', [], edge)))).every(({ status }) => status === 200)
     })

@@ -10,7 +10,7 @@ import { toBeHex } from 'ethers/utils'
 import { delay } from '../base/io/clock.ts'
 import type { Network } from '../client/network-profile.ts'
 import { createRpc } from '../registry-contract/io/json-rpc.ts'
-import { ran, until } from './e2e/devnet.ts'
+import { outputOf, ran, until } from './harness/processes.ts'
 
 interface Shown {
   readonly epoch: { readonly start: number; readonly end: number }
@@ -147,8 +147,8 @@ export class PaymentUpgrade {
   }
 
   async #run(program: string, ...words: string[]) {
-    const { code, stdout, stderr } = await ran(process.execPath, [program, ...words, '--json'])
-    assert.equal(code, 0, `${program} ${words.join(' ')}: ${stdout}${stderr}`)
-    return JSON.parse(stdout)
+    return JSON.parse(
+      outputOf(await ran(process.execPath, [program, ...words, '--json']), `${program} ${words.join(' ')}`),
+    )
   }
 }

@@ -16,9 +16,9 @@ import type { DnsKey } from '../client/domains/domain-keys.ts'
 import type { ListedMember } from '../client/team/members.ts'
 import { parseInvitation } from '../registry-contract/built-in/invitation.ts'
 import { writeStorage } from './e2e/container-image.ts'
-import { projectRoot, type Ran, ran, until } from './e2e/devnet.ts'
-import { fetchSite } from './e2e/reader.ts'
 import { checkOutEarlier } from './earlier-checkout.ts'
+import { outputOf, projectRoot, type Ran, ran, until } from './harness/processes.ts'
+import { fetchSite } from './harness/reader.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from './private-network.ts'
 import { removeFolder } from './remove-folder.ts'
 import { Publisher } from './upgrade-work.ts'
@@ -211,9 +211,7 @@ async function run(program: string, who: string, words: string, input = ''): Pro
 }
 
 async function inxt(program: string, who: string, words: string, input?: string) {
-  const { code, stdout, stderr } = await run(program, who, words, input)
-  assert.equal(code, 0, `${who}: ${words}\n${stdout}${stderr}`)
-  return JSON.parse(stdout)
+  return JSON.parse(outputOf(await run(program, who, words, input), `${who}: ${words}`))
 }
 
 async function refused(program: string, who: string, words: string, cause: RegExp): Promise<void> {

@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { until } from './e2e/devnet.ts'
 import { writeNotesApplication } from './e2e/notes-image.ts'
-import { fetchSite } from './e2e/reader.ts'
+import { until } from './harness/processes.ts'
+import { fetchSite } from './harness/reader.ts'
 
 const bindings = { databases: { DB: { name: 'shop' } }, buckets: { FILES: 'files' } }
 const worker = `export default {

@@ -15,10 +15,13 @@ import { delay } from '../base/io/clock.ts'
 import type { IpcMessage } from '../cli/devnet/ipc-message.ts'
 import type { NetworkEdge } from '../client/network-profile.ts'
 import { sendCommand } from './e2e/cache-load.ts'
-import { projectRoot, ran, reservePlace, startDevnet, until } from './e2e/devnet.ts'
-import { edgeView, fetchSite } from './e2e/reader.ts'
+import { edgeView } from './e2e/edge-view.ts'
 import { digShort } from './e2e/tools.ts'
 import { checkOutEarlier, previousRelease } from './earlier-checkout.ts'
+import { startDevnet } from './harness/launcher.ts'
+import { reservePlace } from './harness/place.ts'
+import { projectRoot, ran, until } from './harness/processes.ts'
+import { fetchSite } from './harness/reader.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { PaymentUpgrade } from './upgrade-payments.ts'
 import { Publisher } from './upgrade-work.ts'
@@ -28,13 +31,11 @@ const { values } = parseArgs({ options: { from: { type: 'string', default: previ
 const site = 'welcome.inxt'
 
 await using stack = new AsyncDisposableStack()
-const place = await reservePlace()
-stack.defer(() => place.remove())
+const place = stack.use(await reservePlace())
 const earlier = join(place.folder, 'earlier')
 checkOutEarlier(values.from, earlier)
 
-const devnet = await startDevnet(place, join(earlier, 'cli', 'inxt.mjs'))
-stack.defer(async () => void (await devnet.stop()))
+const devnet = stack.use(await startDevnet({ ...place, program: join(earlier, 'cli', 'inxt.mjs') }))
 const network = await devnet.network()
 const { edges } = network
 console.log(`${edges.length} edges of ${values.from} serve`)

@@ -22,11 +22,10 @@ import {
   suffix,
 } from './bed/open-network.ts'
 import { writeSite } from './chaos/sites.ts'
-import { until } from './e2e/devnet.ts'
-import { fetchSite } from './e2e/reader.ts'
+import { until } from './harness/processes.ts'
+import { fetchSite, lookUp } from './harness/reader.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { addPublisher, type Publisher, type Site } from './soak/open/publisher.ts'
-import { lookUp } from './soak/requests.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
 

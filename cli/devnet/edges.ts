@@ -58,6 +58,8 @@ async function prepareEdges(): Promise<void> {
 export interface StartOptions {
   /** Settings as `name=value`. */
   readonly set?: readonly string[] | undefined
+  /** The `inxt.mjs` of another release. */
+  readonly program?: string
   readonly preset?: 'devnet' | 'internet'
   /** Prefix for the edge's command, such as `['ip', 'netns', 'exec', name]`. */
   readonly inside?: readonly string[]
@@ -67,12 +69,12 @@ export interface StartOptions {
 
 /** Resolves when the edge serves. Throws the Fault of the edge; its process has ended then. */
 export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Promise<RunningEdge> {
-  const { preset = 'devnet', inside = [], nodeFlags = idleFlags } = options
+  const { preset = 'devnet', inside = [], nodeFlags = idleFlags, program: script = entryPoint } = options
   await (prepared ??= prepareEdges())
   const log = await open(plan.logFile, 'a')
-  const edge = [entryPoint, 'edge', '--preset', preset, '--data', plan.folder, '--config', plan.configFile]
+  const edge = ['edge', '--preset', preset, '--data', plan.folder, '--config', plan.configFile]
   const settings = options.set?.flatMap(assignment => ['--set', assignment]) ?? []
-  const [program, ...words] = [...inside, process.execPath, ...nodeFlags, ...edge, ...settings]
+  const [program, ...words] = [...inside, process.execPath, ...nodeFlags, script, ...edge, ...settings]
   const child = spawn(program!, words, {
     stdio: ['ignore', log.fd, log.fd, 'ipc'],
     detached: thisPlatform.hasSignals,

@@ -15,8 +15,8 @@ import { type DistantSite, publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
 import { openTestbedNetwork } from '../../test/bed/network.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
-import { until } from '../../test/e2e/devnet.ts'
-import { edgeView } from '../../test/e2e/reader.ts'
+import { edgeView } from '../../test/e2e/edge-view.ts'
+import { until } from '../../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 
 enterPrivateNetwork()

@@ -7,14 +7,13 @@
 // files of 100 kB. Other load makes everything slower, so the CPU time of the command and of all edges is
 // measured as well (on Linux).
 
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { type Devnet, onDevnet, runInxt } from '../../test/harness/launcher.ts'
+import { outputOf } from '../../test/harness/processes.ts'
 
 const { values } = parseArgs({
   options: { files: { type: 'string', default: '5000' }, json: { type: 'boolean', default: false } },
@@ -69,12 +68,12 @@ async function publish(
 ): Promise<Figures> {
   const edgesS = (): number => edges.reduce((sum, { pid }) => sum + cpuTimeS(pid, 'own'), 0)
   const [startedAt, commandBefore, edgesBefore] = [performance.now(), cpuTimeS('self', 'children'), edgesS()]
-  const child = spawn(process.execPath, [inxtPath, 'publish', site, name, '--data', folder, '--json'], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-    env: { ...process.env, XDG_CACHE_HOME: join(folder, 'cache'), XDG_CONFIG_HOME: join(folder, 'config') },
-  })
-  const [code] = await once(child, 'exit')
-  if (code !== 0) throw new Error(`publishing ${name} ended with ${code}`)
+  outputOf(
+    await runInxt(['publish', site, name, '--data', folder, '--json'], {
+      home: join(folder, 'home'),
+      timeoutMs: 0,
+    }),
+  )
   const rounded = (seconds: number): number => Math.round(100 * seconds) / 100
   return {
     step: `${name}: ${step}`,

@@ -19,8 +19,8 @@ import { testbedRtts } from '../../test/bed/matrix.ts'
 import { openTestbedNetwork } from '../../test/bed/network.ts'
 import type { PageLoad, ReaderTask } from '../../test/bed/reader-process.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
-import { until } from '../../test/e2e/devnet.ts'
-import { edgeView } from '../../test/e2e/reader.ts'
+import { edgeView } from '../../test/e2e/edge-view.ts'
+import { until } from '../../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 
 enterPrivateNetwork()

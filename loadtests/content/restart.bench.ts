@@ -6,18 +6,15 @@
 // the registrar's contract, so that nobody pays for them; all of them point to a small site. Others have the blocks.
 // The first start reads the names from the chain, and later ones from the edge's own file.
 
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { Resolver } from 'node:dns/promises'
-import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { request } from 'node:http'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { type Devnet, onDevnet, startInxt } from '../../test/harness/launcher.ts'
+import { inxt, outputOf } from '../../test/harness/processes.ts'
+import { loadPage, stubResolver } from '../../test/harness/reader.ts'
 import { registerNames } from '../register-names.ts'
-import { stop } from '../server-process.ts'
 
 const { values } = parseArgs({
   options: { names: { type: 'string', default: '100000' }, gb: { type: 'string', default: '10' } },
@@ -34,37 +31,22 @@ async function publish({ folder }: Devnet, name: string, fileCount: number, byte
   mkdirSync(site, { recursive: true })
   writeFileSync(join(site, 'index.html'), '<!doctype html>\n<title>Page</title>\n')
   for (let i = 0; i < fileCount; i++) writeFileSync(join(site, `${i}.bin`), randomBytes(bytes))
-  const child = spawn(process.execPath, [inxtPath, 'publish', site, name, '--data', folder, '--json'], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  let output = ''
-  child.stdout.on('data', chunk => {
-    output += chunk
-  })
-  const [code] = await once(child, 'exit')
-  if (code !== 0) throw new Error(`publishing ${name} ended with ${code}`)
-  return (JSON.parse(output) as { root: string }).root
+  const words = ['publish', site, name, '--data', folder, '--json']
+  return JSON.parse(outputOf(await inxt(words, { timeoutMs: 0 }))).root
 }
 
 const dnsPort = 5393
 
 async function hasName(address: string, name: string): Promise<boolean> {
-  const resolver = new Resolver({ timeout: 200, tries: 1 })
-  resolver.setServers([`${address}:${dnsPort}`])
+  const resolver = stubResolver([`${address}:${dnsPort}`], { timeout: 200, tries: 1 })
   return resolver.resolveTxt(`_dnslink.${name}.inxt`).then(
     () => true,
     () => false,
   )
 }
 
-function hasPage(address: string, port: number, name: string): Promise<boolean> {
-  return new Promise(resolve => {
-    request({ host: address, port, path: '/', headers: { host: `${name}.inxt` } }, response => {
-      resolve(response.resume().statusCode === 200)
-    })
-      .on('error', () => resolve(false))
-      .end()
-  })
+async function hasPage(address: string, port: number, name: string): Promise<boolean> {
+  return (await loadPage({ address, port, host: `${name}.inxt` }).catch(() => undefined))?.status === 200
 }
 
 /** Returns the time since `startedAt` when `check` succeeds. */
@@ -95,15 +77,14 @@ async function measure(devnet: Devnet): Promise<void> {
   const configFile = join(folder, 'edge.json')
   for (let i = 0; i < starts; i++) {
     startedAt = performance.now()
-    const words = [inxtPath, 'edge', '--preset', 'devnet', '--data', folder, '--config', configFile]
-    const edge = spawn(process.execPath, words, { stdio: 'ignore' })
+    const edge = startInxt(['edge', '--preset', 'devnet', '--data', folder, '--config', configFile])
     const [dns, page] = await Promise.all([
       secondsUntil(startedAt, () => hasName(address, `site-${names - 1}`)),
       secondsUntil(startedAt, () => hasPage(address, httpPort, 'small')),
     ])
     const before = i === 0 ? `, with ${names} new names` : ''
     console.log(`  start ${i + 1}${before}: DNS after ${dns} s, pages after ${page} s`)
-    await stop(edge)
+    await edge.stop()
   }
 }
 

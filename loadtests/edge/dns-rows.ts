@@ -8,8 +8,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { integerBelow, seededRandom } from '../../base/random.ts'
+import { stopProcess } from '../../test/harness/processes.ts'
 import { cookieOf, type DnsTarget, dnsperf } from '../dnsperf.ts'
-import { startOn, stop } from '../server-process.ts'
+import { startOn } from '../server-process.ts'
 import { type DnsQuery, encodeQueries, types } from './dns-queries.ts'
 import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
@@ -130,7 +131,7 @@ export class DnsRows {
     for (const [apex, text] of Object.entries(zones)) this.#write(`${apex}.zone`, text)
     const words = ['-c', this.#write('knot.conf', knotSettings(this.#knot, this.#folder, suffix))]
     const child = startOn(0, { name: this.#knot.name, command: 'knotd', words })
-    network.stack.defer(() => stop(child))
+    network.stack.defer(async () => void (await stopProcess(child)))
     await whenSigned(this.#knot, `owner.${suffix}`)
     return child.pid!
   }

@@ -8,8 +8,9 @@ import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { seededRandom, shuffle } from '../../base/random.ts'
+import { stopProcess } from '../../test/harness/processes.ts'
 import { nginxWords } from '../http-servers.ts'
-import { startOn, stop } from '../server-process.ts'
+import { startOn } from '../server-process.ts'
 import type { BrowserLoad } from './browser-client.ts'
 import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
@@ -220,7 +221,7 @@ export class HttpRows {
       writeFileSync(join(folder, 'nginx.pem'), chain + key)
       const start = (core: number, name: string, servers: string): number => {
         const child = startOn(core, { name, command: 'nginx', words: nginxWords(folder, name, servers) })
-        stack.defer(() => stop(child))
+        stack.defer(async () => void (await stopProcess(child)))
         return child.pid!
       }
       start(
@@ -277,7 +278,7 @@ export class HttpRows {
   #browser(at: Target, urls: BrowserLoad['requests'], revalidates = false): Drive {
     const program = ['-c', '1', process.execPath, join(import.meta.dirname, 'browser-client.ts')]
     const client = spawn('taskset', program, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
-    this.#network.stack.defer(() => stop(client))
+    this.#network.stack.defer(async () => void (await stopProcess(client)))
     const ended = once(client, 'exit').then(() => [0])
     return async seconds => {
       const requests = zipfSequence(this.#random, urls, 50_000)

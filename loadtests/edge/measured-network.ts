@@ -1,16 +1,15 @@
 // A network of three edges, of which the first one runs as an operator starts it: the installed program with the
 // `internet` preset, default cache sizes and no flags for Node.js. It has core 0, and everything else has core 1.
 
-import { type ChildProcess, execFile } from 'node:child_process'
-import { join } from 'node:path'
+import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { SiteRule } from '../../base/api/rules.ts'
 import { delay } from '../../base/io/clock.ts'
 import { poll } from '../../base/io/poll.ts'
 import { addRule, openNetwork } from '../../client/inxt.ts'
-import { type Devnet, endEdge, startInternetEdge } from '../devnet.ts'
+import { type Devnet, EdgeProcess, untuned } from '../../test/harness/launcher.ts'
 import { type NewName, registerNames } from '../register-names.ts'
-import { cpuTimeUs, stop } from '../server-process.ts'
+import { cpuTimeUs } from '../server-process.ts'
 
 export const ports = { dns: 5395, http: 8095, https: 8495, overlay: 4095 } as const
 const chainPortOf = (number: number): number => 8500 + number
@@ -55,11 +54,13 @@ export class MeasuredNetwork implements AsyncDisposable {
   readonly stack = new AsyncDisposableStack()
   readonly #devnet: Devnet
   readonly #number: number
-  #edge: ChildProcess | undefined
+  readonly #edge: EdgeProcess
 
   constructor(devnet: Devnet) {
     this.#devnet = devnet
     this.folder = devnet.folder
+    const options = untuned({ preset: 'internet', inside: ['taskset', '-c', '0'], program: devnet.program })
+    this.#edge = EdgeProcess.adopt(devnet.folder, devnet.edges[0]!, options)
     this.address = devnet.edges[0]!.address
     this.#number = Number(this.address.split('.')[2])
   }
@@ -70,19 +71,13 @@ export class MeasuredNetwork implements AsyncDisposable {
   }
 
   get pid(): number {
-    return this.#edge!.pid!
+    return this.#edge.pid!
   }
 
   /** Replaces the first edge. `nodeFlags` are for profiling. */
   async startEdge(nodeFlags: readonly string[] = [], moreSettings: readonly string[] = []): Promise<void> {
-    if (this.#edge !== undefined) await stop(this.#edge)
-    else {
-      const [first, ...others] = this.#devnet.edges
-      for (const { pid } of others) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
-      await endEdge(first!.pid)
-    }
-    const node = ['taskset', '-c', '0', process.execPath, ...nodeFlags, this.#devnet.program]
-    this.#edge = await startInternetEdge(join(this.folder, 'edge-1'), [...settings, ...moreSettings], node)
+    for (const { pid } of this.#devnet.edges.slice(1)) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
+    await this.#edge.start([...settings, ...moreSettings], { nodeFlags })
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */
@@ -116,6 +111,6 @@ export class MeasuredNetwork implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stack.disposeAsync()
-    if (this.#edge !== undefined) await stop(this.#edge)
+    await this.#edge.stop()
   }
 }

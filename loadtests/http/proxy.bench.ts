@@ -12,7 +12,8 @@ import { connect as connectHttp2 } from 'node:http2'
 import { type AddressInfo, connect } from 'node:net'
 import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { type Devnet, onDevnet } from '../../test/harness/launcher.ts'
+import { inxtPath } from '../../test/harness/processes.ts'
 import { residentMb } from '../server-process.ts'
 
 type Edge = Devnet['edges'][number]

@@ -14,7 +14,8 @@ import { open } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { delay, realClock } from '../../base/io/clock.ts'
-import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { type Devnet, onDevnet } from '../../test/harness/launcher.ts'
+import { inxtPath } from '../../test/harness/processes.ts'
 
 const clients = 1000
 const names = ['first', 'second']

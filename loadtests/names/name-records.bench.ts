@@ -11,8 +11,8 @@ import { witnessApi } from '../../base/api/witness.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { askMs } from '../../daemon/names/lag-watch.ts'
+import { onDevnet } from '../../test/harness/launcher.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../../test/private-network.ts'
-import { onDevnet } from '../devnet.ts'
 import { registerNames } from '../register-names.ts'
 
 enterPrivateNetwork()

@@ -7,8 +7,7 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { realClock } from '../../base/io/clock.ts'
@@ -18,10 +17,10 @@ import { publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
 import { openTestbedNetwork } from '../../test/bed/network.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
-import { ran, until } from '../../test/e2e/devnet.ts'
-import { edgeView } from '../../test/e2e/reader.ts'
+import { edgeView } from '../../test/e2e/edge-view.ts'
+import { temporaryFolder } from '../../test/harness/place.ts'
+import { ran, until } from '../../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
-import { removeFolder } from '../../test/remove-folder.ts'
 
 enterPrivateNetwork()
 
@@ -63,8 +62,7 @@ async function started(city: number, words: readonly string[], pattern: RegExp, 
   throw new Error(`${words[0]} ended`)
 }
 
-const folder = await mkdtemp(join(tmpdir(), 'inxt-names-'))
-stack.defer(() => removeFolder(folder))
+const folder = await temporaryFolder('names', stack)
 const { hostname, port } = new URL(network.rpc)
 const chainAddress = machines.address(chainCity)
 const relay = join(import.meta.dirname, '../../test/bed/chain-relay.ts')

@@ -8,20 +8,14 @@
 
 import { spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
-import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
-import {
-  isInstalled,
-  residentMb,
-  type ServerCommand,
-  startOn,
-  stop,
-  whenAnswering,
-} from '../server-process.ts'
+import { inxtPath, stopProcess } from '../../test/harness/processes.ts'
+import { stubResolver } from '../../test/harness/reader.ts'
+import { isInstalled, residentMb, type ServerCommand, startOn, whenAnswering } from '../server-process.ts'
 
 const floodPerS = 10_000
 const floodS = 15
@@ -30,7 +24,6 @@ const everyMs = 100
 const timeoutMs = 5000
 const address = '127.0.95.1'
 const [silentPort, upstreamPort, oursPort, unboundPort] = [5420, 5421, 5422, 5423]
-const inxtPath = join(import.meta.dirname, '../../cli/inxt.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'inxt-random-names-'))
 /** An A query for a.example.com with RD. */
 const probe = Buffer.from('000101000001000000000000016107' + '6578616d706c6503636f6d0000010001', 'hex')
@@ -91,8 +84,7 @@ async function measure(server: ServerCommand, port: number, flood: string): Prom
     const words = ['-c', '1', 'dnsperf', '-s', address, '-p', `${port}`, '-d', flood, ...limits]
     const load = spawn('taskset', words, { stdio: 'ignore' })
     const ended = once(load, 'exit')
-    const resolver = new Resolver({ timeout: timeoutMs, tries: 1 })
-    resolver.setServers([`${address}:${port}`])
+    const resolver = stubResolver([`${address}:${port}`], { timeout: timeoutMs, tries: 1 })
     const asking: Promise<number | undefined>[] = []
     for (let i = 0; i < (floodS * 1000) / everyMs; i++) {
       const startedAt = performance.now()
@@ -111,7 +103,7 @@ async function measure(server: ServerCommand, port: number, flood: string): Prom
     const shown = `${took.length} of ${asking.length} others answered, median ${at(0.5)} ms, 99 % ${at(0.99)} ms`
     console.log(`  ${server.name.padEnd(8)}${shown}, ${memory}`)
   } finally {
-    await stop(child)
+    await stopProcess(child)
   }
 }
 
@@ -128,7 +120,7 @@ async function run(): Promise<void> {
     if (isInstalled('unbound')) await measure(unbound(), unboundPort!, flood)
   } finally {
     silent.close()
-    await stop(source)
+    await stopProcess(source)
   }
 }
 

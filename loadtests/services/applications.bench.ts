@@ -10,9 +10,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { request } from 'node:https'
 import { dirname, join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -20,8 +18,9 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import { runningFolder } from '../../services/hosting/privileged/container-podman.ts'
 import { compose, writeImage } from '../../test/e2e/container-image.ts'
-import { inxt, until } from '../../test/e2e/devnet.ts'
-import { publish } from '../../test/e2e/reader.ts'
+import { publish } from '../../test/e2e/edge-view.ts'
+import { inxt, until } from '../../test/harness/processes.ts'
+import { loadPage, pageText } from '../../test/harness/reader.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { log, openCities, openMachines, openOwnerFolder } from '../../test/volumes/machines.ts'
 
@@ -93,22 +92,11 @@ interface Visit {
   readonly body: string | undefined
 }
 
-function load({ address, httpsPort }: NetworkEdge, path: string): Promise<string> {
-  const host = `${site}.${network.suffix}`
-  return new Promise((resolve, reject) => {
-    const at = { host: address, port: httpsPort, servername: host, headers: { host }, path }
-    const asked = request({ ...at, ca: authority.root, agent: false, timeout: 10_000 }, response => {
-      const { statusCode } = response
-      const take = (body: string): void => {
-        if (statusCode === 200) resolve(body)
-        else reject(new Error(`${statusCode} ${/failed: [^<]*/.exec(body)?.[0] ?? body.slice(0, 100)}`))
-      }
-      text(response).then(take, reject)
-    })
-    asked.once('timeout', () => asked.destroy(new Error('no response')))
-    asked.once('error', reject)
-    asked.end()
-  })
+async function load({ address, httpsPort: port }: NetworkEdge, path: string): Promise<string> {
+  const at = { address, port, host: `${site}.${network.suffix}`, path }
+  const page = await loadPage({ ...at, scheme: 'https', ca: authority.root, timeout: 10_000 })
+  if (page.status !== 200) throw new Error(pageText(page))
+  return `${page.body}`
 }
 
 const visits: Visit[] = []

@@ -10,8 +10,9 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Agent, request } from 'undici'
+import { onDevnet } from '../../test/harness/launcher.ts'
+import { inxtPath } from '../../test/harness/processes.ts'
 import { serveInMiniflare } from '../../test/miniflare.ts'
-import { inxtPath, onDevnet } from '../devnet.ts'
 
 const [rounds, queries, compatibilityDate] = [7, 100, '2026-12-01']
 const script = `const statements = {

@@ -18,9 +18,9 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { findProgram } from '../../base/io/optional-packages.ts'
+import { startInxt } from '../../test/harness/launcher.ts'
 import { isInstalled } from '../server-process.ts'
 
-const root = join(import.meta.dirname, '../..')
 const code = 'export default { fetch: () => new Response("hello") }'
 const [rounds, sequential, connections, loadS] = [5, 100, 50, 2]
 /** The edge prepares the sandbox while the visitor reads. */
@@ -112,11 +112,9 @@ try {
   await writeFile(join(site, 'file.txt'), 'hello')
   await writeFile(join(site, 'functions', 'hello.js'), code)
   const words = ['serve', 'files', site, '--http', '127.0.0.1:0']
-  const edge = spawn(process.execPath, [join(root, 'cli', 'inxt.mjs'), ...words], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
+  const { child: edge, printed } = startInxt(words)
   children.push(edge)
-  const [, port] = await started(edge, 1, /127\.0\.0\.1:(\d+)/)
+  const [, port] = await printed(/^ready: HTTP \S+:(\d+)\D/m)
   const own = `http://127.0.0.1:${port}`
 
   await writeFile(join(folder, 'hello.js'), code)

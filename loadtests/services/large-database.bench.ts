@@ -15,7 +15,8 @@ import { parseArgs, promisify } from 'node:util'
 import { request } from 'undici'
 import { delay } from '../../base/io/clock.ts'
 import { writeWhole } from '../../base/io/file.ts'
-import { type Devnet, inxtPath, onDevnet } from '../devnet.ts'
+import { type Devnet, onDevnet } from '../../test/harness/launcher.ts'
+import { inxtPath } from '../../test/harness/processes.ts'
 
 type Edge = Devnet['edges'][number]
 

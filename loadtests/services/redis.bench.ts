@@ -17,9 +17,9 @@ import { join } from 'node:path'
 import { findEngine } from '../../services/key-value/io/engine-process.ts'
 import { bytesOf } from '../../services/key-value/redis-protocol.ts'
 import { sendCommand } from '../../test/e2e/cache-load.ts'
-import { inxt, reservePlace, startDevnet, until } from '../../test/e2e/devnet.ts'
-import { endEdge, startInternetEdge } from '../devnet.ts'
-import { stop } from '../server-process.ts'
+import { EdgeProcess, startDevnet, untuned } from '../../test/harness/launcher.ts'
+import { reservePlace } from '../../test/harness/place.ts'
+import { inxt, until } from '../../test/harness/processes.ts'
 
 const connections = 50
 const runMs = 1000
@@ -92,8 +92,7 @@ async function measure(url: string, commands: readonly (typeof set)[]): Promise<
 }
 
 await using stack = new AsyncDisposableStack()
-const place = await reservePlace()
-stack.defer(() => place.remove())
+const place = stack.use(await reservePlace())
 const program = (await findEngine('auto'))!.path
 const firstPort = 20_000 + (process.pid % 10_000)
 const barePids: number[] = []
@@ -117,15 +116,12 @@ for (const i of [0, 1, 2]) {
   stack.defer(() => void server.kill('SIGKILL'))
   barePids.push(server.pid!)
 }
-const devnet = await startDevnet(place)
-stack.defer(async () => void (await devnet.stop()))
+const devnet = stack.use(await startDevnet(place))
 const edges: { readonly pid: number; readonly address: string }[] = []
-for (const [i, { pid, address }] of (await devnet.network()).edges.entries()) {
-  await endEdge(pid)
-  const settings = ['redis.port=6379', 'edge.shutdownDelayMs=0']
-  const edge = await startInternetEdge(join(place.folder, '.inxt', `edge-${i + 1}`), settings)
-  stack.defer(() => stop(edge))
-  edges.push({ pid: edge.pid!, address })
+for (const member of devnet.edges) {
+  const edge = stack.use(EdgeProcess.adopt(devnet.folder, member, untuned({ preset: 'internet' })))
+  await edge.start(['redis.port=6379', 'edge.shutdownDelayMs=0'])
+  edges.push({ ...member, pid: edge.pid! })
 }
 const bare = `redis://127.0.0.1:${firstPort}`
 const { urls } = JSON.parse(

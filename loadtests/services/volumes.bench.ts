@@ -7,8 +7,8 @@
 // It needs Debian's postgresql, and three times the size of the volume on the disk.
 
 import assert from 'node:assert/strict'
-import { until } from '../../test/e2e/devnet.ts'
-import { fetchSite } from '../../test/e2e/reader.ts'
+import { until } from '../../test/harness/processes.ts'
+import { fetchSite } from '../../test/harness/reader.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { log, openOwnerFolder } from '../../test/volumes/machines.ts'
 import { writePostgresImage } from '../../test/volumes/postgres-image.ts'

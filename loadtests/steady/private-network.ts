@@ -1,19 +1,24 @@
 // A private network on loopback or a test bed, set up by its commands. The sequencer has core 0. The other edges, the
 // commands and this process share core 1 with the probe.
 
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
-import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import type { Testbed } from '../../test/bed/testbed.ts'
-import { inxtPath } from '../devnet.ts'
-import { stop } from '../server-process.ts'
+import {
+  invitationFor,
+  type Launch,
+  resumePrivateEdge,
+  startInxt,
+  startPrivateEdge,
+} from '../../test/harness/launcher.ts'
+import { inxtPath, type Started, stopProcess } from '../../test/harness/processes.ts'
 import { nowUs, type Target } from './probe.ts'
 
 export const suffix = 'cdn.test'
@@ -37,8 +42,8 @@ const settings = [
   'dns.rrl.responsesPerS=0',
   'edge.shutdownDelayMs=0',
 ]
-const inBackground = ['nice', '-n', '5', 'taskset', '-c', '1', process.execPath]
-const onCore0 = ['taskset', '-c', '0', process.execPath]
+const inBackground = ['nice', '-n', '5', 'taskset', '-c', '1']
+const onCore0 = ['taskset', '-c', '0']
 
 export async function until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
   if (!(await poll({ withinMs: 300_000, pauseMs: 200 }, isDone)))
@@ -49,7 +54,7 @@ export class PrivateNetwork implements AsyncDisposable {
   readonly folder = mkdtempSync(join(tmpdir(), 'inxt-bench-'))
   readonly sequencerData = join(this.folder, 'edge-1')
   sequencer!: ChildProcess
-  readonly #sequencerNode: readonly string[]
+  readonly #sequencerLaunch: Launch
   readonly #machines: Machines
   readonly #children: ChildProcess[] = []
   #edgeCount = 1
@@ -59,7 +64,7 @@ export class PrivateNetwork implements AsyncDisposable {
   constructor(profileFolder: string | undefined, machines = loopback) {
     this.#machines = machines
     const flags = profileFolder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileFolder}`]
-    this.#sequencerNode = [...machines.inside(1), ...onCore0, ...flags]
+    this.#sequencerLaunch = { inside: [...machines.inside(1), ...onCore0], nodeFlags: flags }
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(this.folder, 'user')
     execFileSync('taskset', ['-a', '-c', '-p', '1', `${process.pid}`])
     process.once('SIGINT', () => void this[Symbol.asyncDispose]().finally(() => process.exit(130)))
@@ -67,32 +72,39 @@ export class PrivateNetwork implements AsyncDisposable {
 
   /** Founds the network, and joins it as a publisher. */
   async start(edges = 3): Promise<void> {
-    const found = ['network', 'create', '--domain', suffix, '--authority', 'none', ...this.#setUpFlags(1)]
-    const { child, output } = await this.#serve(this.#sequencerNode, found, /(inxt1_\S+\s.*){2}/s)
-    const [ofEdges, ofPublishers] = output.match(/inxt1_\S+/g)!
-    this.sequencer = child
-    this.#edgeInvitation = ofEdges!
+    const founder = await this.#setUp(
+      `network create --domain ${suffix} --authority none`,
+      1,
+      this.#sequencerLaunch,
+    )
+    this.sequencer = founder.child
+    this.#edgeInvitation = await invitationFor('edge', founder)
     while (this.#edgeCount < edges) await this.addEdge()
-    await this.command('network', 'join', ofPublishers!)
+    await this.command('network', 'join', await invitationFor('publisher', founder))
   }
 
   async addEdge(): Promise<void> {
-    const words = ['edge', 'join', this.#edgeInvitation, ...this.#setUpFlags(++this.#edgeCount)]
-    await this.#serve([...this.#machines.inside(this.#edgeCount), ...inBackground], words, /the edge serves/)
+    const inside = [...this.#machines.inside(++this.#edgeCount), ...inBackground]
+    await this.#setUp(`edge join ${this.#edgeInvitation}`, this.#edgeCount, { inside })
   }
 
   async restartSequencer(setting: string): Promise<void> {
     this.#earlierPeakMib = this.peakMib()
-    await stop(this.sequencer)
-    const words = ['edge', '--data', this.sequencerData, '--config', join(this.sequencerData, 'edge.json')]
-    const { child } = await this.#serve(this.#sequencerNode, [...words, '--set', setting], /./)
+    await stopProcess(this.sequencer)
+    const { child } = await resumePrivateEdge(this.sequencerData, {
+      ...this.#sequencerLaunch,
+      set: [setting],
+    })
+    this.#children.push(child)
     this.sequencer = child
-    await until('the sequencer answers', async () => (await this.status().catch(withoutFault)) !== undefined)
   }
 
   /** Starts another server of `inxt`, which ends with the network. */
-  startServer(words: readonly string[], ready: RegExp): Promise<{ child: ChildProcess; output: string }> {
-    return this.#serve(inBackground, words, ready)
+  async startServer(words: readonly string[], ready: RegExp): Promise<Started> {
+    const server = startInxt(words, { inside: inBackground })
+    this.#children.push(server.child)
+    await server.printed(ready)
+    return server
   }
 
   /** Runs a command of the publisher, and returns its JSON output. */
@@ -167,35 +179,26 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#children.map(stop))
+    await Promise.all(this.#children.map(child => stopProcess(child)))
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  #setUpFlags(edge: number): string[] {
+  async #setUp(command: string, edge: number, launch: Launch): Promise<Started> {
     const [address, data] = [this.#machines.address(edge), join(this.folder, `edge-${edge}`)]
-    const place = ['--address', address, '--listen', address, '--data', data, '--foreground']
-    return [...place, ...settings.flatMap(setting => ['--set', setting])]
+    const started = await startPrivateEdge(command, { ...launch, address, data, set: settings })
+    this.#children.push(started.child)
+    return started
   }
 
   async #run<T>(
-    [program, ...node]: readonly string[],
+    [program, ...prefix]: readonly string[],
     words: readonly string[],
     input?: Uint8Array,
   ): Promise<T> {
     const options = { cwd: this.folder, maxBuffer: 2 ** 28 }
-    const running = promisify(execFile)(program!, [...node, ...words], options)
+    const running = promisify(execFile)(program!, [...prefix, process.execPath, ...words], options)
     this.#children.push(running.child)
     running.child.stdin!.end(input)
     return JSON.parse((await running).stdout)
-  }
-
-  async #serve([program, ...node]: readonly string[], words: readonly string[], ready: RegExp) {
-    const child = spawn(program!, [...node, inxtPath, ...words], { stdio: ['ignore', 'pipe', 'pipe'] })
-    this.#children.push(child)
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
-    await until(`inxt ${words[0]} has started`, () => ready.test(output) || child.exitCode !== null)
-    if (child.exitCode !== null) throw new Error(`inxt ${words[0]} has ended:\n${output}`)
-    return { child, output }
   }
 }

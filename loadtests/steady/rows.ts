@@ -1,13 +1,13 @@
 // The kinds of work during which the waits of readers are measured.
 
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { get, type IncomingMessage } from 'node:http'
+import { globalAgent } from 'node:http'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
+import { loadPage } from '../../test/harness/reader.ts'
 import { cpuTimeUs } from '../server-process.ts'
 import { type PrivateNetwork, rootAddress, until } from './private-network.ts'
 import { nowUs, type Target } from './probe.ts'
@@ -188,15 +188,16 @@ async function compression(network: PrivateNetwork): Promise<Work> {
   const { address, httpPort: port, host } = network.target('scripts')
   return async () => {
     for (const path of [...paths, ...paths]) {
-      const request = get({
-        host: address,
+      const headers = { 'accept-encoding': 'br' }
+      const { status } = await loadPage({
+        address,
         port,
+        host,
         path: `/${path}`,
-        headers: { host, 'accept-encoding': 'br' },
+        headers,
+        agent: globalAgent,
       })
-      const [response] = (await once(request, 'response')) as [IncomingMessage]
-      if (response.statusCode !== 200) throw new Error(`${path} has the status ${response.statusCode}.`)
-      await once(response.resume(), 'end')
+      if (status !== 200) throw new Error(`${path} has the status ${status}.`)
     }
     // The best compression has begun meanwhile. It goes on with long pauses, until the row `scrub` restarts the edge.
     const endUs = nowUs()

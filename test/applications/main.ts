@@ -16,7 +16,8 @@ import { after, before, describe, type TestContext, test } from 'node:test'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { trusting } from '../e2e/browser-trust.ts'
-import { type Devnet, projectRoot, startDevnet, until } from '../e2e/devnet.ts'
+import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
+import { inxtPath, until } from '../harness/processes.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { hasProgram } from '../tools.ts'
@@ -25,13 +26,12 @@ import { must, password, python, type Start, startOrigins, streamsPath, webOrigi
 enterPrivateNetwork()
 assert.ok(process.env['INXT_NETWORK_OWNER'] && isNetworkPrivate(), 'This needs root and network namespaces.')
 
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const folder = await mkdtemp(join(tmpdir(), 'inxt-applications-'))
 const data = join(folder, '.inxt')
 const authority = join(data, 'authority', 'local-authority.pem')
 const children: ChildProcess[] = []
 const browsers: Browser[] = []
-let devnet: Devnet | undefined
+const stack = new AsyncDisposableStack()
 let edges: readonly NetworkEdge[]
 
 const inxt = (...words: string[]) => must(process.execPath, [inxtPath, ...words, '--data', data])
@@ -69,8 +69,7 @@ async function originResponses(url: string): Promise<number[]> {
 describe('applications behind three edges', () => {
   before(async () => {
     const flags = ['--data', data, '--edges', '3', '--http-port', '80', '--https-port', '443']
-    devnet = await startDevnet({ folder, flags, remove: async () => {} })
-    edges = (await devnet.network()).edges
+    edges = stack.use(await startDevnet({ flags })).edges
     await startOrigins(folder, start)
     const tls = ['--tls-name', 'origin.example', '--ca', join(folder, 'origin.pem')]
     for (const name of ['blog', 'django', 'video'])
@@ -88,7 +87,7 @@ describe('applications behind three edges', () => {
   after(async () => {
     for (const browser of browsers) await browser.close()
     const running = children.filter(child => child.exitCode === null && child.kill())
-    await Promise.all([...running.map(child => once(child, 'exit')), devnet?.stop()])
+    await Promise.all([...running.map(child => once(child, 'exit')), stack.disposeAsync()])
     await removeFolder(folder)
   })
 
@@ -218,24 +217,8 @@ describe('applications behind three edges', () => {
   })
 
   test('HTTP/3 is offered while its front runs', { skip: !hasProgram('caddy') && 'needs Caddy' }, async t => {
-    const [{ address, pid }] = edges as [NetworkEdge]
-    process.kill(pid, 'SIGTERM')
-    await until('the edge has ended', 60_000, () =>
-      stat(`/proc/${pid}`).then(
-        () => undefined,
-        () => true,
-      ),
-    )
-    const own = ['--data', join(data, 'edge-1'), '--config', join(data, 'edge-1', 'edge.json')]
-    start('edge', process.execPath, [
-      inxtPath,
-      'edge',
-      '--preset',
-      'devnet',
-      ...own,
-      '--set',
-      'http.http3Front=caddy',
-    ])
+    const [{ address }] = edges as [NetworkEdge]
+    await stack.use(EdgeProcess.adopt(data, edges[0]!)).start(['http.http3Front=caddy'])
     await until('the edge offers HTTP/3', 120_000, async () => {
       const to = ['--cacert', authority, '--resolve', `django.inxt:443:${address}`]
       return (

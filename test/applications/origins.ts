@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { cp, mkdir, stat, writeFile } from 'node:fs/promises'
 import { connect, type NetConnectOpts } from 'node:net'
 import { join } from 'node:path'
-import { ran, until } from '../e2e/devnet.ts'
+import { outputOf, ran, until } from '../harness/processes.ts'
 
 /** Starts a program that runs until the tests have ended. */
 export type Start = (name: string, program: string, words: readonly string[]) => void
@@ -17,9 +17,7 @@ export const webOrigin = 'https://127.0.0.1:9443'
 const videoBytesMin = 500_000_000
 
 export async function must(program: string, words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await ran(program, words)
-  assert.equal(code, 0, `${program}: ${stdout}${stderr}`)
-  return stdout
+  return outputOf(await ran(program, words), program)
 }
 
 /** The process must have a mount namespace of its own, because WordPress reads its settings from /etc. */

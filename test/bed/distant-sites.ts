@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import type { TestbedNetwork } from './network.ts'
 

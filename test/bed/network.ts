@@ -1,21 +1,21 @@
 // A network of real edges on the machines of a test bed: the chain at the hub, edge k on machine k. The edges use the
 // `internet` preset, because the devnet's preset expects round trips below a millisecond.
 
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deployRegistry } from '../../cli/devnet/contracts.ts'
-import { type StartOptions, startEdge } from '../../cli/devnet/edges.ts'
+import type { StartOptions } from '../../cli/devnet/edges.ts'
 import { type DevnetPlan, type EdgePlan, planDevnet } from '../../cli/devnet/plan.ts'
 import { registerEdges } from '../../cli/devnet/register-edges.ts'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network-profile.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { EdgeProcess } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
 import type { Testbed } from './testbed.ts'
 
-/** The processes run on these machines. */
+/** Where the processes run. */
 type Machines = Pick<Testbed, 'hub' | 'address' | 'inside' | 'own'> & Pick<StartOptions, 'nodeFlags'>
 
 const suffix = 'inxt'
@@ -36,8 +36,7 @@ export async function openTestbedChain(
   size: number,
   stack: AsyncDisposableStack,
 ): Promise<TestbedChain> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-bed-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('bed', stack)
   const anvil = await startAnvil({ host: testMachines.hub, port: 0 })
   stack.defer(() => anvil.stop())
   await testMachines.own(anvil.pid)
@@ -68,29 +67,22 @@ export async function openTestbedNetwork(
   const { members } = plan
   // They have no HTTPS, unless `settings` turn it on.
   await registerEdges({ ...plan, httpsPort: 0 }, plan.rpc)
-  const edges: NetworkEdge[] = []
-  for (let i = 0; i < size; i += startedAtOnce) {
-    const starting = members.slice(i, i + startedAtOnce).map(async member => {
-      await prepare(member, plan, settings)
-      const inside = machines.inside(member.number)
-      const edge = await startEdge(member, { preset: 'internet', inside, nodeFlags: machines.nodeFlags })
-      stack.defer(() => edge.stop())
-      return { number: member.number, address: member.address, pid: edge.pid, ...ports }
-    })
-    edges.push(...(await Promise.all(starting)))
-  }
+  const options = { preset: 'internet', nodeFlags: machines.nodeFlags } as const
+  const processes = members.map(member =>
+    stack.use(new EdgeProcess(member, { ...options, inside: machines.inside(member.number) })),
+  )
+  for (const member of members) await prepare(member, plan, settings)
+  for (let i = 0; i < size; i += startedAtOnce)
+    await Promise.all(processes.slice(i, i + startedAtOnce).map(edge => edge.start()))
+  const edges = processes.map(({ plan: { number, address }, pid }) => ({
+    number,
+    address,
+    pid: pid!,
+    ...ports,
+  }))
   const walletFiles = members.map(walletOf)
   const { rpc, addressesFile } = plan
-  return {
-    version: 1,
-    suffix,
-    rpc,
-    addressesFile,
-    walletFile: walletFiles[0]!,
-    walletFiles,
-    edges,
-    chainPid,
-  }
+  return { version: 1, suffix, rpc, addressesFile, walletFile: walletFiles[0]!, walletFiles, edges, chainPid }
 }
 
 export const walletOf = ({ folder }: EdgePlan): string => join(folder, 'operator.json')
@@ -112,7 +104,10 @@ export async function prepare(
   }
   await mkdir(folder, { recursive: true })
   await writeFile(configFile, JSON.stringify(settings))
-  await writeFile(walletOf(member), JSON.stringify({ mnemonic: devnetMnemonic, account: number }), {
-    mode: 0o600,
-  })
+  await writeWallet(walletOf(member), number)
+}
+
+/** Writes the wallet of an account that the chain has funded. */
+export function writeWallet(file: string, account: number): Promise<void> {
+  return writeFile(file, JSON.stringify({ mnemonic: devnetMnemonic, account }), { mode: 0o600 })
 }

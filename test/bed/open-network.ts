@@ -1,20 +1,19 @@
 // An open network with default settings on a test bed. Each operator has a wallet and an Ethereum endpoint.
 // Odd and even machines form two regions, each with a further machine for its resolver and its publishers.
 
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { type RunningEdge, startEdge } from '../../cli/devnet/edges.ts'
 import type { EdgePlan } from '../../cli/devnet/plan.ts'
 import { delegationRecords, nameServersOf } from '../../client/checks/delegation.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { until } from '../e2e/devnet.ts'
 import { type FreePlan, startFreePlan } from '../e2e/free-plan.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { EdgeProcess, planEdge } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { type OutsideWorld, openOutsideWorld } from './outside-world.ts'
 import { openPublicChain, type PublicChain, passphrase } from './public-chain.ts'
@@ -86,8 +85,7 @@ export async function prepareOpenNetwork(
 }
 
 async function openSurroundings(size: number, stack: AsyncDisposableStack): Promise<Surroundings> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-open-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('open', stack)
   const machines = Array.from({ length: size + 2 }, (_, i) => i + 1)
   const between = (a: number, b: number): number => (a % 2 === b % 2 ? rttMs.near : rttMs.far)
   const bed = await openTestbed(machines.map(a => machines.map(b => (a === b ? 0 : between(a, b)))))
@@ -115,14 +113,9 @@ async function addOperator(
   stack: AsyncDisposableStack,
 ): Promise<Operator> {
   const { bed, world, chain } = around
-  const [address, folder] = [bed.address(number), join(around.folder, `edge-${number}`)]
-  const plan = {
-    number,
-    address,
-    folder,
-    configFile: join(folder, 'edge.json'),
-    logFile: join(logs, `edge-${number}.log`),
-  }
+  const address = bed.address(number)
+  const plan = { ...planEdge(around.folder, { number, address }), logFile: join(logs, `edge-${number}.log`) }
+  const { folder } = plan
   const endpoint = await startFreePlan(bed.hub, chain.url, { perSecond: 25, rangeMax: 2000 })
   stack.defer(() => endpoint.close())
   const settings: Partial<Settings> = {
@@ -142,19 +135,14 @@ async function addOperator(
     'http.workers': 1,
     'dns.workers': 1,
   }
-  await mkdir(folder)
-  await writeFile(plan.configFile, JSON.stringify(settings))
-  let running: RunningEdge | undefined
+  const edge = new EdgeProcess(plan, { preset: 'internet', inside: around.inside(number) })
+  await edge.configure(settings)
   return {
     plan,
     shardsFolder: join(folder, 'blocks', 'shards'),
     account: await chain.addWallet(join(folder, 'operator.json')),
     endpoint,
     status: () => callEdge({ address, ...ports }, edgeApi.status, { timeoutMs: 10_000 }),
-    async start(set) {
-      if (running !== undefined) process.kill(running.pid, 'SIGTERM')
-      await running?.ended
-      running = await startEdge(plan, { preset: 'internet', inside: around.inside(number), set })
-    },
+    start: set => edge.start(set),
   }
 }

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ran, until } from '../e2e/devnet.ts'
 import { digShort } from '../e2e/tools.ts'
+import { ran, until } from '../harness/processes.ts'
 import type { Testbed } from './testbed.ts'
 
 export interface OutsideWorld {

@@ -6,10 +6,9 @@
 // Prints a line of JSON for each page.
 
 import { createHash } from 'node:crypto'
-import { Resolver } from 'node:dns/promises'
-import { get } from 'node:http'
-import { buffer } from 'node:stream/consumers'
+import type { Resolver } from 'node:dns/promises'
 import { setInterval } from 'node:timers/promises'
+import { loadPage, stubResolver } from '../harness/reader.ts'
 
 export interface ReaderTask {
   /** The nearest server comes first. */
@@ -29,34 +28,16 @@ export interface PageLoad {
   readonly result: 'good' | 'wrong' | 'lost'
 }
 
-const connectMs = 3000
-
-function load(host: string, name: string): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const request = get({
-      host,
-      path: '/page.html',
-      headers: { host: name },
-      agent: false,
-      timeout: connectMs,
-    })
-    request.once('timeout', () => request.destroy(new Error('no response')))
-    request.once('error', reject)
-    request.once('response', response => {
-      if (response.statusCode === 200) buffer(response).then(resolve, reject)
-      else reject(new Error(`status ${response.statusCode}`))
-    })
-  })
-}
-
 async function visit(resolver: Resolver, { name, sha256 }: ReaderTask['sites'][number]): Promise<PageLoad> {
   const at = Date.now()
   const named = await resolver.resolve4(name).catch(() => [])
   const failed: string[] = []
   for (const address of named) {
-    const page = await load(address, name).catch(() => undefined)
-    if (page !== undefined) {
-      const isWhole = createHash('sha256').update(page).digest('hex') === sha256
+    const page = await loadPage({ address, host: name, path: '/page.html', timeout: 3000 }).catch(
+      () => undefined,
+    )
+    if (page?.status === 200) {
+      const isWhole = createHash('sha256').update(page.body).digest('hex') === sha256
       return { at, named, failed, result: isWhole ? 'good' : 'wrong' }
     }
     failed.push(address)
@@ -66,8 +47,7 @@ async function visit(resolver: Resolver, { name, sha256 }: ReaderTask['sites'][n
 
 if (import.meta.main) {
   const { servers, everyMs, sites } = JSON.parse(process.argv[2]!) as ReaderTask
-  const resolver = new Resolver({ timeout: 1000, tries: 3 })
-  resolver.setServers(servers)
+  const resolver = stubResolver(servers, { timeout: 1000, tries: 3 })
   let turn = 0
   for await (const _ of setInterval(everyMs))
     void visit(resolver, sites[turn++ % sites.length]!).then(page => console.log(JSON.stringify(page)))

@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmod, copyFile, link, mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { projectRoot, type Ran, ran } from '../e2e/devnet.ts'
+import { projectRoot, type Ran, ran } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
 import type { Testbed } from './testbed.ts'
 

@@ -13,8 +13,8 @@ import { thisPlatform } from '../../base/io/platform.ts'
 import { commitOf } from '../../base/io/version.ts'
 import { isBuildCurrent } from '../../cli/current-build.mjs'
 import { installPackage } from '../bed/servers.ts'
-import { until } from '../e2e/devnet.ts'
 import { root } from '../groups.ts'
+import { until } from '../harness/processes.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { MemoryGroup } from './memory-group.ts'
 import { roots, Server } from './server.ts'
@@ -115,7 +115,7 @@ for (const size of ['fits', 'overloaded'] as const) {
   await using group = new MemoryGroup(Number(values[size]) * mib)
   const server = new Server(folder, prefix)
   await check(server, group, size === 'fits').catch(async error => {
-    console.log(`  ✖ ${error.stack}\n\nThe end of the edge's log:\n${(await server.log()).slice(-3000)}`)
+    console.log(`  ✖ ${error.stack}\n\nThe end of the edge's log:\n${server.log().slice(-3000)}`)
     process.exitCode = 1
   })
 }

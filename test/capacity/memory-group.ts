@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 
 export class MemoryGroup implements AsyncDisposable {
   readonly #folder: string
@@ -19,9 +19,9 @@ export class MemoryGroup implements AsyncDisposable {
     if (existsSync(swap)) writeFileSync(swap, '0')
   }
 
-  /** Returns a command that runs `words` in the group. */
-  inside(words: readonly string[]): [string, string[]] {
-    return ['sh', ['-c', 'echo $$ >"$0" && exec "$@"', join(this.#folder, 'cgroup.procs'), ...words]]
+  /** Prefix for commands that run in the group. */
+  get inside(): string[] {
+    return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', join(this.#folder, 'cgroup.procs')]
   }
 
   get outOfMemoryKills(): number {

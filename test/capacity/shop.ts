@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { get, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { beginRequest } from '../harness/reader.ts'
 import { address, domain } from './server.ts'
 
 export const shopFiles = {
@@ -82,7 +83,7 @@ export class Shop {
   }
 
   async #request(path: string): Promise<IncomingMessage | undefined> {
-    const request = get({ host: address, path, headers: { host: `${this.name}.${domain}` }, agent: false })
+    const request = beginRequest({ address, path, host: `${this.name}.${domain}` }).end()
     const signal = AbortSignal.timeout(120_000)
     const [response] = (await once(request, 'response', { signal })) as [IncomingMessage]
     if (response.statusCode === 200) return response

@@ -34,12 +34,11 @@ if (values.table) {
   process.exit((await runTable(new RegExp(values.only))) ? 0 : 1)
 }
 if (values.neighbours) {
-  const { runInNamespace } = await import('./neighbours/namespace.ts')
-  process.exit(
-    await runInNamespace([
-      ...['minutes', 'quiet', 'only', 'rate'].flatMap(name => [`--${name}`, `${values[name as 'rate']}`]),
-      ...(values.costs ? ['--costs'] : []),
-    ]),
+  const words = process.argv.slice(2).filter(word => word !== '--neighbours')
+  process.execve!(
+    process.execPath,
+    [process.execPath, `${import.meta.dirname}/neighbours/run.ts`, ...words],
+    process.env,
   )
 }
 /**

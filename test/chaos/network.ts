@@ -6,19 +6,18 @@
 
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
-import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { deployRegistry } from '../../cli/devnet/contracts.ts'
-import { type RunningEdge, type StartOptions, startEdge } from '../../cli/devnet/edges.ts'
+import type { StartOptions } from '../../cli/devnet/edges.ts'
 import { type DevnetPlan, type EdgePlan, planDevnet, publisherAccount } from '../../cli/devnet/plan.ts'
 import { requireFree } from '../../cli/devnet/ports.ts'
+import { registerEdges } from '../../cli/devnet/register-edges.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { createSteps } from '../../client/progress.ts'
 import { importSite } from '../../client/publish/hash-folder.ts'
@@ -26,17 +25,15 @@ import { publishFolder } from '../../client/publish/publish.ts'
 import { signGrant } from '../../client/publish/upload-missing-blocks.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
-import { readIdentity } from '../../overlay/io/identity.ts'
-import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
-import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
-import { createEdgeTransactions } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { until } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { writeWallet } from '../bed/network.ts'
+import { EdgeProcess } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
 import { buildBadDisk } from './bad-disk.ts'
 import { referenceEdge } from './plan.ts'
 import { openRelay, type Relay } from './relay.ts'
@@ -114,8 +111,7 @@ export async function openNetwork(
   options: NetworkOptions,
   stack: AsyncDisposableStack,
 ): Promise<TestedNetwork> {
-  const data = await mkdtemp(join(tmpdir(), 'inxt-chaos-'))
-  stack.defer(() => removeFolder(data))
+  const data = await temporaryFolder('chaos', stack)
   const anvil = await startAnvil({ port: 0 })
   stack.defer(() => anvil.stop())
   const { relayPort, ...usual } = ports
@@ -146,16 +142,13 @@ export async function openNetwork(
     if (outcome.status === 'rejected') throw outcome.reason
     return outcome.value
   })
-  await Promise.all(edges.map(edge => enter(edge, plan)))
+  await registerEdges({ ...plan, httpPort: relayPort }, plan.rpc)
   await until('every edge sees every other', 60_000, async () => {
     const views = await Promise.all(edges.map(viewOf))
     return views.every(view => view.serving.length === edges.length) ? true : undefined
   })
   const published = networkOf(edges, plan)
-  await writeFile(
-    published.walletFile,
-    JSON.stringify({ mnemonic: devnetMnemonic, account: publisherAccount }),
-  )
+  await writeWallet(published.walletFile, publisherAccount)
   return {
     edges,
     authority: await readFile(join(authorityFolder, 'local-authority.pem'), 'utf8'),
@@ -217,61 +210,29 @@ async function openEdge(
     },
     store: { bytesMax: storeBytesMax, memoryBytesMax: Math.ceil(storeBytesMax / 16) },
   }
-  await writeFile(plan.configFile, JSON.stringify(settings))
   const relay = await openRelay(address, ports.relayPort, ports.httpPort)
   stack.defer(() => relay.close())
-  let running: RunningEdge | undefined
   const logTail = async (): Promise<string> =>
     (await readFile(plan.logFile, 'utf8').catch(() => '')).slice(-logTailMax)
-  const start = async (): Promise<void> => {
-    const edge = await startEdge(plan, { inside }).catch(async error => {
-      throw new Error(`edge ${number} did not start: ${error.message}\n${await logTail()}`, {
-        cause: error,
-      })
+  const start = (): Promise<void> =>
+    edge.start().catch(async cause => {
+      throw new Error(`edge ${number} did not start: ${cause.message}\n${await logTail()}`, { cause })
     })
-    running = edge
-    edge.ended.then(async how => {
-      if (running !== edge) return
-      running = undefined
+  const edge = new EdgeProcess(plan, {
+    inside,
+    async onCrash(how) {
       onCrash(number, `${how}: ${await logTail()}`)
       // This fails on a full disk.
       const again = until('the edge starts again', restartMs, () => start().then(() => true))
       await again.catch(error => onCrash(number, error.message))
-    })
-  }
+    },
+  })
+  await edge.configure(settings)
   await start()
-  const kill = async (): Promise<void> => {
-    const edge = running
-    if (edge === undefined) return
-    running = undefined
-    process.kill(edge.pid, 'SIGKILL')
-    await edge.ended
-  }
+  const kill = async (): Promise<void> => void (await edge.stop('SIGKILL'))
   stack.defer(kill)
-  return {
-    plan,
-    number,
-    address,
-    relay,
-    ...ports,
-    start,
-    kill,
-    shardsFolder: join(plan.folder, 'blocks', 'shards'),
-    pid: () => running?.pid,
-  }
-}
-
-/** Registers the edge as it would do itself, but with the relay's port. */
-async function enter(edge: TestedEdge, { rpc, addressesFile }: DevnetPlan): Promise<void> {
-  await using stack = new AsyncDisposableStack()
-  const wallet = await openWallet(rpc, edge.number, stack)
-  const { peer } = await viewOf(edge)
-  const addresses = (await readAddresses(addressesFile))!
-  const { address, dnsPort, httpsPort, overlayPort } = edge
-  const peerKey = `0x${toHex(publicKeyOf(peer))}`
-  const place = { peerKey, address, dnsPort, httpPort: ports.relayPort, httpsPort, overlayPort }
-  const { sign } = (await readIdentity(join(edge.plan.folder, 'identity.pem')))!
-  await createEdgeTransactions({ wallet, addresses }).registerEdge(place, sign)
+  const shardsFolder = join(plan.folder, 'blocks', 'shards')
+  return { plan, number, address, relay, ...ports, start, kill, shardsFolder, pid: () => edge.pid }
 }
 
 /** Resolves when the edge that keeps new versions holds the uploaded one. Throws Fault publish/timeout. */

@@ -6,11 +6,9 @@
 // browsers do.
 
 import { delay } from '../../base/io/clock.ts'
-import { addressText } from '../../base/ip-address.ts'
 import { integerBelow, type Random } from '../../base/random.ts'
-import { queryDns as askDns } from '../../resolver/io/dns-client.ts'
-import { types } from '../../resolver/wire/codes.ts'
-import { type Connections, isPlain, type Manner, manners } from './connections.ts'
+import { type Connections, isPlain, type Manner, manners } from '../harness/connections.ts'
+import { resolveAt } from '../harness/reader.ts'
 import { describeFailure } from './diagnostics.ts'
 import { type Published, suffix, type TestedNetwork } from './network.ts'
 import { type Outcome, type Seen, send, type Target, type Wanted } from './request.ts'
@@ -182,16 +180,9 @@ function createResolver({ network, random }: ReaderOptions): Resolve {
   const lookUp: Resolve = async name => {
     for (let tries = 0; tries < 2 * edges.length; tries++) {
       const { address: server, dnsPort: port } = edges[turn]!
-      const answer = await askDns({ server, port, name, type: types.A, timeoutMs: queryMs }).catch(
-        () => undefined,
-      )
-      if (answer === undefined) turn = (turn + 1) % edges.length
-      else {
-        const targets = answer.answers.flatMap(({ data }) =>
-          data.kind === 'address' ? [addressText(data.bytes)] : [],
-        )
-        return targets.length > 0 ? targets : `${server} names no target, rcode ${answer.flags & 0xf}`
-      }
+      const { addresses, rcode } = await resolveAt(server, name, port, queryMs)
+      if (rcode === undefined) turn = (turn + 1) % edges.length
+      else return addresses.length > 0 ? addresses : `${server} names no target, rcode ${rcode}`
     }
     return 'no name server answers'
   }

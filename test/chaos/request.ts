@@ -4,7 +4,7 @@
 // as a whole. Each byte leaves fewer versions that the response can belong to; none is a wrong byte.
 
 import type { IncomingHttpHeaders } from 'node:http'
-import type { Connections, Manner } from './connections.ts'
+import type { Connections, Manner } from '../harness/connections.ts'
 
 export interface Wanted {
   readonly manner: Manner

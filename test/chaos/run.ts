@@ -2,7 +2,7 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { seededRandom } from '../../base/random.ts'
-import { openConnections } from './connections.ts'
+import { openConnections } from '../harness/connections.ts'
 import { createFaultInjector } from './inject-faults.ts'
 import { openNetwork, type Published, type TestedNetwork } from './network.ts'
 import { type Plan, planFaults } from './plan.ts'

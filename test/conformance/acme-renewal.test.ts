@@ -5,9 +5,8 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
@@ -20,8 +19,8 @@ import { thumbprint } from '../../edge/acme/jws.ts'
 import { orderCertificate } from '../../edge/acme/order-certificate.ts'
 import { requestProposal } from '../../edge/acme/renewal.ts'
 import { createCsr, parseCertificate } from '../../edge/acme/x509.ts'
-import { projectRoot } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { projectRoot } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { type Info, orderPath, startProxy } from './acme-proxy.ts'
 import { type Pebble, startPebble } from './pebble.ts'
@@ -41,8 +40,7 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
   const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-acme-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('acme', stack)
     pebble = await startPebble({ badNonces: 0, validityS }, stack)
     const port = await startProxy(
       {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { inxt, projectRoot } from '../e2e/devnet.ts'
+import { inxt, projectRoot } from '../harness/processes.ts'
 import { answers, type Namespace, openNamespace } from './namespace.ts'
 import { labMissing } from './tools.ts'
 

@@ -7,14 +7,11 @@
 // @ipld/car and ipfs-unixfs-exporter.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { on, once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream/promises'
 import { after, before, describe, test } from 'node:test'
 import { trustlessGatewayBlockBroker } from '@helia/trustless-gateway-client'
@@ -23,7 +20,8 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { exporter } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 import { writeCar } from '../../content/dag/car.ts'
-import { projectRoot } from '../e2e/devnet.ts'
+import { startInxt } from '../harness/launcher.ts'
+import type { Started } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import {
   below,
@@ -58,7 +56,7 @@ function storeOf(get: (cid: CID) => Promise<Uint8Array>): Parameters<typeof expo
 describe('the trustless gateway', () => {
   let place: string
   let temporary: string
-  let child: ChildProcess
+  let server: Started
 
   before(async () => {
     temporary = await mkdtemp(join(tmpdir(), 'inxt-gateway-'))
@@ -75,29 +73,13 @@ describe('the trustless gateway', () => {
       createWriteStream(two),
     )
     const args = ['edge', '--standalone', '--http', '127.0.0.1:0', '--car', one, '--car', two]
-    child = spawn(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...args], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    const roots: string[] = []
-    const lines = createInterface(child.stdout!)
-    for await (const [line] of on(lines, 'line', {
-      close: ['close'],
-      signal: AbortSignal.timeout(60_000),
-    })) {
-      const root = /^root: (\S+)/.exec(line as string)?.[1]
-      if (root !== undefined) roots.push(root)
-      place = /^ready: HTTP (\S+)/.exec(line as string)?.[1] ?? ''
-      if (place !== '') break
-    }
-    assert.notEqual(place, '', 'it listens')
+    server = startInxt(args)
+    place = (await server.printed(/^ready: HTTP (\S+)\s/m, 60_000))[1]!
+    const roots = Array.from(server.output().matchAll(/^root: (\S+)/gm), ([, root]) => root)
     assert.deepEqual(roots, [rootOf, manyOf, String(big.cid)])
   })
   after(async () => {
-    if (child.exitCode === null) {
-      const gone = once(child, 'exit')
-      child.kill('SIGTERM')
-      await gone
-    }
+    await server.stop()
     await removeFolder(temporary)
   })
 

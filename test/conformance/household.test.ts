@@ -1,9 +1,8 @@
 // The local resolver and a device, each in a network namespace, joined by a cable.
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { projectRoot, until } from '../e2e/devnet.ts'
+import { inxtPath, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { type Namespace, openNamespace } from './namespace.ts'
 import { namespaceMissing } from './tools.ts'
@@ -43,12 +42,7 @@ test('a device has its rules at each of its addresses, from the first query', { 
     ...addresses(1),
   )
   await ip(device, ...addresses(2))
-  const inxt = [
-    `XDG_CACHE_HOME=${home.folder}`,
-    `XDG_CONFIG_HOME=${home.folder}`,
-    process.execPath,
-    join(projectRoot, 'cli', 'inxt.mjs'),
-  ]
+  const inxt = [`XDG_CACHE_HOME=${home.folder}`, `XDG_CONFIG_HOME=${home.folder}`, process.execPath, inxtPath]
   const [config, hints] = [
     await home.file('resolver.yaml', configuration),
     await home.file('hints', '. 300 NS ns.root.\nns.root. 300 A 127.0.0.9\n'),

@@ -4,14 +4,13 @@
 // suite. Tests of kind `check` only record what caches do and are not evaluated.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
-import { on, once } from 'node:events'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { after, before, describe, test } from 'node:test'
-import { projectRoot } from '../e2e/devnet.ts'
+import { inxtPath, projectRoot, startProcess } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 
 interface CacheTest {
@@ -80,7 +79,7 @@ http.globalAgent = new http.Agent()`
 
 describe('the tests of http-cache-tests', () => {
   const suite = join(projectRoot, 'node_modules', 'http-cache-tests')
-  const children: ChildProcess[] = []
+  const stack = new AsyncDisposableStack()
   let folder: string
   let results: Record<string, true | [name: string, message: string]>
   let runAgain: () => Promise<void>
@@ -92,18 +91,8 @@ describe('the tests of http-cache-tests', () => {
     cwd: string,
     env: Record<string, string>,
   ): Promise<string> => {
-    const child = spawn(process.execPath, args, {
-      cwd,
-      env: { ...process.env, ...env },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    children.push(child)
-    const signal = AbortSignal.timeout(60_000)
-    for await (const [line] of on(createInterface(child.stdout!), 'line', { signal })) {
-      const place = /(127\.0\.0\.1:\d+)/.exec(line as string)
-      if (place) return `http://${place[1]}`
-    }
-    throw new Error('it ended')
+    const server = stack.use(startProcess([process.execPath, ...args], { cwd, env }))
+    return `http://${(await server.printed(/^(?!\{).*?(127\.0\.0\.1:\d+)\D/m, 60_000))[1]}`
   }
 
   before(async () => {
@@ -117,7 +106,7 @@ describe('the tests of http-cache-tests', () => {
     const config = join(folder, 'config.json')
     await writeFile(config, JSON.stringify({ 'cache.setCookie': 'on', 'http.workers': 2 }))
     const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', origin, '--config', config]
-    const proxy = await started([join(projectRoot, 'cli', 'inxt.mjs'), ...words], projectRoot, {})
+    const proxy = await started([inxtPath, ...words], projectRoot, {})
     runAgain = async () => {
       results = await runClient(suite, proxy)
     }
@@ -127,12 +116,7 @@ describe('the tests of http-cache-tests', () => {
     tests = [...groups, more].flatMap((group: { tests: readonly CacheTest[] }) => group.tests)
   })
   after(async () => {
-    for (const child of children) {
-      if (child.exitCode !== null) continue
-      const gone = once(child, 'exit')
-      child.kill('SIGTERM')
-      await gone
-    }
+    await stack.disposeAsync()
     await removeFolder(folder)
   })
 

@@ -11,7 +11,7 @@ import { createMeter } from '../../base/meter.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { createTestIngress } from '../../edge/transcripts/testing-sites.ts'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 
 const connections = 200

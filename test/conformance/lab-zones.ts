@@ -7,7 +7,7 @@
 // no fault with the environment.
 
 import { join } from 'node:path'
-import { projectRoot } from '../e2e/devnet.ts'
+import { inxtPath } from '../harness/processes.ts'
 import { makeBrokenZones } from './broken-zones.ts'
 import type { Namespace } from './namespace.ts'
 
@@ -155,7 +155,7 @@ export interface LabZones {
   readonly key: { readonly flags: string; readonly base64: string }
 }
 
-export const inxt = join(projectRoot, 'cli', 'inxt.mjs')
+export const inxt = inxtPath
 
 interface SignedFile {
   readonly file: string

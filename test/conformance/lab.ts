@@ -6,7 +6,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Ran } from '../e2e/devnet.ts'
+import type { Ran } from '../harness/processes.ts'
 import {
   inxt,
   type LabZones,

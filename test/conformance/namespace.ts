@@ -4,18 +4,18 @@
 // 53. A server is ready when it answers, never after a fixed time.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
-import { type Ran, ran } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { type Ran, ran, stopProcess } from '../harness/processes.ts'
 
 export interface Namespace {
   /** `ip netns` lists this name. */
   readonly name: string
   readonly folder: string
+  /** Options with which the launcher starts `inxt` in the namespace. */
+  readonly launch: { readonly inside: readonly string[]; readonly cwd: string }
   /** Runs a program in the namespace until it ends. */
   run(program: string, args: readonly string[], timeoutMs?: number): Promise<Ran>
   /** Runs a program in the namespace until the stack is disposed; its output goes to `<label>.log`. */
@@ -35,8 +35,7 @@ export async function openNamespace(
   stack: AsyncDisposableStack,
 ): Promise<Namespace> {
   const name = `inxt-lab-${process.pid}-${++namespaceCount}`
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-lab-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('lab', stack)
   const must = async (...args: string[]): Promise<void> => {
     const { code, stderr } = await ran('ip', args)
     if (code !== 0) throw new Error(`ip ${args.join(' ')}: ${stderr}`)
@@ -51,22 +50,17 @@ export async function openNamespace(
   await writeFile(resolverFile, `nameserver ${resolver}\n`)
   // `ip netns exec` gives each program a mount namespace of its own.
   const withResolver = ['sh', '-c', 'mount -n --bind "$0" /etc/resolv.conf && exec "$@"', resolverFile]
-  const inside = (program: string, args: readonly string[]) => [
-    'netns',
-    'exec',
-    name,
-    ...withResolver,
-    program,
-    ...args,
-  ]
+  const enter = ['netns', 'exec', name, ...withResolver]
   const logFile = (label: string): string => join(folder, `${label}.log`)
   return {
     name,
     folder,
-    run: (program, args, timeoutMs = 60_000) => ran('ip', inside(program, args), { timeoutMs, cwd: folder }),
+    launch: { inside: ['ip', ...enter], cwd: folder },
+    run: (program, args, timeoutMs = 60_000) =>
+      ran('ip', [...enter, program, ...args], { timeoutMs, cwd: folder }),
     async start(label, program, args) {
       const words = ['-c', 'log=$1; shift; exec "$@" > "$log" 2>&1', 'sh', logFile(label), program, ...args]
-      const child = spawn('ip', inside('sh', words), { stdio: 'ignore', cwd: folder })
+      const child = spawn('ip', [...enter, 'sh', ...words], { stdio: 'ignore', cwd: folder })
       stack.defer(() => ended(child))
       return child
     },
@@ -81,16 +75,9 @@ export async function openNamespace(
 
 /** Ends a child process by its id, first with SIGTERM. */
 async function ended(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return
-  const gone = once(child, 'exit')
-  child.kill('SIGTERM')
-  const late = new AbortController()
-  const killed = delay(3000, late.signal)
-    .then(() => child.kill('SIGKILL'))
-    .catch(() => {})
-  await gone
-  late.abort()
-  await killed
+  const timer = setTimeout(() => child.kill('SIGKILL'), 3000)
+  await stopProcess(child)
+  clearTimeout(timer)
 }
 
 /** Resolves when `server` answers a query for the SOA of `zone`; rejects with its log after a minute. */

@@ -6,8 +6,7 @@
 import { spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createMeter } from '../../base/meter.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
@@ -15,8 +14,8 @@ import { serveUdp } from '../../resolver/io/udp.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
-import { freePorts, ran, until } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { freePorts, temporaryFolder } from '../harness/place.ts'
+import { ran, until } from '../harness/processes.ts'
 
 export interface Pebble {
   readonly directoryUrl: string
@@ -50,8 +49,7 @@ export interface PebbleOptions {
 
 /** `example.test` and all names below it have the address 127.0.0.1. */
 export async function startPebble(options: PebbleOptions, stack: AsyncDisposableStack): Promise<Pebble> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-pebble-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('pebble', stack)
   const [listen, manage, httpPort, tlsPort] = (await freePorts(4)) as [number, number, number, number]
   const { certificate, key } = await selfSigned(folder)
   const dnsPort = await serveNames(options.records ?? '', stack)

@@ -1,16 +1,15 @@
 // Unmodified clients of Redis use the cache of a site, with and without TLS.
 
 import assert from 'node:assert/strict'
-import { mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { openTestStores } from '../../services/key-value/io/testing-stores.ts'
-import { ran } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { ran } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 
 const stack = new AsyncDisposableStack()
@@ -61,8 +60,7 @@ describe('clients of Redis', { skip: toolsMissing('redis-check-rdb', 'openssl') 
     })
 
     test(`redis-cli, ${scheme}`, async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'inxt-redis-cli-'))
-      stack.defer(() => removeFolder(folder))
+      const folder = await temporaryFolder('redis-cli', stack)
       await writeFile(join(folder, 'ca.pem'), certificate.chain)
       const words = isSecure ? ['--cacert', join(folder, 'ca.pem'), '--sni', 'mysite.example'] : []
       const { stdout } = await ran('redis-cli', [...words, '-u', url, 'set', 'c', 'text'])

@@ -5,16 +5,15 @@
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cp, mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, symlink, writeFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
 import { openTestStores } from '../../services/key-value/io/testing-stores.ts'
-import { ran } from '../e2e/devnet.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { ran } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { linkRedisServer } from './redis-program.ts'
 
@@ -94,8 +93,7 @@ describe('Redis’s own tests', {
   let folder: string
   let suite: string
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-redis-suite-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('redis-suite', stack)
     suite = await download(folder)
     for (const tool of ['redis-cli', 'redis-benchmark'])
       await symlink(`/usr/bin/${tool}`, join(suite, 'src', tool))

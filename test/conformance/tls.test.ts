@@ -14,7 +14,7 @@ import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { type LocalAuthority, openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import { createTestIngress } from '../../edge/transcripts/testing-sites.ts'
-import { ran } from '../e2e/devnet.ts'
+import { ran } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { chmod, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { projectRoot, until } from '../e2e/devnet.ts'
+import { inxtPath, until } from '../harness/processes.ts'
 import { type Namespace, openNamespace } from './namespace.ts'
 import { labMissing } from './tools.ts'
 
@@ -30,7 +30,7 @@ describe('zone transfer', { skip: labMissing() }, () => {
   let server: ChildProcess
   const startPrimary = (label: string): Promise<ChildProcess> =>
     namespace.start(label, process.execPath, [
-      join(projectRoot, 'cli', 'inxt.mjs'),
+      inxtPath,
       'edge',
       '--standalone',
       '--zone',

@@ -1,20 +1,18 @@
 // The same requests through nginx and through a site of `inxt proxy`: the origin must see the same.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { on, once } from 'node:events'
+import { once } from 'node:events'
 import { chmod, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { connect, type NetConnectOpts } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { buffer, text } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { listen } from '../../edge/io/testing-proxy.ts'
-import { projectRoot, until } from '../e2e/devnet.ts'
+import { inxtPath, startProcess, until } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { searchPath, toolsMissing } from '../tools.ts'
 import { type OddRequest, oddRequests } from './odd-requests.ts'
@@ -29,16 +27,9 @@ type Seen = Readonly<Record<string, string | undefined>>
 const ofEachProxy = /^(connection|content-length|transfer-encoding|via|cdn-loop|forwarded)$/
 
 function start(t: TestContext, program: string, words: readonly string[]) {
-  const child = spawn(program, words, {
-    env: { ...process.env, PATH: searchPath },
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-  const ended = once(child, 'exit')
-  t.after(async () => {
-    child.kill()
-    await ended
-  })
-  return child
+  const started = startProcess([program, ...words], { env: { PATH: searchPath } })
+  t.after(() => started.stop())
+  return started
 }
 
 async function startNginx(t: TestContext, folder: string, origin: string): Promise<NetConnectOpts> {
@@ -64,21 +55,9 @@ async function startEdge(t: TestContext, folder: string, origin: string): Promis
   await mkdir(site)
   for (const [name, content] of proxySiteFiles({ origin })) await writeFile(join(site, name), content)
   const allowed = ['--set', 'origin.privateNetworks=127.0.0.0/8', '--set', 'origin.ports=1-65535']
-  const words = [
-    join(projectRoot, 'cli/inxt.mjs'),
-    'serve',
-    'files',
-    site,
-    '--http',
-    '127.0.0.1:0',
-    ...allowed,
-  ]
-  const lines = createInterface(start(t, process.execPath, words).stdout)
-  for await (const [line] of on(lines, 'line', { signal: AbortSignal.timeout(120_000) })) {
-    const port = /^ready: HTTP \S+:(\d+)/.exec(line)?.[1]
-    if (port !== undefined) return { host: '127.0.0.1', port: Number(port) }
-  }
-  return assert.fail('the edge has ended')
+  const words = [inxtPath, 'serve', 'files', site, '--http', '127.0.0.1:0', ...allowed]
+  const [, port] = await start(t, process.execPath, words).printed(/^ready: HTTP \S+:(\d+)\D/m)
+  return { host: '127.0.0.1', port: Number(port) }
 }
 
 test('an origin sees the same through an edge as through nginx', { skip: toolsMissing('nginx') }, async t => {

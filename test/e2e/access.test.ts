@@ -5,10 +5,12 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { outputOf, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { sendCommand } from './cache-load.ts'
 import { startCommandProcess } from './command-process.ts'
-import { reservePlace, startDevnet, until } from './devnet.ts'
-import { fetchSite } from './reader.ts'
 
 describe('access to a site', { timeout: 700_000 }, () => {
   const stack = new AsyncDisposableStack()
@@ -18,10 +20,8 @@ describe('access to a site', { timeout: 700_000 }, () => {
   stack.defer(stop)
   after(() => stack.disposeAsync())
   before(async () => {
-    const place = await reservePlace(2)
-    stack.defer(() => place.remove())
-    const devnet = await startDevnet(place)
-    stack.defer(async () => void (await devnet.stop()))
+    const place = stack.use(await reservePlace(2))
+    const devnet = stack.use(await startDevnet(place))
     folder = place.folder
     ;({ edges } = await devnet.network())
     await writeFile(join(folder, 'passphrase'), 'a long passphrase')
@@ -29,9 +29,7 @@ describe('access to a site', { timeout: 700_000 }, () => {
 
   const run = (...words: string[]) => inxt([...words, '--data', join(folder, '.inxt')])
   const succeed = async (...words: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await run(...words)
-    assert.equal(code, 0, stdout + stderr)
-    return stdout
+    return outputOf(await run(...words))
   }
   const redisUrls = async (...words: string[]): Promise<string[]> =>
     JSON.parse(await succeed('redis', 'welcome', '--json', ...words)).urls

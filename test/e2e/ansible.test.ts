@@ -4,8 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
-import { chmod, mkdir, mkdtemp, readlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, mkdir, readlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
@@ -15,10 +14,10 @@ import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { openTestbedChain, prepare, type TestbedChain, walletOf } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { inxtPath, projectRoot, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, ran, until } from './devnet.ts'
-import { fetchSite } from './reader.ts'
 import { digShort } from './tools.ts'
 
 const size = 2
@@ -37,8 +36,7 @@ describe('edges installed by Ansible', { skip: missing }, () => {
   let edges: readonly NetworkEdge[]
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-ansible-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('ansible', stack)
     machines = await openTestbed(rtts)
     stack.defer(() => machines.close())
     chain = await openTestbedChain(machines, size, stack)
@@ -106,7 +104,7 @@ describe('edges installed by Ansible', { skip: missing }, () => {
     const name = `inxt-${version}-linux-${process.arch}`
     const bin = join(folder, name, 'bin')
     await mkdir(bin, { recursive: true })
-    const program = start ?? `exec ${process.execPath} ${join(projectRoot, 'cli', 'inxt.mjs')} "$@"`
+    const program = start ?? `exec ${process.execPath} ${inxtPath} "$@"`
     await writeFile(join(bin, 'inxt'), `#!/bin/sh\n${program}\n`)
     await chmod(join(bin, 'inxt'), 0o755)
     const archive = join(folder, `${name}.tar.gz`)

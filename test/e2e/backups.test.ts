@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
 import { checkBackups } from '../../cli/commands/edge/check-backups.ts'
+import { inxtPath, type Ran, ran } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
-import { projectRoot, type Ran, ran } from './devnet.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
 const keys = [
@@ -75,7 +75,7 @@ describe('backups of a running edge', { skip }, () => {
   function shell(...lines: string[]): Promise<Ran> {
     const script = `mount -nt tmpfs none /run; mount -nt tmpfs none /etc/systemd; mkdir -p /run/systemd/system
       ln -s /bin/true /run/systemctl; export PATH=/run:$PATH HOME=$PWD/server
-      sudo() { "$@"; }; inxt() { '${process.execPath}' '${join(projectRoot, 'cli', 'inxt.mjs')}' "$@"; }
+      sudo() { "$@"; }; inxt() { '${process.execPath}' '${inxtPath}' "$@"; }
       ${lines.join('\n')}`
       .replaceAll('edge backup', `$& --data ${edge.data}`)
       .replace(/sftp:\S+/, at('repository'))

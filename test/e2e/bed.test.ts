@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
-import { ran, until } from './devnet.ts'
+import { ran, until } from '../harness/processes.ts'
 
 const echo = join(import.meta.dirname, '..', 'bed', 'echo.ts')
 const { rtts } = testbedRtts(4)

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ran } from './devnet.ts'
+import { ran } from '../harness/processes.ts'
 
 /** A home folder whose certificate store trusts these authorities. */
 export async function trusting(folder: string, ...authorities: string[]): Promise<string> {

@@ -2,7 +2,6 @@
 // and is an origin of its own: cookies and service workers of one site do not affect another.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -17,9 +16,12 @@ import type { Network } from '../../client/network-profile.ts'
 import type { AccountOverview } from '../../dashboard/overviews/payment-sums.ts'
 import { inxtText } from '../../dashboard/page/format-amounts.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { inxt, inxtPath, projectRoot, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
-import { inxt, projectRoot, ran, until } from './devnet.ts'
+import { publish } from './edge-view.ts'
 import {
   collectEarnings,
   confirm,
@@ -31,7 +33,6 @@ import {
   openAs,
   publishFrom,
 } from './owner-pages.ts'
-import { fetchSite, publish } from './reader.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 /** In the output of `inxt earnings verify --json`. */
@@ -174,7 +175,7 @@ describe('a browser', { skip: missing }, () => {
     await writeFile(join(site, 'plans', 'index.html'), '<h1>Later</h1><img src="/map.svg" alt="Map">')
     await writeFile(join(site, 'map.svg'), '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>')
     const words = ['publish', site, 'secret', '--encrypt', '--data', shared.data, '--json']
-    const { stdout, stderr } = await ran(join(projectRoot, 'cli', 'inxt.mjs'), words)
+    const { stdout, stderr } = await ran(inxtPath, words)
     assert.match(stdout, /#key=/, stderr)
     const own = await openContext(browser)
     const page = await own.newPage()
@@ -249,12 +250,9 @@ describe('a browser', { skip: missing }, () => {
     const sites = ['--gateway', `${gateway}:80`, '--gateway-https', `${gateway}:443`]
     const folder = join(shared.folder, 'gateway')
     const words = ['resolver', '--data', data, '--listen', `${dns}:53`, '--page', 'off', ...sites]
-    const entryPoint = join(projectRoot, 'cli', 'inxt.mjs')
-    const resolver = spawn(process.execPath, [entryPoint, ...words, '--gateway-folder', folder])
-    t.after(() => resolver.kill())
-    let printed = ''
-    for await (const text of resolver.stdout) if ((printed += text).includes('ready')) break
-    const [, authority] = /\.inxt: .* browsers must trust (.*)/.exec(printed)!
+    await using resolver = startInxt([...words, '--gateway-folder', folder], { stopSignal: 'SIGKILL' })
+    await resolver.printed(/^ready/m)
+    const [, authority] = /\.inxt: .* browsers must trust (.*)/.exec(resolver.output())!
 
     // Only this browser sees another /etc/resolv.conf.
     const configuration = join(shared.folder, 'resolv.conf')

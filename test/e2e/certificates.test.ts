@@ -4,12 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { isAlive } from '../../base/io/file.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { parseCertificate } from '../../edge/acme/x509.ts'
@@ -17,12 +15,11 @@ import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { atStandardPorts, EdgeProcess, startDevnet, untuned } from '../harness/launcher.ts'
+import { inxtPath, projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, until } from './devnet.ts'
-import { startNamespaceDevnet, startNamespaceEdge } from './namespace-devnet.ts'
 
 const [one, two] = labAddresses
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const hosts = ['shop.lab', 'www.shop.lab'] as const
 const [apex, www] = hosts
 /**
@@ -47,7 +44,7 @@ describe('certificates of a network', { skip }, () => {
   let orderers: ReadonlyMap<string, NetworkEdge>
   let peers: ReadonlyMap<NetworkEdge, string>
   let pebble: Awaited<ReturnType<Namespace['start']>>
-  const running = new Map<number, Awaited<ReturnType<Namespace['start']>>>()
+  const running = new Map<number, EdgeProcess>()
 
   const inxt = (...words: string[]) => namespace.run(process.execPath, [inxtPath, ...words, '--data', net])
   const statusOf = async ({ address }: NetworkEdge): Promise<EdgeStatus> =>
@@ -59,19 +56,14 @@ describe('certificates of a network', { skip }, () => {
       'certificates.checkIntervalMs=1000',
       'certificates.handshakeWaitMs=60000',
     ]
-    running.set(number, await startNamespaceEdge(namespace, net, number, settings))
+    await running.get(number)!.start(settings)
   }
   const meeting = (edges: readonly NetworkEdge[]): Promise<true> =>
     until(`${edges.length} edges serve`, 120_000, async () => {
       const seen = await Promise.all(edges.map(async edge => (await statusOf(edge)).serving.length))
       return seen.every(count => count === edges.length) || undefined
     })
-  const end = async ({ number }: NetworkEdge, signal: NodeJS.Signals): Promise<void> => {
-    const child = running.get(number)!
-    const gone = once(child, 'exit')
-    child.kill(signal)
-    await gone
-  }
+  const end = ({ number }: NetworkEdge, signal: NodeJS.Signals) => running.get(number)!.stop(signal)
   /**
    * The certificate with which an edge serves a page of `host`, verified by curl with the authority's root.
    */
@@ -106,7 +98,10 @@ describe('certificates of a network', { skip }, () => {
     await startNsd(namespace, 'root', rootAddresses, new Map([['.', await namespace.file('root', root)]]))
     await startNsd(namespace, 'lab', [one, two], new Map([['lab', await namespace.file('lab', lab(1, ''))]]))
     await answers(namespace, 'lab', one, 'lab')
-    network = await startNamespaceDevnet(namespace, net, 3)
+    const devnet = stack.use(await startDevnet({ ...namespace.launch, flags: atStandardPorts(net, 3) }))
+    network = await devnet.network()
+    for (const edge of network.edges)
+      running.set(edge.number, stack.use(EdgeProcess.adopt(net, edge, untuned(namespace.launch))))
     await delegate()
     const { edges } = network
     peers = new Map(await Promise.all(edges.map(async edge => [edge, (await statusOf(edge)).peer] as const)))
@@ -117,12 +112,7 @@ describe('certificates of a network', { skip }, () => {
     orderers = new Map(hosts.map(host => [host, first(host)]))
     const thirdEdge = edges.find(edge => ![...orderers.values()].includes(edge))!
     await startPebble(thirdEdge.address)
-    for (const { pid } of edges) process.kill(pid, 'SIGTERM')
-    const restart = async (edge: NetworkEdge): Promise<void> => {
-      await until('its end', 60_000, async () => !isAlive(edge.pid) || undefined)
-      await startEdge(edge)
-    }
-    await Promise.all(edges.map(restart))
+    await Promise.all(edges.map(startEdge))
     await meeting(edges)
     await domainServed()
   })

@@ -2,8 +2,7 @@
 // its answers to other edges, and eight seconds of all faults.
 
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { get, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
@@ -12,7 +11,8 @@ import { type Published, type Replica, suffix, type TestedEdge, viewOf } from '.
 import { planFaults } from '../chaos/plan.ts'
 import { openRun, type RunSetup, runFaults } from '../chaos/run.ts'
 import type { SiteFile } from '../chaos/sites.ts'
-import { until } from './devnet.ts'
+import { until } from '../harness/processes.ts'
+import { openPage } from '../harness/reader.ts'
 
 const homes = 3
 const killsMax = 3
@@ -45,9 +45,8 @@ describe('chaos', () => {
   }
 
   async function open(edge: TestedEdge, { name }: Published, { path }: SiteFile): Promise<IncomingMessage> {
-    const headers = { host: `${name}.${suffix}:${edge.httpPort}` }
-    const request = get({ host: edge.address, port: edge.httpPort, path: `/${path}`, headers, agent: false })
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    const { address, httpPort: port } = edge
+    const response = await openPage({ address, port, host: `${name}.${suffix}:${port}`, path: `/${path}` })
     assert.equal(response.statusCode, 200)
     return response
   }

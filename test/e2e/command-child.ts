@@ -3,8 +3,8 @@
 import { withdrawKeys } from '../../base/io/key-proofs.ts'
 import { program } from '../../cli/program.ts'
 import { reportError } from '../../cli/report-error.ts'
+import type { Ran } from '../harness/processes.ts'
 import type { CommandRequest } from './command-process.ts'
-import type { Ran } from './devnet.ts'
 
 /** Thrown in place of the end of the process. */
 class Exit {

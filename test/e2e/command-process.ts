@@ -4,7 +4,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import type { Ran } from './devnet.ts'
+import type { Ran } from '../harness/processes.ts'
 
 export interface CommandRequest {
   readonly words: readonly string[]

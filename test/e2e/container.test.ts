@@ -11,10 +11,12 @@ import { parseAllDocuments, stringify } from 'yaml'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { projectRoot, ran, until } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { type Devnet, type Place, projectRoot, ran, reservePlace, startDevnet, until } from './devnet.ts'
 import { curlArgs } from './tools.ts'
 
 const packages = ['podman', 'runc', '/usr/libexec/podman/catatonit', 'busybox', 'kubectl', 'curl'] as const

@@ -34,7 +34,7 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type Application, applicationFile } from '../../services/hosting/application.ts'
-import { until } from './devnet.ts'
+import { until } from '../harness/processes.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 describe('operations of the dashboard', () => {

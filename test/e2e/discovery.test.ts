@@ -10,9 +10,9 @@ import type { Network } from '../../client/network-profile.ts'
 import { createSrpClient } from '../../resolver/update/testing-srp-client.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
+import { atStandardPorts, startDevnet } from '../harness/launcher.ts'
+import { inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran, until } from './devnet.ts'
-import { startNamespaceDevnet } from './namespace-devnet.ts'
 
 const laptop = '10.9.0.1'
 const printer = '10.9.0.2'
@@ -57,13 +57,11 @@ describe('services', { skip }, () => {
 
   const command = (...words: string[]): [string, string[]] => {
     const folders = ['CONFIG', 'CACHE'].map(kind => `XDG_${kind}_HOME=${join(office.folder, kind)}`)
-    return ['env', [...folders, process.execPath, join(projectRoot, 'cli', 'inxt.mjs'), ...words]]
+    return ['env', [...folders, process.execPath, inxtPath, ...words]]
   }
   const inxt = async (text: string): Promise<string> => {
     const words = `${text} --data ${data} --yes --json`.split(' ')
-    const { code, stdout, stderr } = await office.run(...command(...words))
-    assert.equal(code, 0, stderr)
-    return stdout
+    return outputOf(await office.run(...command(...words)))
   }
   /** Asks the second edge. */
   const ask = async (type: string, name: string): Promise<string[]> => {
@@ -87,7 +85,8 @@ describe('services', { skip }, () => {
     ]
     for (const words of [link!, ...others]) assert.equal((await ran('ip', words.split(' '))).code, 0, words)
     data = join(office.folder, 'net')
-    network = await startNamespaceDevnet(office, data, 2)
+    const devnet = stack.use(await startDevnet({ ...office.launch, flags: atStandardPorts(data, 2) }))
+    network = await devnet.network()
   })
   after(() => stack.disposeAsync())
 

@@ -1,23 +1,26 @@
 // A small Internet for the move of a domain: a root, a signed `com`, another provider with `example.com`, and a devnet.
 
 import assert from 'node:assert/strict'
-import type { ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'
-import { projectRoot, type Ran, until } from './devnet.ts'
-import { type DevnetExtras, startNamespaceDevnet } from './namespace-devnet.ts'
+import {
+  atStandardPorts,
+  EdgeProcess,
+  type Launch,
+  startDevnet,
+  startPrivateEdge,
+  untuned,
+} from '../harness/launcher.ts'
+import { inxtPath, outputOf, projectRoot, type Ran, type Started, until } from '../harness/processes.ts'
 
 export const providerAddress = '50.1.1.1'
 export const resolverAddress = '10.0.0.1'
 /** Edges ask servers at private addresses, such as each other, only if they know a root server with one. */
 export const privateRoot = '10.0.0.9'
 const [parentAddress] = labAddresses
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 /** The records are cached this long, so that the steps of a move need not wait for hours. */
 export const ttlS = 2
 
@@ -30,7 +33,7 @@ export class DomainLab {
   readonly namespace: Namespace
   network!: Network
   readonly #keys = new Map<string, string>()
-  readonly #edges = new Map<number, ChildProcess>()
+  readonly #edges = new Map<number, EdgeProcess>()
   #serial = 1
 
   private constructor(namespace: Namespace) {
@@ -42,12 +45,20 @@ export class DomainLab {
     stack: AsyncDisposableStack,
     records: string,
     more: readonly string[],
-    beforeEdges?: (namespace: Namespace) => Promise<DevnetExtras>,
+    beforeEdges?: (namespace: Namespace) => Promise<Launch>,
   ): Promise<DomainLab> {
     const lab = await DomainLab.withoutEdges(stack, records, more)
     const { namespace } = lab
     const extras = await beforeEdges?.(namespace)
-    lab.network = await startNamespaceDevnet(namespace, join(namespace.folder, '.inxt'), 2, extras)
+    const flags = atStandardPorts(join(namespace.folder, '.inxt'), 2)
+    const devnet = stack.use(await startDevnet({ ...namespace.launch, ...extras, flags }))
+    lab.network = await devnet.network()
+    const withClock = untuned({
+      inside: [...namespace.launch.inside, 'env', '-C', namespace.folder, 'INXT_TEST_CLOCK=clock'],
+      nodeFlags: ['--import', join(projectRoot, 'test', 'bed', 'shift-clock.mjs')],
+    })
+    for (const edge of devnet.edges)
+      lab.#edges.set(edge.number, stack.use(EdgeProcess.adopt(devnet.folder, edge, withClock)))
     return lab
   }
 
@@ -81,9 +92,7 @@ export class DomainLab {
   }
 
   async type(line: string, machine?: string): Promise<string> {
-    const { code, stdout, stderr } = await this.try(line, machine)
-    assert.equal(code, 0, `${line}\n${stdout}\n${stderr}`)
-    return stdout
+    return outputOf(await this.try(line, machine), line)
   }
 
   async dig(server: string, ...words: string[]): Promise<string> {
@@ -158,29 +167,23 @@ export class DomainLab {
     await answers(this.namespace, address, address, 'com')
   }
 
+  /** Sets up an edge of a private network in the folder `e<index>`. It may reach origins in `originNetworks`. */
+  setUpEdge(
+    command: string,
+    index: number,
+    address: string,
+    originNetworks: string,
+    env = {},
+  ): Promise<Started> {
+    const set = [`admin.port=948${index}`, `domains.roots=${privateRoot}`, 'domains.retryMs=1000']
+    set.push(`origin.privateNetworks=${originNetworks}`)
+    const data = `e${index}`
+    return startPrivateEdge(`${command} --as ${data}`, { ...this.namespace.launch, address, data, set, env })
+  }
+
   /** The edge then follows the file `clock`. */
-  async restartEdge({ number, pid, address }: NetworkEdge, settings: readonly string[] = []): Promise<void> {
-    const running = this.#edges.get(number)
-    if (running?.kill('SIGTERM')) await once(running, 'exit')
-    else {
-      process.kill(pid, 'SIGTERM')
-      const isGone = (): Promise<true | undefined> =>
-        readFile(`/proc/${pid}/stat`).then(
-          () => undefined,
-          () => true,
-        )
-      await until('the end of the edge', 60_000, isGone)
-    }
-    const own = join(this.namespace.folder, '.inxt', `edge-${number}`)
-    const node = [process.execPath, '--import', join(projectRoot, 'test', 'bed', 'shift-clock.mjs')]
-    const edge = [inxtPath, 'edge', '--preset', 'devnet', '--data', own, '--config', join(own, 'edge.json')]
-    const words = [
-      'INXT_TEST_CLOCK=clock',
-      ...node,
-      ...edge,
-      ...settings.flatMap(setting => ['--set', setting]),
-    ]
-    this.#edges.set(number, await this.namespace.start(`edge-${number}`, 'env', words))
+  async restartEdge({ number, address }: NetworkEdge, settings: readonly string[] = []): Promise<void> {
+    await this.#edges.get(number)!.start(settings)
     await this.answered(address, '+short welcome.inxt A', /^127/m)
   }
 }

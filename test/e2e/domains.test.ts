@@ -10,8 +10,9 @@ import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { inxtPath, outputOf, projectRoot, type Ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, until } from './devnet.ts'
 
 const [one, two] = labAddresses
 const edge = '127.0.1.1'
@@ -26,7 +27,6 @@ const com = (serial: number, more: string): string => `${head(serial)}${cut('@')
 const stack = new AsyncDisposableStack()
 const skip = labMissing() || toolsMissing('curl')
 let namespace: Namespace
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const inxt = (...words: string[]): Promise<Ran> => namespace.run(process.execPath, [inxtPath, ...words])
 /** Adds `text` to the zone of a top-level domain. */
 const delegate = async (zone: string, text: string): Promise<void> => {
@@ -47,11 +47,8 @@ describe('a custom domain', { skip }, () => {
     await startNsd(namespace, 'lab', [one, two], zones)
     await answers(namespace, 'lab', one, 'lab')
     const ports = ['--dns-port', '53', '--http-port', '80']
-    await namespace.start('devnet', process.execPath, [inxtPath, 'devnet', '--edges', '2', ...ports])
-    await until('the devnet', 240_000, async () => {
-      const isServed = /^127/m.test(await dig(`@${edge}`, '+short', 'welcome.inxt', 'A'))
-      return isServed ? readFile(join(namespace.folder, '.inxt', 'network.json'), 'utf8') : undefined
-    })
+    const flags = ['--data', join(namespace.folder, '.inxt'), '--edges', '2', ...ports]
+    stack.use(await startDevnet({ ...namespace.launch, flags, hasExamples: true }))
   })
   after(() => stack.disposeAsync())
 
@@ -107,9 +104,7 @@ describe('a custom domain', { skip }, () => {
     )
     const typed = async (line: string | undefined): Promise<string> => {
       const words = `inxt() { ${process.execPath} ${inxtPath} "$@"; }\nexport XDG_CONFIG_HOME=$PWD/settings\n${line}`
-      const { code, stdout, stderr } = await namespace.run('sh', ['-c', words])
-      assert.equal(code, 0, `${line}\n${stderr}`)
-      return stdout
+      return outputOf(await namespace.run('sh', ['-c', words]), line)
     }
     await cp(join(projectRoot, 'examples', 'sites', 'welcome'), join(namespace.folder, 'mysite'), {
       recursive: true,

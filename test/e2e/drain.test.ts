@@ -2,19 +2,19 @@
 // signal skips the delay.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { get, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
-import type { IpcMessage } from '../../cli/devnet/ipc-message.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { fetchSite, openPage } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { type Devnet, type Place, projectRoot, reservePlace, startDevnet, until } from './devnet.ts'
-import { fetchSite, publish } from './reader.ts'
+import { publish } from './edge-view.ts'
 import { digShort } from './tools.ts'
 
 /** More than the kernel buffers for a client that does not read. */
@@ -22,32 +22,29 @@ const fileBytes = 12_000_000
 const downloadCount = 20
 
 describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
-  let place: Place
-  let devnet: Devnet
+  const stack = new AsyncDisposableStack()
   let others: readonly NetworkEdge[]
   let leaver: NetworkEdge
-  let child: ChildProcess
+  let running: EdgeProcess
 
   before(async () => {
-    place = await reservePlace()
-    devnet = await startDevnet(place)
-    const { edges } = await devnet.network()
+    const place = stack.use(await reservePlace())
+    const { edges, folder: data } = stack.use(await startDevnet(place))
     leaver = edges.at(-1)!
     others = edges.slice(0, -1)
     const folder = join(place.folder, 'site')
     await mkdir(folder)
     await writeFile(join(folder, 'large.bin'), randomBytes(fileBytes))
-    await publish(join(place.folder, '.inxt'), folder, 'large')
-    process.kill(leaver.pid, 'SIGTERM')
-    await isNamed(false)
-    child = await start()
+    await publish(data, folder, 'large')
+    running = stack.use(EdgeProcess.adopt(data, leaver))
+    await Promise.all([running.stop(), isNamed(false)])
+    // More time to leave than the test takes.
+    await running.start(
+      ['edge.shutdownDelayMs', 'http.drainMs', 'http.idleTimeoutMs'].map(name => `${name}=600000`),
+    )
     await isNamed(true)
   })
-  after(async () => {
-    child?.kill('SIGKILL')
-    await devnet?.stop()
-    await place?.remove()
-  })
+  after(() => stack.disposeAsync())
 
   const isNamed = (wanted: boolean): Promise<true> =>
     until(`${wanted ? 'every' : 'no'} other edge names it in DNS`, 60_000, async () => {
@@ -56,30 +53,10 @@ describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
       return named.every(isIt => isIt === wanted) || undefined
     })
 
-  /** Starts the same edge as an operator would, with more time to leave than the test takes. */
-  function start(): Promise<ChildProcess> {
-    const folder = join(place.folder, '.inxt', `edge-${leaver.number}`)
-    const words = ['edge', '--preset', 'devnet', '--data', folder, '--config', join(folder, 'edge.json')]
-    for (const name of ['edge.shutdownDelayMs', 'http.drainMs', 'http.idleTimeoutMs'])
-      words.push('--set', `${name}=600000`)
-    const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
-    return until('the previous process has released its folder', 60_000, async () => {
-      const started = spawn(process.execPath, [inxtPath, ...words], {
-        stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-      })
-      const [word] = await Promise.race([once(started, 'message'), once(started, 'exit')])
-      return typeof word === 'object' && word !== null && 'ready' in (word as IpcMessage)
-        ? started
-        : undefined
-    })
-  }
-
   /** A download that has begun and waits until its body is read. */
   async function beginDownload(): Promise<IncomingMessage> {
-    const { address, httpPort } = leaver
-    const headers = { host: `large.inxt:${httpPort}` }
-    const request = get({ host: address, port: httpPort, path: '/large.bin', headers, agent: false })
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    const { address, httpPort: port } = leaver
+    const response = await openPage({ address, port, host: `large.inxt:${port}`, path: '/large.bin' })
     assert.equal(response.statusCode, 200)
     return response
   }
@@ -89,26 +66,25 @@ describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
       (await fetch(`http://${leaver.address}:9480/readyz`)).text()
     await until('it is ready', 60_000, async () => (await readiness()) === 'serving\n' || undefined)
     const downloads = await Promise.all(Array.from({ length: downloadCount }, beginDownload))
-    const gone = once(child, 'exit')
-    child.kill('SIGTERM')
+    const gone = running.stop()
     await isNamed(false)
     assert.equal(await readiness(), 'stopping\n')
     const late = await fetchSite(leaver, 'large.inxt', '/large.bin')
     assert.equal(late.body.length, fileBytes, 'who has an older answer is served')
     const [address] = await digShort(others[0]!.address, leaver.dnsPort, 'large.inxt')
     assert.equal((await fetchSite({ ...leaver, address: address! }, 'welcome.inxt', '/')).status, 200)
-    assert.equal(child.exitCode, null, 'it still serves')
+    assert.ok(running.pid, 'it still serves')
 
-    child.kill('SIGTERM')
+    process.kill(running.pid!, 'SIGTERM')
     await until('it accepts no more connections', 60_000, () =>
       fetchSite(leaver, 'large.inxt', '/').then(
         () => undefined,
         () => true as const,
       ),
     )
-    assert.equal(child.exitCode, null, 'it waits for the downloads')
+    assert.ok(running.pid, 'it waits for the downloads')
     const bodies = await Promise.all(downloads.map(download => buffer(download)))
     assert.ok(bodies.every(({ length }) => length === fileBytes))
-    assert.deepEqual(await gone, [0, null])
+    assert.equal(await gone, 'code 0')
   })
 })

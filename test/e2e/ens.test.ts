@@ -3,7 +3,6 @@
 // is one of loopback, and there is no INXT network. The other single servers get their certificates from pebble too.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod, mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises'
@@ -23,10 +22,10 @@ import { deployEns, relayEndpoint, type TestEns } from '../../registry-contract/
 import { startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { type Pebble, startPebble } from '../conformance/pebble.ts'
+import { inxt, inxtPath, outputOf, ran, startProcess, until } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
-import { inxt, projectRoot, ran, until } from './devnet.ts'
 import { dig, digShort } from './tools.ts'
 
 const skip =
@@ -59,23 +58,12 @@ describe('sites of ENS and IPFS', { skip }, () => {
   }
   /** Resolves when the program prints that it is ready. */
   async function start(program: string, words: readonly string[]) {
-    const env = { ...process.env, XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, IPFS_TELEMETRY: 'off' }
-    const child = spawn(program, words, { cwd: folder, env })
-    const ended = once(child, 'exit')
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', text => (output += text))
-    const stop = async (): Promise<void> => void (await (child.kill() && ended))
-    stack.defer(stop)
-    await until(
-      words.join(' '),
-      deadlineMs,
-      async () => child.exitCode !== null || /ready\b/.test(output) || undefined,
-    )
-    assert.equal(child.exitCode, null, output)
-    return { stop, output: () => output }
+    const env = { XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, IPFS_TELEMETRY: 'off' }
+    const started = stack.use(startProcess([program, ...words], { cwd: folder, env }))
+    await started.printed(/ready\b/, deadlineMs)
+    return started
   }
-  const startInxt = (...words: string[]) =>
-    start(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...words])
+  const startInxt = (...words: string[]) => start(process.execPath, [inxtPath, ...words])
   const settings = (...all: string[]): string[] => all.flatMap(one => ['--set', one])
   const byPebble = (): string[] =>
     settings(
@@ -123,9 +111,7 @@ describe('sites of ENS and IPFS', { skip }, () => {
   async function startKubo(): Promise<string> {
     const repository = ['--repo-dir', join(folder, 'kubo')]
     const ipfs = async (...words: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await ran('ipfs', [...repository, ...words])
-      assert.equal(code, 0, stderr)
-      return stdout.trim()
+      return outputOf(await ran('ipfs', [...repository, ...words])).trim()
     }
     await ipfs('init', '--profile', 'test', '--empty-repo')
     for (const name of ['first', 'second', 'forged']) {

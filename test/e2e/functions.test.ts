@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { build } from 'esbuild'
@@ -16,10 +15,11 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { openFolder } from '../../daemon/standalone/site-folder.ts'
 import { serveHttp } from '../../edge/io/server.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace, temporaryFolder } from '../harness/place.ts'
+import { inxt, inxtPath, projectRoot, ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { useCache } from './cache-load.ts'
-import { inxt, projectRoot, ran, reservePlace, startDevnet, until } from './devnet.ts'
 
 describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
@@ -47,8 +47,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     serve(await folderOf(files))
 
   async function folderOf(files: Readonly<Record<string, string>>): Promise<string> {
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-functions-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('functions', stack)
     for (const [path, text] of Object.entries(files)) {
       await mkdir(dirname(join(folder, path)), { recursive: true })
       await writeFile(join(folder, path), text)
@@ -321,10 +320,8 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.equal(connections(), 0)
   })
   test('in a network every edge answers, also for those that have failed', async () => {
-    const place = await reservePlace(3)
-    stack.defer(() => place.remove())
-    const devnet = await startDevnet({ ...place, hasExamples: true })
-    stack.defer(async () => void (await devnet.stop()))
+    const place = stack.use(await reservePlace(3))
+    const devnet = stack.use(await startDevnet({ ...place, hasExamples: true }))
     const { edges } = await devnet.network()
     const ask = ({ address, httpPort }: NetworkEdge, body?: string, url = 'guestbook.inxt/api/entries') =>
       ran('curl', [
@@ -401,7 +398,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     for (const end of clients) await end(20)
     const stats = await inxt(['stats', 'keyed', ...network])
     assert.match(stats.stdout, /functions +requests +\d/, stats.stderr)
-    const follow = [join(projectRoot, 'cli', 'inxt.mjs'), 'logs', 'keyed', '--follow', ...network]
+    const follow = [inxtPath, 'logs', 'keyed', '--follow', ...network]
     const following = spawn(process.execPath, follow, { stdio: ['ignore', 'pipe', 'inherit'] })
     const ended = once(following, 'exit')
     let printed = ''

@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { randomFillSync } from 'node:crypto'
-import { mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
@@ -16,9 +15,10 @@ import { formatCid } from '../../content/dag/cid.ts'
 import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
-import { removeFolder } from '../remove-folder.ts'
-import { ran, until } from './devnet.ts'
-import { type EdgeView, edgeView, fetchSite } from './reader.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
+import { type EdgeView, edgeView } from './edge-view.ts'
 import { digShort } from './tools.ts'
 
 const size = 4
@@ -67,8 +67,7 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
   }
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-home-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('home', stack)
     testMachines = await openTestbed(testbedRtts(size).rtts)
     stack.defer(() => testMachines.close())
     const rules = join(folder, 'firewall')

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
-import { projectRoot, ran } from './devnet.ts'
+import { projectRoot, ran } from '../harness/processes.ts'
 
 const [router, home, external] = ['192.168.77.1', '192.168.77.2', '198.51.100.7']
 

@@ -16,20 +16,13 @@ import { OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { volumeNameFor } from '../../services/hosting/compose/compose-mounts.ts'
 import { runningFolder } from '../../services/hosting/privileged/container-podman.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { inxt, inxtPath, processesNaming, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { compose, containerTools, password, writeImage, writeStorage } from './container-image.ts'
-import {
-  type Devnet,
-  inxt,
-  type Place,
-  processesNaming,
-  projectRoot,
-  ran,
-  reservePlace,
-  startDevnet,
-  until,
-} from './devnet.ts'
-import { fetchSite, publish } from './reader.ts'
+import { publish } from './edge-view.ts'
 
 const skip =
   (process.getuid?.() !== 0 && 'needs root, for containers') || toolsMissing(...containerTools, 'curl')
@@ -239,27 +232,14 @@ describe('applications', { skip, concurrency: true }, () => {
     await keepsWrites(edges[0]!, async () => {
       const words = ['app', 'deploy', file, 'web', '--data', data]
       const start = `START=/bin/sh -c 'printf "cannot open "; printf "my files\\n"; exit 3'`
-      const broken = await ran('env', [
-        start,
-        process.execPath,
-        join(projectRoot, 'cli', 'inxt.mjs'),
-        ...words,
-      ])
+      const broken = await ran('env', [start, process.execPath, inxtPath, ...words])
       assert.match(
         broken.stderr,
         /the service db exited with code 3.*db: cannot open my files.*previous version/s,
       )
       assert.notEqual(broken.code, 0)
     })
-    const exec = [
-      process.execPath,
-      join(projectRoot, 'cli', 'inxt.mjs'),
-      'app',
-      'exec',
-      'web',
-      '--data',
-      data,
-    ]
+    const exec = [process.execPath, inxtPath, 'app', 'exec', 'web', '--data', data]
     const counting = [
       ...exec,
       '-i',

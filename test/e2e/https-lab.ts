@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import type { Namespace } from '../conformance/namespace.ts'
-import { until } from './devnet.ts'
+import type { Launch } from '../harness/launcher.ts'
+import { until } from '../harness/processes.ts'
 import { type DomainLab, privateRoot, providerAddress } from './domain-lab.ts'
-import type { DevnetExtras } from './namespace-devnet.ts'
 
 export const authorityAddress = '50.1.1.2'
 /** An authority has its own resolver. That of readers may deny a new name from its cached NSEC records (RFC 8198). */
@@ -14,7 +14,7 @@ export const authorityResolver = '10.0.0.3'
 export const webHost = 'shop.example.com'
 
 /** Starts Pebble and the old web server, and returns what edges need to use Pebble. */
-export async function startHttps(namespace: Namespace): Promise<DevnetExtras> {
+export async function startHttps(namespace: Namespace): Promise<Launch> {
   const key = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own.key -out own.pem'
   const names = `-subj /CN=lab -addext subjectAltName=IP:${authorityAddress},DNS:${webHost}`
   assert.equal((await namespace.run('openssl', `req -x509 -days 2 ${key} ${names}`.split(' '))).code, 0)
@@ -39,11 +39,8 @@ export async function startHttps(namespace: Namespace): Promise<DevnetExtras> {
     async () => (await namespace.run('sh', ['-c', trust])).code === 0 || undefined,
   )
   return {
-    variables: [`NODE_EXTRA_CA_CERTS=${join(namespace.folder, 'own.pem')}`],
-    settings: [
-      `certificates.authority=https://${authorityAddress}:14000/dir`,
-      `domains.roots=${privateRoot}`,
-    ],
+    env: { NODE_EXTRA_CA_CERTS: join(namespace.folder, 'own.pem') },
+    set: [`certificates.authority=https://${authorityAddress}:14000/dir`, `domains.roots=${privateRoot}`],
   }
 }
 

@@ -1,14 +1,14 @@
 // HTTPS from every edge of a devnet with curl.
 
 import assert from 'node:assert/strict'
-import { Resolver } from 'node:dns/promises'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import { type Ran, ran, until } from '../harness/processes.ts'
+import { stubResolver } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { type Ran, ran, until } from './devnet.ts'
-import { edgeView, publish } from './reader.ts'
+import { edgeView, publish } from './edge-view.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 const host = 'welcome.inxt'
@@ -72,8 +72,7 @@ describe('HTTPS', { skip: toolsMissing('curl') }, () => {
       await until(`edge ${edge.number} knows the name`, 60_000, async () =>
         (await curl(edge, own)).stdout === page ? true : undefined,
       )
-      const resolver = new Resolver()
-      resolver.setServers([`${edge.address}:${edge.dnsPort}`])
+      const resolver = stubResolver([`${edge.address}:${edge.dnsPort}`])
       const addresses = await resolver.resolve4(own)
       assert.ok(addresses.every(address => network.edges.some(one => one.address === address)))
       await assert.rejects(resolver.resolve4(strange), { code: 'ENOTFOUND' })

@@ -17,11 +17,11 @@ import { noise } from '../../content/dag/testing-dags.ts'
 import { startSource, type TestSource } from '../../content/ipfs/io/testing-sources.ts'
 import { deployEns } from '../../registry-contract/ens/io/testing-ens.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
+import { outputOf, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { startCommandProcess } from './command-process.ts'
-import { ran, until } from './devnet.ts'
 import { type Kubo, startKubo } from './kubo.ts'
-import { fetchSite } from './reader.ts'
 import { outsideIpfs, shareDevnet } from './suite-devnet.ts'
 import { digShort } from './tools.ts'
 
@@ -68,9 +68,7 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
 
   const inxt = (...words: string[]) => run([...words, '--data', shared.data])
   async function json(...words: string[]) {
-    const { code, stdout, stderr } = await inxt(...words, '--json')
-    assert.equal(code, 0, stderr)
-    return JSON.parse(stdout)
+    return JSON.parse(outputOf(await inxt(...words, '--json')))
   }
   async function refusal(...words: string[]): Promise<string> {
     const { code, stderr } = await inxt(...words)

@@ -5,17 +5,15 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { isAlive } from '../../base/io/file.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
+import { atStandardPorts, EdgeProcess, startDevnet, untuned } from '../harness/launcher.ts'
+import { inxtPath, projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, until } from './devnet.ts'
-import { startNamespaceDevnet, startNamespaceEdge } from './namespace-devnet.ts'
 
 const [one, two] = ['fd00::1', 'fd00::2'] as const
 const both = /^fd00::1 fd00::2$/
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const skip = namespaceMissing() || toolsMissing('dig', 'delv', 'curl')
 
 describe('edges with IPv6', { skip }, () => {
@@ -28,16 +26,13 @@ describe('edges with IPv6', { skip }, () => {
     const { stdout } = await namespace.run('dig', [`@${server}`, '+tries=3', '+time=5', '+short', ...words])
     return stdout.trim().split('\n').sort().join(' ')
   }
-  const restart = async ({ number, pid }: NetworkEdge, ...assignments: string[]): Promise<void> => {
-    process.kill(pid, 'SIGTERM')
-    await until('its end', 60_000, async () => !isAlive(pid) || undefined)
-    await startNamespaceEdge(namespace, net, number, assignments)
-  }
+  const restart = (edge: NetworkEdge, ...settings: string[]): Promise<void> =>
+    stack.use(EdgeProcess.adopt(net, edge, untuned(namespace.launch))).start(settings)
 
   before(async () => {
     namespace = await openNamespace([one, two], '127.0.0.1', stack)
     net = join(namespace.folder, 'net')
-    edges = (await startNamespaceDevnet(namespace, net, 3)).edges
+    edges = stack.use(await startDevnet({ ...namespace.launch, flags: atStandardPorts(net, 3) })).edges
     const map = await namespace.file('map', '2001:db8:1::/48 = fd00::2\n')
     await restart(edges[0]!, `edge.ipv6=${one}`, `clients.map=${map}`)
     await restart(edges[1]!, `edge.ipv6=${two}`)

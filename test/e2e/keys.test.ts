@@ -11,12 +11,12 @@ import type { KeyList } from '../../client/keys/list-keys.ts'
 import type { NewKey } from '../../client/keys/new-key.ts'
 import type { RevokedKey } from '../../client/keys/revoke-key.ts'
 import type { DescribedVersion } from '../../client/publish/version-history.ts'
+import { inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran, until } from './devnet.ts'
 import { startTeamNetwork } from './team-network.ts'
 
-const program = join(projectRoot, 'cli', 'inxt.mjs')
+const program = inxtPath
 const guide = (section: string): Promise<string[]> => commandsIn('publishing/keys.md', section)
 
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
@@ -44,9 +44,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   }
 
   async function succeed(who: string, line: string): Promise<string> {
-    const { code, stdout, stderr } = await run(who, line)
-    assert.equal(code, 0, `${who}: ${line}\n${stdout}${stderr}`)
-    return stdout
+    return outputOf(await run(who, line), `${who}: ${line}`)
   }
 
   async function refuse(who: string, line: string, cause: RegExp): Promise<void> {

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Ran, ran, until } from './devnet.ts'
+import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 
 export interface Kubo extends AsyncDisposable {
   /** Its trustless gateway serves only the blocks that it has. */
@@ -25,9 +25,7 @@ export interface KuboOptions {
 export async function startKubo({ folder, gateway, router }: KuboOptions): Promise<Kubo> {
   const run = (...words: string[]) => ran('ipfs', ['--repo-dir', folder, ...words])
   const output = async (...words: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await run(...words)
-    assert.equal(code, 0, `ipfs ${words.join(' ')}: ${stderr}`)
-    return stdout.trim()
+    return outputOf(await run(...words), `ipfs ${words.join(' ')}`).trim()
   }
   await output('init', '--profile', 'test,autoconf-off')
   const file = join(folder, 'config')

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { describe, test } from 'node:test'
 import packageJson from '../../package.json' with { type: 'json' }
+import { inxtPath, ran } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
-import { projectRoot, ran } from './devnet.ts'
 
 /** Every Node.js in the PATH, including that of the project. */
 const nodes = (process.env['PATH'] ?? '')
@@ -29,19 +29,14 @@ describe('launcher', () => {
   for (const node of found) {
     const whose = node === process.execPath ? 'of the project' : 'of this machine'
     test(`started by the Node.js ${whose}`, async () => {
-      const { code, stdout, stderr } = await ran(node, [join(projectRoot, 'cli', 'inxt.mjs'), '--version'])
+      const { code, stdout, stderr } = await ran(node, [inxtPath, '--version'])
       assert.equal(stderr, '')
       assert.equal(stdout.trim().replace(/ \(commit \w{7}\)$/, ''), packageJson.version)
       assert.equal(code, 0)
     })
 
     test(`exit code and arguments pass through (${node === process.execPath ? 'project' : 'another'})`, async () => {
-      const { code, stderr } = await ran(node, [
-        join(projectRoot, 'cli', 'inxt.mjs'),
-        'devnet',
-        '--edges',
-        '0',
-      ])
+      const { code, stderr } = await ran(node, [inxtPath, 'devnet', '--edges', '0'])
       assert.equal(code, 1)
       assert.match(stderr, /--edges must be from 1/)
     })
@@ -50,7 +45,7 @@ describe('launcher', () => {
   test('a server that an older Node.js started ends when that process is killed', async t => {
     const launcher = spawn(process.execPath, [
       ...asOldNode,
-      join(projectRoot, 'cli', 'inxt.mjs'),
+      inxtPath,
       'serve',
       'files',
       import.meta.dirname,
@@ -66,7 +61,7 @@ describe('launcher', () => {
   })
 
   test('a server stops when the shell ends through which npx started it', async t => {
-    const program = join(projectRoot, 'cli', 'inxt.mjs')
+    const program = inxtPath
     const words = [process.execPath, program, 'serve', 'files', import.meta.dirname, '--http', '127.0.0.1:0']
     // With a second command, the shell does not become the first one.
     const env = { ...process.env, npm_lifecycle_event: 'npx' }
@@ -83,7 +78,7 @@ describe('launcher', () => {
   test('an older Node.js without a newer one beside it explains what to install', async t => {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-launcher-'))
     t.after(() => removeFolder(folder))
-    await cp(join(projectRoot, 'cli', 'inxt.mjs'), join(folder, 'inxt.mjs'))
+    await cp(inxtPath, join(folder, 'inxt.mjs'))
     const words = [...asOldNode, join(folder, 'inxt.mjs')]
     const { code, stderr } = await ran(process.execPath, words)
     assert.equal(code, 1)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
-import { fetchSite } from './reader.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 describe('the library', () => {

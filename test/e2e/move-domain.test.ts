@@ -8,8 +8,8 @@ import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
 import type { CheckedCertificate } from '../../client/domains/early-certificates.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, until } from './devnet.ts'
 import {
   DomainLab,
   delegationIn,

@@ -1,14 +1,14 @@
 // Two private networks serve one domain: the second copies the zone of the first, with a key that neither has made.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
 import { labMissing } from '../conformance/tools.ts'
-import { projectRoot, until } from './devnet.ts'
-import { digAt } from './reader.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { until } from '../harness/processes.ts'
+import { digAt } from './edge-view.ts'
 import { startTeamNetwork } from './team-network.ts'
 
 const domain = 'example.test'
@@ -36,7 +36,7 @@ test('a network is the secondary of another one', { skip: labMissing() }, async 
   ]
   await writeWhole(rootZone, `${records.join('\n')}\n`)
   const words = ['serve', 'dns', `.=${rootZone}`, '--dns', `${first.rootAddress}:53`]
-  stack.use(spawn(process.execPath, [join(projectRoot, 'cli/inxt.mjs'), ...words], { stdio: 'ignore' }))
+  stack.use(startInxt(words))
   await writeWhole(
     key,
     `key "XFR.provider." { algorithm hmac-sha512; secret "${randomBytes(64).toString('base64')}"; };`,

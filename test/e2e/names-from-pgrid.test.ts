@@ -11,17 +11,19 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { silentLog as log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { resolverNetwork } from '../../cli/commands/resolver/network-options.ts'
-import { startEdge } from '../../cli/devnet/edges.ts'
 import { openForChecks } from '../../cli/viewpoint.ts'
 import { type Network, type NetworkEdge, writeNetwork } from '../../client/network-profile.ts'
 import { openNetworkNames } from '../../local-resolver/io/network-names.ts'
 import { rcodeText, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { startCommandProcess } from './command-process.ts'
-import { processesNaming, ran, reservePlace, startDevnet, until } from './devnet.ts'
+import { digAt, publish } from './edge-view.ts'
 import { type FreePlan, startFreePlan } from './free-plan.ts'
-import { digAt, fetchSite, publish } from './reader.ts'
 import { allServe } from './suite-devnet.ts'
 
 /** The chain is quiet, so no change becomes final while the test waits for it. */
@@ -46,15 +48,11 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     (await callEdge(network.edges[0]!, edgeApi.status)).serving.includes(edge.address)
 
   async function restart(...set: string[]): Promise<void> {
-    const folder = join(data, 'edge-3')
-    const [configFile, logFile] = [join(folder, 'edge.json'), join(folder, 'edge.log')]
-    process.kill(edge.pid)
-    await soon('the edge has stopped', async () => (await processesNaming(configFile)).length === 0)
-    await rm(join(folder, 'records'), { recursive: true })
-    const plan = { ...edge, folder, configFile, logFile }
-    const running = await startEdge(plan, { set: [finality, `chain.rpc=${endpoint.url}`, ...set] })
-    stack.defer(() => running.stop())
-    edge = { ...edge, pid: running.pid }
+    const running = stack.use(EdgeProcess.adopt(data, edge, {}))
+    await running.stop()
+    await rm(join(running.plan.folder, 'records'), { recursive: true })
+    await running.start([finality, `chain.rpc=${endpoint.url}`, ...set])
+    edge = { ...edge, pid: running.pid! }
   }
 
   async function publishPage(label: string, text: string) {
@@ -84,11 +82,9 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
   }
 
   before(async () => {
-    const place = await reservePlace()
-    stack.defer(place.remove)
+    const place = stack.use(await reservePlace())
     data = join(place.folder, '.inxt')
-    const devnet = await startDevnet({ ...place, flags: [...place.flags, '--set', finality] })
-    stack.defer(async () => void (await devnet.stop()))
+    const devnet = stack.use(await startDevnet({ ...place, set: [finality] }))
     network = await devnet.network()
     edge = network.edges[2]!
     endpoint = await startFreePlan('127.0.0.1', network.rpc, unlimited)

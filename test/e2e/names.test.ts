@@ -6,9 +6,12 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { Network } from '../../client/network-profile.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { outputOf, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { startCommandProcess } from './command-process.ts'
-import { type Devnet, type Place, reservePlace, startDevnet, until } from './devnet.ts'
-import { digAt, fetchSite, publish } from './reader.ts'
+import { digAt, publish } from './edge-view.ts'
 
 interface Shown {
   readonly name: string
@@ -49,15 +52,11 @@ describe('names', () => {
   })
 
   async function show(name: string): Promise<Shown> {
-    const { code, stdout, stderr } = await inxt(['name', 'show', name, '--data', data, '--json'])
-    assert.equal(code, 0, stderr)
-    return JSON.parse(stdout) as Shown
+    return JSON.parse(outputOf(await inxt(['name', 'show', name, '--data', data, '--json']))) as Shown
   }
 
   async function works(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await inxt([...args, '--data', data])
-    assert.equal(code, 0, stderr)
-    return stdout
+    return outputOf(await inxt([...args, '--data', data]))
   }
 
   /** Expects three lines of error. */
@@ -257,7 +256,7 @@ describe('names', () => {
   })
 
   test('edge leave: removes the edge, can be undone, and returns the stake after the term', async () => {
-    const { address } = await devnet.edge(2)
+    const { address } = devnet.edges[1]!
     const folder = join(data, 'edge-2')
     const leave = ['edge', 'leave', '--preset', 'devnet', '--config', join(folder, 'edge.json'), '--data']
     await fails([...leave, place.folder], /there is no edge in this folder/)

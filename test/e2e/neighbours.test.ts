@@ -6,16 +6,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { misuses } from '../chaos/neighbours/misuse.ts'
-import { neighboursCommand } from '../chaos/neighbours/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
-import { ran } from './devnet.ts'
+import { ran } from '../harness/processes.ts'
 
 test('edges serve ordinary readers in constant memory, also beside clients that misuse them', {
   skip: namespaceMissing(),
 }, async () => {
   const words = ['--minutes', '2.1', '--quiet', '0.95', '--rate', '0.1', '--json']
-  const [program, ...args] = neighboursCommand(words)
-  const { stdout, stderr } = await ran(program, args, { timeoutMs: 580_000 })
+  const args = ['test/chaos/neighbours/run.ts', ...words]
+  const { stdout, stderr } = await ran(process.execPath, args, { timeoutMs: 580_000 })
   assert.notEqual(stdout, '', stderr)
   const { failures, growth, misuse } = JSON.parse(stdout) as {
     failures: string[]

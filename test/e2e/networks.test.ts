@@ -1,25 +1,24 @@
 // A network on a chain of its own, from its profile alone: two operators, a publisher with a wallet, and no devnet.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { HDNodeWallet } from 'ethers/wallet'
 import type { Network } from '../../client/network-profile.ts'
 import { type Anvil, devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { inxtPath, type Ran, ran, type Started, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { type Place, projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
-import { fetchSite } from './reader.ts'
 
 const chainId = 20_262
 
 describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') }, () => {
   let place: Place
   let chain: Anvil
-  const edges: ChildProcess[] = []
-  const entryPoint = join(projectRoot, 'cli', 'inxt.mjs')
+  const edges: Started[] = []
   const file = (name: string): string => join(place.folder, name)
   const environment = (): NodeJS.ProcessEnv => ({
     ...process.env,
@@ -30,13 +29,12 @@ describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') 
 
   const inxt = async (...words: string[]): Promise<Ran> => {
     const env = Object.entries(environment()).flatMap(([name, value]) => (value ? [`${name}=${value}`] : []))
-    const result = await ran('env', [...env, process.execPath, entryPoint, ...words], { cwd: place.folder })
+    const result = await ran('env', [...env, process.execPath, inxtPath, ...words], { cwd: place.folder })
     assert.equal(result.code, 0, `inxt ${words.join(' ')}: ${result.stderr}`)
     return result
   }
-  const port = (name: string): number => Number(place.flags[place.flags.indexOf(`--${name}-port`) + 1])
-  const address = (number: number): string =>
-    `127.0.${place.flags[place.flags.indexOf('--network') + 1]}.${number}`
+  const port = (name: keyof Place['ports']): number => place.ports[name]
+  const address = (number: number): string => place.address(number)
 
   /** An encrypted wallet with the key of a test account; returns its address. */
   async function importWallet(account: number): Promise<string> {
@@ -58,9 +56,13 @@ describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') 
       'chain.addresses': file(`${chainId}.json`),
       'chain.wallet': file(`wallet-${number}.json`),
     }
-    const words = Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`])
-    const args = [entryPoint, 'edge', '--preset', 'devnet', '--data', file(`edge-${number}`), ...words]
-    edges.push(spawn(process.execPath, args, { stdio: 'ignore', env: environment() }))
+    const set = Object.entries(settings).map(entry => entry.join('='))
+    edges.push(
+      startInxt(['edge', '--preset', 'devnet', '--data', file(`edge-${number}`)], {
+        set,
+        env: environment(),
+      }),
+    )
   }
 
   before(async () => {
@@ -77,10 +79,7 @@ describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') 
     }
   })
   after(async () => {
-    for (const edge of edges) {
-      const ended = once(edge, 'exit')
-      if (edge.exitCode === null && edge.kill('SIGTERM')) await ended
-    }
+    for (const edge of edges) await edge.stop()
     await chain?.stop()
     await place?.remove()
   })
@@ -98,7 +97,7 @@ describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') 
       '-u',
       'INXT_PASSPHRASE',
       process.execPath,
-      entryPoint,
+      inxtPath,
       ...publish,
       '--network',
       file('config/inxt/networks/private.json'),

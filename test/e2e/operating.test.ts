@@ -8,10 +8,9 @@ import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { chmod, cp, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { HDNodeWallet } from 'ethers/wallet'
@@ -21,17 +20,17 @@ import { isBackedUp } from '../../daemon/backup/data-files.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { inxtPath, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran, until } from './devnet.ts'
 import { type FreePlan, startFreePlan } from './free-plan.ts'
 import { digShort } from './tools.ts'
 
 const [suffix, chainId, publisher] = ['inxt.test', 20_263, 4]
 const operators = [1, 2, 3]
 const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
-const entryPoint = join(projectRoot, 'cli', 'inxt.mjs')
+const entryPoint = inxtPath
 const missing = testbedMissing() || toolsMissing('pebble', 'openssl', 'curl', 'dig')
 
 describe('from the documentation alone', { skip: missing }, () => {
@@ -120,8 +119,7 @@ describe('from the documentation alone', { skip: missing }, () => {
   }
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-operating-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('operating', stack)
     machines = await openTestbed(rtts)
     stack.defer(() => machines.close())
     authority = await startAuthority()

@@ -10,9 +10,10 @@ import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { inxt } from '../harness/processes.ts'
+import { fetchSite, type Page } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { inxt } from './devnet.ts'
-import { fetchSite, type Got, publish } from './reader.ts'
+import { publish } from './edge-view.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 const mib = 1024 * 1024
@@ -76,9 +77,9 @@ describe('a site with an origin', { skip: toolsMissing('dig', 'curl') }, () => {
   })
 
   const write = (rules: string): Promise<void> => writeFile(join(site, '_redirects'), `${rules}\n`)
-  const how = ({ headers }: Got): unknown => headers['cache-status']
-  const query = (edge: NetworkEdge, path: string): Promise<Got> => fetchSite(edge, name, path)
-  const text = ({ body }: Got): string => body.toString()
+  const how = ({ headers }: Page): unknown => headers['cache-status']
+  const query = (edge: NetworkEdge, path: string): Promise<Page> => fetchSite(edge, name, path)
+  const text = ({ body }: Page): string => body.toString()
   const about = (edge: NetworkEdge, path: string) => ({
     host: edge.address,
     port: edge.httpPort,

@@ -5,8 +5,7 @@
 // `npm run bench -- first-byte` measures how long content from other edges takes.
 
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
@@ -17,9 +16,10 @@ import { type DistantSite, publishSites } from '../bed/distant-sites.ts'
 import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
-import { removeFolder } from '../remove-folder.ts'
-import { inxt, until } from './devnet.ts'
-import { delvAt, edgeView, fetchSite } from './reader.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { inxt, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
+import { delvAt, edgeView } from './edge-view.ts'
 import { digShort } from './tools.ts'
 
 const size = 6
@@ -110,8 +110,7 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
   test('every edge sees every other', () => untilAllSeen(network.edges, addresses(network.edges)))
 
   test('sites are published, and every edge finds their providers', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-sites-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('sites', stack)
     const wallets = network.walletFiles.slice(0, publishers)
     const publishing = wallets.map(async (walletFile, publisher) => {
       for (let i = 0; i < sitesEach; i++) {
@@ -214,8 +213,7 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
 
   test('clients get signed answers with edges near them, also while the nearest one dies', async t => {
     const alive = living
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-zone-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('zone', stack)
     const file = join(folder, 'site.zone')
     await writeNetwork(folder, { ...network, edges: alive })
     await writeFile(
@@ -261,8 +259,7 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
   })
 
   test('`network delegation` leaves out an edge that the others cannot reach', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-profile-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('profile', stack)
     await writeNetwork(folder, network)
     await untilAllSeen(living, addresses(living))
     await until('the records name the living edges', deadlineMs, async () => {

@@ -10,8 +10,8 @@ import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { until } from '../harness/processes.ts'
 import { installWallet } from './browser-wallet.ts'
-import { until } from './devnet.ts'
 import type { SharedDevnet } from './suite-devnet.ts'
 
 export function dashboardOf({ devnet }: SharedDevnet): string {

@@ -9,10 +9,12 @@ import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { versionText } from '../../base/io/version.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { projectRoot, ran } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { type Devnet, type Place, projectRoot, ran, reservePlace, startDevnet } from './devnet.ts'
 import { curlArgs, digShort } from './tools.ts'
 
 describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
@@ -113,7 +115,7 @@ async function tryOut(installed: string): Promise<void> {
 }
 
 async function usePublishAndRead(program: string, place: Place): Promise<void> {
-  const devnet = await startDevnet(place, program)
+  const devnet = await startDevnet({ ...place, program })
   try {
     const site = join(place.folder, 'site')
     await mkdir(site)
@@ -141,7 +143,7 @@ async function publish(program: string, place: Place, site: string): Promise<voi
 }
 
 async function read(devnet: Devnet): Promise<void> {
-  const edge = await devnet.edge(1)
+  const edge = devnet.edges[0]!
   const addresses = (await devnet.network()).edges.map(({ address }) => address)
   const answer = await digShort(edge.address, edge.dnsPort, 'mysite.inxt')
   assert.ok(answer.length > 0 && answer.every(address => addresses.includes(address)), answer.join())

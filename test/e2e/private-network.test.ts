@@ -2,8 +2,7 @@
 // a server get three more options, which name the root server and the authority of the test bed.
 
 import assert from 'node:assert/strict'
-import { chmod, copyFile, mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
@@ -11,10 +10,10 @@ import type { MemberList } from '../../client/team/members.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { bootServer, installPackage, type Server } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { until } from './devnet.ts'
 
 const rtts = Array.from({ length: 4 }, (_, i) => Array.from({ length: 4 }, (_, k) => (i === k ? 0 : 5)))
 const missing = testbedMissing() || toolsMissing('nsd', 'unbound', 'pebble', 'openssl', 'curl', 'dig')
@@ -31,8 +30,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
   let invitations: string[]
 
   before(async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-private-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('private', stack)
     bed = await openTestbed(rtts)
     stack.defer(() => bed.close())
     const [prefix, opened] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 4, folder)])

@@ -14,8 +14,8 @@ import { type PublishRequest, publishFolder } from '../../client/publish/publish
 import { signGrant } from '../../client/publish/upload-missing-blocks.ts'
 import { hostProjects } from '../frameworks/host-projects.ts'
 import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
+import { inxt, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { inxt, until } from './devnet.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 describe('projects', { skip: toolsMissing('bwrap') }, () => {

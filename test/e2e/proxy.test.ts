@@ -1,17 +1,17 @@
 // `inxt proxy` on a network: purges, the shield, passwords and the log of requests.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
-import { createServer, request } from 'node:http'
+import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { outputOf, until } from '../harness/processes.ts'
+import { loadPage } from '../harness/reader.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
-import { projectRoot, until } from './devnet.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 describe('a site that is nothing but its origin', () => {
@@ -29,17 +29,12 @@ describe('a site that is nothing but its origin', () => {
 
   const run = (...words: string[]) => commands.run([...words, '--data', shared.data])
   async function json(...words: string[]) {
-    const { code, stdout, stderr } = await run(...words, '--json')
-    assert.equal(code, 0, stdout + stderr)
-    return JSON.parse(stdout)
+    return JSON.parse(outputOf(await run(...words, '--json')))
   }
   async function send(edge: NetworkEdge, path: string, headers: object = {}, body?: string) {
-    const to = { host: edge.address, port: edge.httpPort, path, agent: false, method: body ? 'POST' : 'GET' }
-    const [response] = await once(
-      request({ ...to, headers: { host: 'front.inxt', ...headers } }).end(body),
-      'response',
-    )
-    return { status: response.statusCode, text: await text(response) }
+    const to = { address: edge.address, port: edge.httpPort, host: 'front.inxt', path }
+    const page = await loadPage({ ...to, method: body ? 'POST' : 'GET', headers: { ...headers }, body })
+    return { status: page.status, text: `${page.body}` }
   }
   const versionsAt = async (path: string): Promise<string> => {
     const pages = await Promise.all(shared.network.edges.map(edge => send(edge, path)))
@@ -172,19 +167,15 @@ describe('a site that is nothing but its origin', () => {
     assert.match(stdout, /inxt rule add front block --address 127\.[\d.]+ --expires 1d/)
   })
 
-  test('shows its requests at all edges, with shortened addresses', async t => {
-    const words = [join(projectRoot, 'cli/inxt.mjs'), 'logs', 'front', '--requests', '--data', shared.data]
-    const child = spawn(process.execPath, words)
-    t.after(() => child.kill())
-    let printed = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', part => (printed += part))
-    await until('the command follows', 120_000, async () => printed.includes('Following') || undefined)
+  test('shows its requests at all edges, with shortened addresses', async () => {
+    await using following = startInxt(['logs', 'front', '--requests', '--data', shared.data])
+    await following.printed(/Following/)
     await until(`a line of each edge`, 60_000, async () => {
       // An edge that missed the command's first question records requests from its next one on.
       await versionsAt('/a')
       for (const { address } of shared.network.edges)
         assert.match(
-          printed,
+          following.output(),
           new RegExp(`${address} +127\\.\\d+\\.\\d+\\.0/24 +200 +(hit|miss) .* ms .* GET http://front`),
         )
       return true

@@ -10,10 +10,10 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { type Publication, publishFolder } from '../../client/publish/publish.ts'
 import type { SiteVersion } from '../../client/publish/version-history.ts'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
+import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran, until } from './devnet.ts'
-import { fetchSite } from './reader.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 describe('publishing', { skip: toolsMissing('curl') }, () => {
@@ -23,7 +23,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
   before(async () => {
     edges = shared.network.edges
     await mkdir(join(shared.folder, 'bin'))
-    const program = `#!/bin/sh\nexec '${process.execPath}' '${join(projectRoot, 'cli', 'inxt.mjs')}' "$@"\n`
+    const program = `#!/bin/sh\nexec '${process.execPath}' '${inxtPath}' "$@"\n`
     await writeFile(join(shared.folder, 'bin', 'inxt'), program, { mode: 0o755 })
     await write('one')
   })
@@ -48,9 +48,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
   }
 
   async function succeed(line: string): Promise<string> {
-    const { code, stdout, stderr } = await run(line)
-    assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
-    return stdout
+    return outputOf(await run(line), line)
   }
 
   const json = async <T>(line: string): Promise<T> => JSON.parse(await succeed(`${line} --json`)) as T

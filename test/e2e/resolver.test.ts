@@ -2,7 +2,6 @@
 // of them. Then a household uses its page.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { mkdtemp, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,13 +11,13 @@ import { eventually } from '../../base/io/eventually.ts'
 import type { ResolverStatus } from '../../base/resolver-api.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { inxtPath, ran } from '../harness/processes.ts'
 import { isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, ran } from './devnet.ts'
 import { expectAccessible } from './owner-pages.ts'
 
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const [router, vpn] = ['192.168.1.1', '10.8.0.1']
 const ipv4Servers = ['198.51.100.1', '192.0.2.1', '203.0.113.1', '203.0.113.2', '203.0.113.3']
 const ipv6Servers = ['2001:db8::53', ...ipv4Servers.map(address => `64:ff9b::${address}`)]
@@ -179,15 +178,12 @@ test('a household edits rules and clients on the page', { skip }, async t => {
     '--router',
     'never',
   ]
-  const resolver = spawn(process.execPath, [inxtPath, ...words], { env, cwd: folder })
+  const resolver = startInxt(words, { env, cwd: folder, stopSignal: 'SIGKILL' })
   t.after(async () => {
-    resolver.kill('SIGKILL')
+    await resolver.stop()
     await removeFolder(folder)
   })
-  let printed = ''
-  resolver.stdout.on('data', text => (printed += text))
-  await eventually('the resolver is ready', () => printed.includes('ready'))
-  const [, url, port] = /page: (\S+)\nready: .*:(\d+)/.exec(printed)!
+  const [, url, port] = await resolver.printed(/page: (\S+)\n(?:\{.*\n)*ready: .*:(\d+)/)
   const lookUp = async (name: string, client = '127.0.0.1'): Promise<string> =>
     (await ran('dig', ['@127.0.0.1', '-p', port!, '-b', client, '+short', name])).stdout.trim()
   const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })

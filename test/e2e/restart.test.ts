@@ -8,9 +8,12 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { proofsAt } from '../../daemon/names/name-records.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { inxt, processesNaming, projectRoot, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
-import { inxt, type Place, processesNaming, projectRoot, reservePlace, startDevnet, until } from './devnet.ts'
-import { edgeView, fetchSite, publish } from './reader.ts'
+import { edgeView, publish } from './edge-view.ts'
 import { digShort } from './tools.ts'
 
 describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
@@ -65,8 +68,8 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
       assert.equal(again.code, 1)
       assert.match(again.stderr, /in use by process/)
     } finally {
-      second.process.kill('SIGKILL')
-      await once(second.process, 'exit')
+      second.child.kill('SIGKILL')
+      await once(second.child, 'exit')
     }
     await until('the edges of a killed devnet end by themselves', 60_000, async () => {
       const left = (await processesNaming(place.folder)).filter(line => !line.includes('anvil'))
@@ -102,7 +105,7 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
   }
 
   test('a port in use: three lines, exit code 1, nothing left running', async () => {
-    const port = Number(place.flags[place.flags.indexOf('--http-port') + 1])
+    const port = place.ports.http
     const network = place.flags[place.flags.indexOf('--network') + 1]
     const server = createServer().listen({ host: `127.0.${network}.2`, port })
     await once(server, 'listening')

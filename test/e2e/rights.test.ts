@@ -4,20 +4,20 @@
 // all.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { type Ran, ran, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
 import { type Place, tryProtocol, tryRoute, tryWithKey } from '../rights/requests.ts'
 import { administratorPaths } from '../rights/routes.ts'
 import { type Command, commandOf, type Right, rights } from '../rights/table.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, type Ran, ran, until } from './devnet.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 const triesAll = process.env['INXT_RIGHTS'] === 'all'
@@ -57,16 +57,8 @@ async function delegate(
     `${host}. 60 A ${edges[0]!.address}\n`,
   ]
   await writeFile(join(folder, 'root.zone'), zone.join('\n'))
-  const words = [
-    join(projectRoot, 'cli', 'inxt.mjs'),
-    'serve',
-    'dns',
-    '.=root.zone',
-    '--dns',
-    `${rootAddress}:53`,
-  ]
-  const server = spawn(process.execPath, words, { cwd: folder, stdio: 'ignore' })
-  stack.defer(() => void server.kill('SIGKILL'))
+  const words = ['serve', 'dns', '.=root.zone', '--dns', `${rootAddress}:53`]
+  stack.use(startInxt(words, { cwd: folder, stopSignal: 'SIGKILL' }))
 }
 
 describe('the rights in a team', { skip: toolsMissing('dig') }, () => {

@@ -8,10 +8,11 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
+import { until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { startCommandProcess } from './command-process.ts'
-import { until } from './devnet.ts'
-import { fetchSite, publish } from './reader.ts'
+import { publish } from './edge-view.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 const program = `export default {

@@ -2,15 +2,12 @@
 // form `inxt edge --standalone`, and errors for wrong arguments.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { on, once } from 'node:events'
-import { mkdir, mkdtemp, readdir, rename, writeFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { mkdir, readdir, rename, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { after, before, describe, test } from 'node:test'
 import { Agent, fetch } from 'undici'
 import { isFault } from '../../base/fault.ts'
@@ -18,55 +15,33 @@ import { program } from '../../cli/program.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import type { Message } from '../../resolver/wire/message.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { ran, type Started, stopProcess, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, ran, until } from './devnet.ts'
 
 const address = '127.0.91.1'
 
-interface Started {
-  readonly child: ChildProcess
+interface Listening extends Started {
   /** Each protocol, such as `HTTPS`, has the `address:port` of its first listener. */
   readonly listeners: Readonly<Record<string, string>>
-  log(): string
 }
 
 describe('inxt serve', () => {
   let folder: string
-  const children: ChildProcess[] = []
+  const stack = new AsyncDisposableStack()
 
-  const start = async (...words: string[]): Promise<Started> => {
-    const args = [join(projectRoot, 'cli', 'inxt.mjs'), ...words]
-    const env = { ...process.env, TMPDIR: folder }
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], env })
-    children.push(child)
-    let log = ''
-    child.stderr.on('data', chunk => {
-      log += chunk
-    })
-    const signal = AbortSignal.timeout(60_000)
-    for await (const [line] of on(createInterface(child.stdout), 'line', { signal })) {
-      if (!/^ready/.test(line as string)) continue
-      const found = [...(line as string).matchAll(/(DNS|HTTPS?) (\S+:\d+)/g)]
-      const listeners = Object.fromEntries(found.reverse().map(([, protocol, at]) => [protocol!, at!]))
-      return { child, listeners, log: () => log }
-    }
-    throw new Error(`the server ended: ${log}`)
-  }
-  /** Returns the exit code. */
-  const stop = async (child: ChildProcess): Promise<number | null> => {
-    if (child.exitCode !== null || child.signalCode !== null) return child.exitCode
-    const gone = once(child, 'exit')
-    child.kill('SIGTERM')
-    return (await gone)[0]
+  const start = async (...words: string[]): Promise<Listening> => {
+    const started = stack.use(startInxt(words, { env: { TMPDIR: folder } }))
+    const [line] = await started.printed(/^ready.*\n/m, 60_000)
+    const found = [...line.matchAll(/(DNS|HTTPS?) (\S+:\d+)/g)]
+    const listeners = Object.fromEntries(found.reverse().map(([, protocol, at]) => [protocol!, at!]))
+    return { ...started, listeners }
   }
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-serve-'))
+    folder = await temporaryFolder('serve', stack)
   })
-  after(async () => {
-    await Promise.all(children.map(stop))
-    await removeFolder(folder)
-  })
+  after(() => stack.disposeAsync())
 
   describe('dns', () => {
     /** A query is repeated after a third of this time. */
@@ -74,7 +49,7 @@ describe('inxt serve', () => {
     /** One client that queries as fast as possible must not be limited. */
     const unlimited = ['--set', 'dns.rrl.responsesPerS=0', '--set', 'dns.rrl.prefixResponsesPerS=0']
     let file: string
-    let server: Started
+    let server: Listening
     let port: number
     before(async () => {
       file = join(folder, 'zone')
@@ -118,14 +93,14 @@ describe('inxt serve', () => {
       await writeFile(file, `${zoneText(4)}bad A 1.2.3\nworse AAAA ::g\n`)
       server.child.kill('SIGHUP')
       await until('both errors', 60_000, async () =>
-        /the old version stays/.test(server.log()) ? true : undefined,
+        /the old version stays/.test(server.output()) ? true : undefined,
       )
-      assert.match(server.log(), /zone:6:7: /)
-      assert.match(server.log(), /zone:7:12: /)
+      assert.match(server.output(), /zone:6:7: /)
+      assert.match(server.output(), /zone:7:12: /)
       assert.equal(await serial(), 3)
     })
 
-    test('exits with 0 at a signal', async () => assert.equal(await stop(server.child), 0))
+    test('exits with 0 at a signal', async () => assert.equal(await stopProcess(server.child), 0))
   })
 
   const threadFlags = [1, 2].map(count => `--set=http.workers=${count}`)
@@ -176,7 +151,7 @@ describe('inxt serve', () => {
         return text === 'second' ? true : undefined
       })
       await trusting.close()
-      assert.equal(await stop(child), 0)
+      assert.equal(await stopProcess(child), 0)
       assert.deepEqual(await readdir(folder), before, 'nothing is left behind')
     })
 
@@ -218,7 +193,7 @@ describe('inxt serve', () => {
         await visit('POST')
       }
     }
-    assert.equal(await stop(child), 0)
+    assert.equal(await stopProcess(child), 0)
   })
 
   for (const threads of threadFlags)
@@ -238,7 +213,7 @@ describe('inxt serve', () => {
       assert.deepEqual([kept.status, await kept.text()], [200, 'good'])
       assert.match(kept.headers.get('cache-status')!, /^inxt; fwd=stale; fwd-status=502; stored/)
       assert.equal((await fetch(`http://${listeners['HTTP']}/other`)).status, 502)
-      assert.equal(await stop(child), 0)
+      assert.equal(await stopProcess(child), 0)
     })
 
   const mistakes: [words: string, what: RegExp][] = [

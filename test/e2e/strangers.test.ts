@@ -35,8 +35,8 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { allSites, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
-import { until } from './devnet.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
 const marker = `marker${randomBytes(8).toString('hex')}`

@@ -6,8 +6,10 @@ import { join } from 'node:path'
 import { after, before } from 'node:test'
 import type { Network } from '../../client/network-profile.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { type Devnet, type Place, reservePlace, startDevnet, until } from './devnet.ts'
-import { edgeView } from './reader.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { edgeView } from './edge-view.ts'
 
 export interface SharedDevnet {
   readonly devnet: Devnet
@@ -72,11 +74,11 @@ async function start(): Promise<{ place: Place; devnet: Devnet }> {
     'ipfs.gateways': `http://${address}:${port},http://${address}:${port + 1}`,
     'ipfs.routers': '',
     'ipfs.dnsServers': `${address}:${port}`,
-    'ens.rpc': `http://127.0.0.1:${place.flags[place.flags.indexOf('--chain-port') + 1]}`,
+    'ens.rpc': `http://127.0.0.1:${place.ports.chain}`,
     'ens.chainId': devnetChainId,
   }
-  const flags = [...place.flags, ...Object.entries(settings).flatMap(entry => ['--set', entry.join('=')])]
-  return { place, devnet: await startDevnet({ ...place, flags }) }
+  const set = Object.entries(settings).map(entry => entry.join('='))
+  return { place, devnet: await startDevnet({ ...place, set }) }
 }
 
 /** Resolves when every edge finds all others alive. */

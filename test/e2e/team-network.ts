@@ -1,13 +1,12 @@
 // A private network on loopback addresses, set up by its commands. Each person has a folder of settings.
 
-import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { join } from 'node:path'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
-import { type Place, projectRoot, type Ran, ran, reservePlace, until } from './devnet.ts'
+import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { outputOf, type Ran, type Started } from '../harness/processes.ts'
 
 export interface TeamEdge {
   readonly address: string
@@ -40,7 +39,6 @@ export interface TeamNetwork {
 }
 
 const suffix = 'cdn.test'
-const program = join(projectRoot, 'cli', 'inxt.mjs')
 
 /** Everything ends with the stack. `own` has further settings of each edge, such as `hosting.run=on`. */
 export async function startTeamNetwork(
@@ -49,62 +47,32 @@ export async function startTeamNetwork(
   own: readonly (readonly string[])[] = [],
   place?: Place,
 ): Promise<TeamNetwork> {
-  const { folder, flags, remove } = place ?? (await reservePlace())
-  stack.defer(remove)
-  const flag = (name: string): number => Number(flags[flags.indexOf(`--${name}`) + 1])
+  const { folder, ports, address } = stack.use(place ?? (await reservePlace()))
   const edges = Array.from({ length: count }, (_, i) => ({
-    address: `127.0.${flag('network')}.${i + 1}`,
-    dnsPort: flag('dns-port'),
-    httpPort: flag('http-port'),
+    address: address(i + 1),
+    dnsPort: ports.dns,
+    httpPort: ports.http,
     // The built-in chain has no port of its own.
-    redisPort: flag('chain-port'),
-    overlayPort: flag('overlay-port'),
+    redisPort: ports.chain,
+    overlayPort: ports.overlay,
     data: join(folder, `edge${i + 1}`),
   }))
-  const rootAddress = `127.0.${flag('network')}.53`
-  const wordsOf = (person: string, line: string): string[] => [
-    ...['CONFIG', 'CACHE'].map(kind => `XDG_${kind}_HOME=${join(folder, person)}`),
-    process.execPath,
-    program,
-    ...line.split(' '),
-  ]
-  const run: TeamNetwork['run'] = (person, line) => ran('env', wordsOf(person, line), { cwd: folder })
-  async function json<T>(person: string, line: string): Promise<T> {
-    const { code, stdout, stderr } = await run(person, `${line} --json`)
-    assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
-    return JSON.parse(stdout)
-  }
-  const processes = new Map<TeamEdge, ChildProcess>()
-  async function start(command: string, edge: TeamEdge): Promise<string> {
-    const { address, dnsPort, httpPort, overlayPort, redisPort, data } = edge
-    const ports = { dns: dnsPort, http: httpPort, overlay: overlayPort, admin: 0, redis: redisPort }
-    const settings = Object.entries(ports).map(([part, port]) => `--set ${part}.port=${port}`)
-    // The commands look for the parent zone, and must not ask the real root servers.
-    settings.push(`--set domains.roots=${rootAddress}`)
-    settings.push(...(own[edges.indexOf(edge)] ?? []).map(setting => `--set ${setting}`))
-    const line = `${command} --address ${address} --listen ${address} --data ${data} --foreground ${settings.join(' ')}`
-    return launch(line, edge)
-  }
-  async function launch(command: string, edge: TeamEdge, ready = /the edge serves/): Promise<string> {
-    const child = spawn('env', wordsOf('server', command), { stdio: ['ignore', 'pipe', 'pipe'] })
-    processes.set(edge, child)
-    const ended = once(child, 'exit')
-    stack.defer(async () => void (child.kill('SIGKILL') && (await ended)))
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += chunk))
-    const hasReported = async () => ready.test(output) || child.exitCode !== null || undefined
-    await until(`${edge.address} serves`, 120_000, hasReported).catch(error =>
-      assert.fail(`${error}\n${output}`),
-    )
-    assert.equal(child.exitCode, null, output)
-    return until('the invitations', 10_000, async () =>
-      command.startsWith('edge') || /(inxt1_\S+\s.*){2}/s.test(output) ? output : undefined,
-    )
+  // The commands look for the parent zone, and must not ask the real root servers.
+  const rootAddress = address(53)
+  const listeners = { dns: ports.dns, http: ports.http, overlay: ports.overlay, admin: 0, redis: ports.chain }
+  const settings = Object.entries(listeners).map(([part, port]) => `${part}.port=${port}`)
+  const run: TeamNetwork['run'] = (person, line) =>
+    runInxt(line.split(' '), { home: join(folder, person), cwd: folder })
+  const home = join(folder, 'server')
+  const processes = new Map<TeamEdge, Started>()
+  async function start(command: string, edge: TeamEdge): Promise<Started> {
+    const set = [...settings, `domains.roots=${rootAddress}`, ...(own[edges.indexOf(edge)] ?? [])]
+    processes.set(edge, stack.use(await startPrivateEdge(command, { ...edge, home, set })))
+    return processes.get(edge)!
   }
   const authority = own[0]?.includes('certificates.authority=local') ? 'local' : 'none'
   const founded = await start(`network create --domain ${suffix} --authority ${authority}`, edges[0]!)
-  const [ofEdges, invitation] = founded.match(/inxt1_\S+/g)!
-  for (const edge of edges.slice(1)) await start(`edge join ${ofEdges}`, edge)
+  for (const edge of edges.slice(1)) await start(`edge join ${await invitationFor('edge', founded)}`, edge)
   const chain = stack.use(await openChainFor({ data: edges[0]!.data }))
   const change = async (one: TeamChange) => void (await (await chain.openWallet()).send(teamCall(one)))
   return {
@@ -112,17 +80,12 @@ export async function startTeamNetwork(
     folder,
     edges,
     rootAddress,
-    invitation: invitation!,
+    invitation: await invitationFor('publisher', founded),
     run,
-    json,
+    json: async (person, line) => JSON.parse(outputOf(await run(person, `${line} --json`), line)),
     change,
-    pidOf: edge => processes.get(edge)!.pid!,
-    async kill(edge) {
-      processes.get(edge)!.kill('SIGKILL')
-      await once(processes.get(edge)!, 'exit')
-    },
-    async restart(edge) {
-      await launch(`edge --data ${edge.data} --config ${join(edge.data, 'edge.json')}`, edge, /edge serves/)
-    },
+    pidOf: edge => processes.get(edge)!.child.pid!,
+    kill: async edge => void (await processes.get(edge)!.stop()),
+    restart: async edge => void processes.set(edge, stack.use(await resumePrivateEdge(edge.data, { home }))),
   }
 }

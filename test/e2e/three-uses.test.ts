@@ -2,13 +2,13 @@
 // needs neither root nor a compiler, so it runs without the add-ons, and all name servers listen on a high port.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { Resolver } from 'node:dns/promises'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { projectRoot, reservePlace, until } from './devnet.ts'
-import { fetchSite } from './reader.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { fetchSite, stubResolver } from '../harness/reader.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
 /** Preloaded into each process: queries for port 53 go to the port in `DNS_PORT`, as a router would forward them. */
@@ -27,21 +27,11 @@ describe('the three uses', () => {
   const shows = (host: string, text: string): Promise<true> =>
     until(`${host} shows ${text}`, 60_000, async () => (await page(host)) === text || undefined)
 
-  function dnsAt(address: string): Resolver {
-    const resolver = new Resolver({ timeout: 5000 })
-    resolver.setServers([`${address}:${edge.dnsPort}`])
-    return resolver
-  }
+  const dnsAt = (address: string) => stubResolver([`${address}:${edge.dnsPort}`], { timeout: 5000 })
 
   function start(line: string): void {
     const { folder } = network
-    const home = join(folder, 'ada')
-    const child = spawn(process.execPath, [join(projectRoot, 'cli', 'inxt.mjs'), ...line.split(' ')], {
-      cwd: folder,
-      env: { ...process.env, XDG_CONFIG_HOME: home, XDG_CACHE_HOME: home },
-      stdio: ['ignore', 'ignore', 'inherit'],
-    })
-    stack.defer(() => void child.kill('SIGKILL'))
+    stack.use(startInxt(line.split(' '), { cwd: folder, home: join(folder, 'ada'), stopSignal: 'SIGKILL' }))
   }
 
   async function publish(text: string): Promise<void> {
@@ -53,13 +43,10 @@ describe('the three uses', () => {
     const place = await reservePlace()
     Object.assign(process.env, {
       INXT_NATIVE: 'off',
-      DNS_PORT: place.flags[place.flags.indexOf('--dns-port') + 1],
+      DNS_PORT: place.ports.dns,
       NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(forwardPort53)}`,
     })
-    const https = [
-      'certificates.authority=local',
-      `http.tlsPort=${place.flags[place.flags.indexOf('--https-port') + 1]}`,
-    ]
+    const https = ['certificates.authority=local', `http.tlsPort=${place.ports.https}`]
     network = await startTeamNetwork(1, stack, [['domains.retryMs=500', ...https]], place)
     edge = network.edges[0]!
     await mkdir(join(network.folder, 'site'))

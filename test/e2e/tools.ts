@@ -1,6 +1,6 @@
 // Calls of `dig` and `curl` for the end-to-end tests.
 
-import { ran } from './devnet.ts'
+import { ran } from '../harness/processes.ts'
 
 /** The lines of `dig +short`, sorted. */
 export async function digShort(server: string, port: number, ...words: string[]): Promise<string[]> {

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { openNamespace } from '../conformance/namespace.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { inxtPath, projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
-import { projectRoot, until } from './devnet.ts'
 
 interface Step {
   readonly command: string
@@ -40,7 +40,7 @@ test('the tutorial works as written', { skip: labMissing() || toolsMissing('curl
   await using stack = new AsyncDisposableStack()
   const namespace = await openNamespace([], '127.0.0.1', stack)
   const { folder } = namespace
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${join(projectRoot, 'cli', 'inxt.mjs')}' "$@"\n`
+  const program = `#!/bin/sh\nexec '${process.execPath}' '${inxtPath}' "$@"\n`
   await chmod(await namespace.file('inxt', program), 0o755)
   const variables = `PATH="$PWD:$PATH" NO_COLOR=1 XDG_CONFIG_HOME='${folder}/config'`
   const shell = (command: string): string[] => ['-c', `export ${variables}; ${command}`]

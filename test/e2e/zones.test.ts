@@ -2,22 +2,22 @@
 // zone that the server signs itself.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { cp, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import { type Devnet, startDevnet, startInxt } from '../harness/launcher.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { inxt, outputOf, projectRoot, type Started, until } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { sendCommand } from './cache-load.ts'
 import { startCommandProcess } from './command-process.ts'
-import { type Devnet, inxt, type Place, projectRoot, reservePlace, startDevnet, until } from './devnet.ts'
-import { delvAt, digAt, edgeView, publish } from './reader.ts'
+import { delvAt, digAt, edgeView, publish } from './edge-view.ts'
 import { digShort } from './tools.ts'
 
 const witnesses = ['dig', 'delv'] as const
-const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 const zoneText = (address: string): string => `$TTL 300
 @ SOA ns.example.net. hostmaster 1 7200 3600 1209600 300
   NS ns.example.net.
@@ -52,9 +52,9 @@ describe('an owner’s zone', { skip: toolsMissing(...witnesses) }, () => {
 
   const zone = async (...words: string[]): Promise<Published> => {
     const keys = join(place.folder, 'keys')
-    const { code, stdout, stderr } = await run(['zone', ...words, '--data', data, '--keys', keys, '--json'])
-    assert.equal(code, 0, stderr)
-    return JSON.parse(stdout) as Published
+    return JSON.parse(
+      outputOf(await run(['zone', ...words, '--data', data, '--keys', keys, '--json'])),
+    ) as Published
   }
   const serials = async (): Promise<string[]> => {
     const { edges } = await devnet.network()
@@ -278,13 +278,13 @@ describe('a zone file that is signed while it is queried', { skip: toolsMissing(
       const folder = await mkdtemp(join(tmpdir(), 'inxt-online-'))
       const keys = ['--zone', 'example.com', '--keys', join(folder, 'keys')]
       const file = join(folder, 'zone')
-      let server: ChildProcess | undefined
+      let server: Started | undefined
       try {
         await writeFile(file, zoneText('192.0.2.25'))
         await inxt(['zone', 'keys', '--make', '--algorithm', algorithm, ...keys])
         const words = ['edge', '--standalone', '--zone', `example.com=${file}`, '--dns', '127.0.0.1:0']
-        server = spawn(process.execPath, [inxtPath, ...words, '--sign-online', join(folder, 'keys')])
-        const port = await portOf(server)
+        server = startInxt([...words, '--sign-online', join(folder, 'keys')])
+        const port = Number((await server.printed(/ready: DNS 127\.0\.0\.1:(\d+)\D/))[1])
         const request = await delvAt(
           { address: '127.0.0.1', dnsPort: port },
           'example.com',
@@ -296,23 +296,9 @@ describe('a zone file that is signed while it is queried', { skip: toolsMissing(
         for (const name of ['nothing.example.com', 'mail.example.com', 'wild.example.com'])
           assert.match(await request(name, 'AAAA'), /negative response, fully validated/)
       } finally {
-        server?.kill('SIGKILL')
+        server?.child.kill('SIGKILL')
         await removeFolder(folder)
       }
     })
   }
 })
-
-/** From the line that a standalone server prints when it is ready. */
-async function portOf(server: ChildProcess): Promise<number> {
-  let output = ''
-  server.stderr!.on('data', chunk => {
-    output += chunk
-  })
-  for await (const chunk of server.stdout!) {
-    output += String(chunk)
-    const [, port] = /ready: DNS 127\.0\.0\.1:(\d+)/.exec(output) ?? []
-    if (port !== undefined) return Number(port)
-  }
-  throw new Error(`the server ended: ${output}`)
-}

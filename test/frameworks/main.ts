@@ -14,7 +14,9 @@ import { type Browser, chromium } from 'playwright-core'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { inxt, type Ran, ran, reservePlace, startDevnet } from '../e2e/devnet.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { inxt, type Ran, ran } from '../harness/processes.ts'
 import { frameworkProjects } from './framework-projects.ts'
 import { hostProjects } from './host-projects.ts'
 import { checkPublished, type SampleProject, writeFiles } from './sample-project.ts'
@@ -74,8 +76,8 @@ const projects = [...frameworkProjects, ...hostProjects].filter(
 for (const project of projects) await install(project)
 if (values['install-only']) process.exit()
 await using stack = new AsyncDisposableStack()
-const place = stack.adopt(await reservePlace(1), one => one.remove())
-const devnet = stack.adopt(await startDevnet(place), async one => void (await one.stop()))
+const place = stack.use(await reservePlace(1))
+const devnet = stack.use(await startDevnet(place))
 const network = await devnet.network()
 const browser = stack.use(
   await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] }),

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import { type SampleProject, shows } from './sample-project.ts'
 
 const overrides = '@opennextjs/cloudflare/overrides'

@@ -8,7 +8,9 @@ import { existsSync } from 'node:fs'
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { inxt, type Ran, ran, reservePlace, startDevnet } from '../e2e/devnet.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { inxt, type Ran, ran } from '../harness/processes.ts'
 import { writeFiles } from './sample-project.ts'
 
 const { values, positionals } = parseArgs({
@@ -23,8 +25,8 @@ for (const name of ['NEXT', 'ASTRO']) process.env[`${name}_TELEMETRY_DISABLED`] 
 process.env['WRANGLER_SEND_METRICS'] = 'false'
 
 await using stack = new AsyncDisposableStack()
-const place = stack.adopt(await reservePlace(1), one => one.remove())
-const devnet = stack.adopt(await startDevnet(place), async one => void (await one.stop()))
+const place = stack.use(await reservePlace(1))
+const devnet = stack.use(await startDevnet(place))
 const { localhostPort } = await devnet.network()
 const data = ['--data', join(place.folder, '.inxt')]
 

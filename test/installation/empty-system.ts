@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { copyFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ran } from '../e2e/devnet.ts'
+import { ran } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
 
 export const timeoutMs = 1_800_000

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { typedLine } from '../../base/io/shell.ts'
-import { type Ran, ran, until } from '../e2e/devnet.ts'
+import { type Ran, ran, until } from '../harness/processes.ts'
 import { onHost, runInSystem, shellVariables, timeoutMs } from './empty-system.ts'
 
 export const guestAddress = '198.51.100.2'

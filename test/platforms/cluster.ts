@@ -9,7 +9,7 @@ import { existsSync, openSync, readdirSync, rmdirSync } from 'node:fs'
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { imageArchitecture } from '../../services/hosting/placement.ts'
-import { ran, until } from '../e2e/devnet.ts'
+import { outputOf, ran, until } from '../harness/processes.ts'
 import { clusterPrograms } from './downloads.ts'
 
 export const registry = '127.0.0.1:5000'
@@ -83,9 +83,7 @@ export class TestCluster {
 
   async kubectl(...words: string[]): Promise<string> {
     const own = ['--kubeconfig', this.#file('admin.json'), '--cache-dir', this.#file('cache')]
-    const { code, stdout, stderr } = await ran(join(clusterPrograms, 'kubectl'), [...own, ...words])
-    assert.equal(code, 0, stderr)
-    return stdout
+    return outputOf(await ran(join(clusterPrograms, 'kubectl'), [...own, ...words]))
   }
 
   /** Returns JSON as a value, and other responses as text. */

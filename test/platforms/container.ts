@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Ran, ran, until } from '../e2e/devnet.ts'
+import { type Ran, ran, until } from '../harness/processes.ts'
 import { makeControlGroup } from './control-group.ts'
 
 export interface Machine extends AsyncDisposable {

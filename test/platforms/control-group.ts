@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 
 export interface ControlGroup extends AsyncDisposable {
   /** Has the folder of the group in each hierarchy. */

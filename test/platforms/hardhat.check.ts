@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { concat, HDNodeWallet, Interface, ZeroAddress, zeroPadValue } from 'ethers'
@@ -15,15 +14,15 @@ import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { projectRoot, ran, until } from '../e2e/devnet.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { inxtPath, outputOf, ran, until } from '../harness/processes.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { downloads } from './downloads.ts'
 
 enterPrivateNetwork()
 
 const suffix = 'inxt.example.org'
-const program = join(projectRoot, 'cli', 'inxt.mjs')
+const program = inxtPath
 const { privateKey } = HDNodeWallet.fromPhrase(devnetMnemonic)
 
 const chains = [
@@ -87,9 +86,7 @@ describe('Hardhat', { concurrency: true }, () => {
       const attempt = (line: string) =>
         ran('env', [...environment(), process.execPath, program, ...line.split(' ')], { cwd: folder })
       const inxt = async (line: string): Promise<string> => {
-        const { code, stdout, stderr } = await attempt(line)
-        assert.equal(code, 0, `inxt ${line}\n${stdout}${stderr}`)
-        return stdout
+        return outputOf(await attempt(line), `inxt ${line}`)
       }
       const start = (cwd: string, ...words: string[]): void => {
         const child = spawn('env', [...environment(), process.execPath, ...words], { cwd, stdio: 'ignore' })
@@ -99,8 +96,7 @@ describe('Hardhat', { concurrency: true }, () => {
         Promise.all(addresses.map(address => callEdge({ address, httpPort: 80 }, edgeApi.status)))
 
       before(async () => {
-        folder = await mkdtemp(join(tmpdir(), 'inxt-hardhat-'))
-        stack.defer(() => removeFolder(folder))
+        folder = await temporaryFolder('hardhat', stack)
         stack.defer(() => rpc.close())
         const networks = { node: { type: 'edr-simulated', ...config } }
         await writeFile(

@@ -11,8 +11,10 @@ import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { password, writeImage } from '../e2e/container-image.ts'
-import { inxt, projectRoot, type Ran, ran, reservePlace, startDevnet, until } from '../e2e/devnet.ts'
-import { fetchSite } from '../e2e/reader.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { inxt, inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { helperImage, login, privateRegistry, registry, TestCluster } from './cluster.ts'
 
@@ -77,9 +79,7 @@ function app(command: string, ...words: string[]): Promise<Ran> {
 }
 
 async function output(running: Promise<Ran>): Promise<string> {
-  const { code, stdout, stderr } = await running
-  assert.equal(code, 0, stderr)
-  return stdout
+  return outputOf(await running)
 }
 
 async function deploy(name: string, compose: string, ...words: string[]): Promise<Ran> {
@@ -144,9 +144,8 @@ before(async () => {
   await cluster.kubectl('apply', '-f', join(projectRoot, 'deploy/kubernetes/hosting/rights.yaml'))
   const token = await cluster.kubectl('create', 'token', 'inxt-hosting', '-n', 'inxt')
   const kubeconfig = await cluster.writeKubeconfig('edge.json', token.trim())
-  const devnet = await startDevnet(place)
-  stack.defer(async () => void (await devnet.stop()))
-  ;[other, own] = [await devnet.edge(1), await devnet.edge(2)]
+  const devnet = stack.use(await startDevnet(place))
+  ;[other, own] = [devnet.edges[0]!, devnet.edges[1]!]
   edgeWords = (await readFile(`/proc/${own.pid}/cmdline`, 'utf8')).split('\0').slice(0, -1)
   process.kill(own.pid, 'SIGTERM')
   await until('the edge has ended', deadlineMs, async () => !existsSync(`/proc/${own.pid}`) || undefined)
@@ -240,16 +239,7 @@ test('services start in order, find each other, and run commands', async () => {
     `${inside.code} ${inside.stdout}${inside.stderr}`,
     /^7 CapBnd:\s+0+405fb\n.*appendonly.*secrets: No such file/s,
   )
-  const counting = [
-    join(projectRoot, 'cli/inxt.mjs'),
-    'app',
-    'exec',
-    '--data',
-    data,
-    '-i',
-    ...exec,
-    '/bin/cat',
-  ]
+  const counting = [inxtPath, 'app', 'exec', '--data', data, '-i', ...exec, '/bin/cat']
   const piped = await ran('sh', [
     '-c',
     'head -c 30000000 /dev/zero | "$@" | wc -c',

@@ -3,15 +3,14 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { copyFile, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import type { Settings } from '../../config/all-settings.ts'
 import { withSettings } from '../../config/edit-settings.ts'
-import { until } from '../e2e/devnet.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { bootMachine, type Machine } from './container.ts'
 import { archiveFor, releaseName } from './downloads.ts'
 import { readAll, readDuring, type Target } from './steady-reader.ts'
@@ -62,8 +61,7 @@ describe('a restart under systemd', () => {
     assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
     // DNS at a wildcard listens only on the addresses of interfaces.
     execFileSync('ip', ['address', 'add', `${target.address}/32`, 'dev', 'lo'])
-    folder = await mkdtemp(join(tmpdir(), 'inxt-restart-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('restart', stack)
     const shared = (path: string): string => join(folder, 'shared', path)
     await mkdir(shared('site/functions'), { recursive: true })
     await copyFile(archiveFor(process.arch), shared('inxt.tar.gz'))

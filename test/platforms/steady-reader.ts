@@ -2,15 +2,13 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { get as getPlain } from 'node:http'
-import { get as getSecure } from 'node:https'
 import { connect } from 'node:net'
-import { text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { frame } from '../../resolver/wire/stream-frame.ts'
+import { loadPage } from '../harness/reader.ts'
 
 /** The site answers `hello` at / and at /hello, which is a function. */
 export interface Target {
@@ -41,13 +39,12 @@ function judge(packet: Uint8Array): string {
 
 function page(isSecure: boolean, path: string) {
   return async ({ address, host, httpPort }: Target, signal: AbortSignal): Promise<string> => {
-    const options = { host: address, path, headers: { host }, agent: false, signal }
-    const request = isSecure
-      ? getSecure({ ...options, servername: host, rejectUnauthorized: false })
-      : getPlain({ ...options, port: httpPort })
-    const [response] = await once(request, 'response')
+    const transport = isSecure
+      ? ({ scheme: 'https', rejectUnauthorized: false } as const)
+      : { port: httpPort }
+    const response = await loadPage({ address, host, path, signal, ...transport })
     const isRedirect = !isSecure && response.headers.location?.startsWith(`https://${host}`)
-    return (await text(response)) === 'hello' || isRedirect ? 'right' : `status ${response.statusCode}`
+    return `${response.body}` === 'hello' || isRedirect ? 'right' : `status ${response.status}`
   }
 }
 

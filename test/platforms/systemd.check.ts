@@ -2,16 +2,15 @@
 // systemd-container and bubblewrap.
 
 import assert from 'node:assert/strict'
-import { copyFile, mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
-import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
-import { projectRoot, ran, until } from '../e2e/devnet.ts'
 import { digShort } from '../e2e/tools.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { projectRoot, ran, until } from '../harness/processes.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { bootMachine, type Machine } from './container.ts'
 import { archiveFor, releaseName } from './downloads.ts'
 
@@ -56,8 +55,7 @@ describe('under systemd', () => {
     })
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'inxt-systemd-'))
-    stack.defer(() => removeFolder(folder))
+    folder = await temporaryFolder('systemd', stack)
     await mkdir(shared('site/functions'), { recursive: true })
     await copyFile(archiveFor(process.arch), shared(basename(archiveFor(process.arch))))
     await writeFile(shared('site/index.html'), 'a site')

@@ -9,7 +9,9 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { inxt, ran, reservePlace, startDevnet } from '../e2e/devnet.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { inxt, ran } from '../harness/processes.ts'
 
 const packages = [
   '@keyv/redis@5',
@@ -67,10 +69,8 @@ console.log(`${lines.join('\n')}\n${working} of ${usesWanted} uses work`)
 process.exitCode = working === usesWanted ? 0 : 1
 
 async function startNetwork(): Promise<string[]> {
-  const place = await reservePlace()
-  stack.defer(() => place.remove())
-  const devnet = await startDevnet(place)
-  stack.defer(async () => void (await devnet.stop()))
+  const place = stack.use(await reservePlace())
+  stack.use(await startDevnet(place))
   const { stdout } = await inxt(['redis', 'welcome', '--data', join(place.folder, '.inxt'), '--json'])
   return JSON.parse(stdout).urls
 }

@@ -1,6 +1,5 @@
 // Makes a member for each role, and a key for each scope and state, with the commands of the manual.
 
-import assert from 'node:assert/strict'
 import { globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,8 +8,8 @@ import { newPrivateKey } from '../../registry-contract/built-in/io/testing-netwo
 import { keyScopes } from '../../registry-contract/names/team-change.ts'
 import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { type CommandProcess, startCommandProcess } from '../e2e/command-process.ts'
-import { type Ran, until } from '../e2e/devnet.ts'
 import type { TeamNetwork } from '../e2e/team-network.ts'
+import { outputOf, type Ran, until } from '../harness/processes.ts'
 import type { Right } from './table.ts'
 
 export interface Caller {
@@ -47,9 +46,7 @@ export class Callers implements Disposable {
   }
 
   async json<T>(who: Caller | string, line: string): Promise<T> {
-    const { code, stdout, stderr } = await this.run(who, `${line} --json`)
-    assert.equal(code, 0, `${line}\n${stdout}${stderr}`)
-    return JSON.parse(stdout)
+    return JSON.parse(outputOf(await this.run(who, `${line} --json`), line))
   }
 
   async invite(name: string, role: string): Promise<void> {

@@ -34,8 +34,8 @@ import { secretsPurpose, secretText } from '../../registry-contract/signed/site-
 import * as grants from '../../registry-contract/signed/upload-grant.ts'
 import { recoveryText } from '../../services/key-value/api.ts'
 import { sendCommand } from '../e2e/cache-load.ts'
-import { ran } from '../e2e/devnet.ts'
 import type { TeamNetwork } from '../e2e/team-network.ts'
+import { ran } from '../harness/processes.ts'
 import type { Caller } from './callers.ts'
 import type { Protocol } from './table.ts'
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { hash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp } from 'node:fs/promises'
-import { type ClientRequest, type IncomingMessage, request } from 'node:http'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
@@ -14,10 +14,12 @@ import { delay } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { sloppyResponses } from '../../edge/http1/testing-responses.ts'
 import { must } from '../applications/origins.ts'
-import { startDevnet } from '../e2e/devnet.ts'
+import { startDevnet } from '../harness/launcher.ts'
+import { inxtPath } from '../harness/processes.ts'
+import { beginRequest } from '../harness/reader.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
-import { inxtPath, nginxAddress, oneWayMs, origins, startServers, ttlS } from './servers.ts'
+import { nginxAddress, oneWayMs, origins, startServers, ttlS } from './servers.ts'
 
 enterPrivateNetwork()
 assert.ok(process.env['INXT_NETWORK_OWNER'] && isNetworkPrivate(), 'This needs root and network namespaces.')
@@ -35,13 +37,13 @@ type Begin = (path: string, headers?: object, method?: string) => ClientRequest
 const through =
   (proxy: keyof typeof addresses, site: keyof typeof origins): Begin =>
   (path, headers, method = 'GET') =>
-    request({
-      host: addresses[proxy],
+    beginRequest({
+      address: addresses[proxy],
       localAddress: `127.200.${++visitors >> 7}.${1 + (visitors & 127)}`,
       method,
       path,
-      headers: { host: `${site}.inxt`, ...headers },
-      agent: false,
+      host: `${site}.inxt`,
+      headers: { ...headers },
       signal: AbortSignal.timeout(25_000),
     })
 
@@ -62,9 +64,8 @@ describe('a small origin', () => {
     stack.defer(() => removeFolder(folder))
     servers = await startServers(folder, stack)
     const flags = [...data, '--edges', '1', '--http-port', '80', '--set', 'http.workers=2']
-    const devnet = await startDevnet({ folder, flags, remove: async () => {} })
-    stack.defer(async () => void (await devnet.stop()))
-    addresses.edge = (await devnet.edge(1)).address
+    const devnet = stack.use(await startDevnet({ flags }))
+    addresses.edge = devnet.edges[0]!.address
     for (const [label, url] of Object.entries(origins)) await inxt('proxy', label, url)
   })
   after(() => stack.disposeAsync())

@@ -7,9 +7,8 @@ import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { sloppyResponses } from '../../edge/http1/testing-responses.ts'
 import { must, python } from '../applications/origins.ts'
-import { projectRoot, until } from '../e2e/devnet.ts'
+import { inxtPath, until } from '../harness/processes.ts'
 
-export const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 export const nginxAddress = '127.0.0.80'
 const resolverAddress = '127.0.0.53'
 export const oneWayMs = 40

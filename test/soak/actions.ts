@@ -1,12 +1,12 @@
 // What people do. An action runs commands, and tells the model what they change. It may meet any fault.
 
 import { join } from 'node:path'
+import { pageText } from '../harness/reader.ts'
 import type { Outcome } from './commands.ts'
 import type { Host } from './host.ts'
 import { absent } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
 import type { Actor } from './people.ts'
-import { pageText } from './requests.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { type Domain, hostOf, readVersion, type Site, writeVersion } from './team.ts'
 import { privateKeyOf } from './team-actions.ts'

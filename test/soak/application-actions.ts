@@ -1,8 +1,8 @@
 // People deploy an application with a volume, and visitors write to it. Rule 1 checks that no confirmed note is lost.
 
+import { pageText } from '../harness/reader.ts'
 import type { Outcome } from './commands.ts'
 import { type Fact, type Result, Violation } from './model.ts'
-import { pageText } from './requests.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { hostOf } from './team.ts'
 

@@ -1,7 +1,7 @@
 // Rule 3: every command ends. It succeeds, or names a fault that there was.
 
 import type { FaultCode } from '../../base/fault.ts'
-import type { Ran } from '../e2e/devnet.ts'
+import type { Ran } from '../harness/processes.ts'
 import { type Result, Violation } from './model.ts'
 
 export interface Outcome<T = unknown> {

@@ -5,7 +5,7 @@ import { rm, statfs, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 
 const run = promisify(execFile)
 const diskBytes = 1024 ** 3

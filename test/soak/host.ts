@@ -9,7 +9,7 @@ import { withSettings } from '../../config/edit-settings.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { bootServer, type Server } from '../bed/servers.ts'
 import type { Testbed } from '../bed/testbed.ts'
-import { type Ran, until } from '../e2e/devnet.ts'
+import { type Ran, until } from '../harness/processes.ts'
 import { dropCache, formatDisk, snapshotDisk, untilUnmounted } from './disk.ts'
 import { controlGroupsOf, machineOf, processesWith } from './machine-processes.ts'
 

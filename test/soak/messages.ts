@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 

@@ -3,8 +3,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, mkdtemp, rename, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, copyFile, mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { chainApi } from '../../base/api/chain.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -14,8 +13,9 @@ import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { installPackage } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { containerTools } from '../e2e/container-image.ts'
-import { projectRoot } from '../e2e/devnet.ts'
 import { writeNotesApplication } from '../e2e/notes-image.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { projectRoot } from '../harness/processes.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { Host } from './host.ts'
@@ -85,8 +85,7 @@ export class Network {
     logs: string,
     stack: AsyncDisposableStack,
   ): Promise<Network> {
-    const folder = await mkdtemp(join(tmpdir(), 'inxt-soak-'))
-    stack.defer(() => removeFolder(folder))
+    const folder = await temporaryFolder('soak', stack)
     const disks = join(folder, 'disks')
     await mkdir(disks)
     execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', disks])

@@ -1,8 +1,8 @@
 // People write and delete objects. Rule 1 checks that the function of the site reads each of them at every edge.
 
 import type { History } from '../../client/team/history.ts'
+import { pageText } from '../harness/reader.ts'
 import { absent, type Fact, Violation } from './model.ts'
-import { pageText } from './requests.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { hostOf, type Site } from './team.ts'
 

@@ -5,10 +5,10 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { versionHost } from '../../client/publish/version-notes.ts'
+import { pageText } from '../harness/reader.ts'
 import type { Host } from './host.ts'
 import { Fact, Violation } from './model.ts'
 import { suffix } from './network.ts'
-import { pageText } from './requests.ts'
 import { requireServed } from './served.ts'
 import type { Soak } from './soak.ts'
 import { hostOf, type Site, staffPage } from './team.ts'

@@ -5,9 +5,9 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { type Random, sample } from '../../base/random.ts'
+import { type Browser, lookUp, NoConnection } from '../harness/reader.ts'
 import { absent, Violation } from './model.ts'
 import { type Network, ttlS } from './network.ts'
-import { type Browser, lookUp, NoConnection } from './requests.ts'
 import { readVersion, type Site } from './team.ts'
 import type { Troubles } from './troubles.ts'
 

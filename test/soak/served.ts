@@ -1,7 +1,7 @@
 // Rule 1: once the faults end, the edges become healthy by themselves, and each serves all that was confirmed.
 
 import { delay } from '../../base/io/clock.ts'
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import { type Host, isRunning } from './host.ts'
 import { type Fact, Violation } from './model.ts'
 

@@ -1,6 +1,6 @@
 // What happens to servers over the years. The operator follows docs/operating/running-it.md, or the hints of `doctor`.
 
-import { until } from '../e2e/devnet.ts'
+import { until } from '../harness/processes.ts'
 import { followHints, requireTrueVerdict } from './doctor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'

@@ -3,10 +3,10 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { type Browser, lookUp, type Page, pageText } from '../harness/reader.ts'
 import { absent, Fact } from './model.ts'
 import { suffix } from './network.ts'
 import { type Actor, isKey, type Key, type Member } from './people.ts'
-import { type Browser, lookUp, type Page, pageText } from './requests.ts'
 
 /** An `app` has a function that shows its secrets, values and rows. A `page` is one file. */
 export type SiteKind = 'files' | 'app' | 'proxy' | 'page'

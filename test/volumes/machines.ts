@@ -1,8 +1,6 @@
 // Three edges that run applications, and the folder of their owner.
 
 import { spawnSync } from 'node:child_process'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -11,8 +9,8 @@ import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { containerTools, writeStorage } from '../e2e/container-image.ts'
-import { processesNaming, until } from '../e2e/devnet.ts'
-import { removeFolder } from '../remove-folder.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { processesNaming, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 
 const size = 3
@@ -23,8 +21,7 @@ export const log = (line: string): void => console.error(`${new Date().toISOStri
 export async function openOwnerFolder(stack: AsyncDisposableStack): Promise<string> {
   const missing = testbedMissing() || toolsMissing(...containerTools)
   if (missing) throw new Error(missing)
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-applications-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('applications', stack)
   process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(folder)
   process.env['XDG_CONFIG_HOME'] = join(folder, 'config')
   return folder

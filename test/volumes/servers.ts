@@ -3,13 +3,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { dirname, join } from 'node:path'
-import { isAlive } from '../../base/io/file.ts'
-import { startEdge } from '../../cli/devnet/edges.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { endContainers, isServed } from '../../services/hosting/privileged/open-runtime.ts'
 import { socketOf, socketsFolderOf } from '../../services/hosting/privileged/places.ts'
 import type { TestbedNetwork } from '../bed/network.ts'
-import { projectRoot, until } from '../e2e/devnet.ts'
+import { EdgeProcess, planEdge } from '../harness/launcher.ts'
+import { projectRoot, until } from '../harness/processes.ts'
 import { openMachines } from './machines.ts'
 
 export interface Servers extends TestbedNetwork {
@@ -42,22 +41,15 @@ export async function openServers(
   await Promise.all(runtimes.map(runtime => runtime.start()))
   const inside = (number: number) => [...machines.inside(number), ...runtimes[number - 1]!.edgePrefix]
   const network = await openMachines(stack, folder, { ...machines, inside }, settings)
+  const data = dirname(dirname(network.walletFile))
+  const optionsOf = ({ number }: NetworkEdge) => ({ preset: 'internet', inside: inside(number) }) as const
   return {
     ...network,
-    async stop({ pid }) {
-      process.kill(pid, 'SIGTERM')
-      await until('the edge has ended', 120_000, async () => !isAlive(pid) || undefined)
-    },
+    stop: async edge => void (await EdgeProcess.adopt(data, edge, optionsOf(edge)).stop()),
     async start(edge) {
-      const folder = dirname(network.walletFiles[edge.number - 1]!)
-      const plan = {
-        ...edge,
-        folder,
-        configFile: join(folder, 'edge.json'),
-        logFile: join(folder, 'edge.log'),
-      }
-      const { pid } = await startEdge(plan, { preset: 'internet', inside: inside(edge.number) })
-      Object.assign(edge, { pid })
+      const started = new EdgeProcess(planEdge(data, edge), optionsOf(edge))
+      await started.start()
+      Object.assign(edge, { pid: started.pid })
     },
     restartRuntime: ({ number }) => runtimes[number - 1]!.start(),
   }

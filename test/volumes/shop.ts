@@ -7,8 +7,8 @@ import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
-import { projectRoot, ran, until } from '../e2e/devnet.ts'
-import { fetchSite } from '../e2e/reader.ts'
+import { inxtPath, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { composeOf } from './postgres-image.ts'
 
 export interface Row {
@@ -36,15 +36,7 @@ export class Shop implements AsyncDisposable {
 
   /** Returns the words of `inxt app …`. */
   words(command: string, ...words: readonly string[]): string[] {
-    return [
-      process.execPath,
-      join(projectRoot, 'cli', 'inxt.mjs'),
-      'app',
-      command,
-      '--data',
-      this.#folder,
-      ...words,
-    ]
+    return [process.execPath, inxtPath, 'app', command, '--data', this.#folder, ...words]
   }
 
   /** `options` are the fields of `x-inxt`, and `variables` those of the owner's shell. */

@@ -5,7 +5,7 @@
 // One process serves the zone (`inxt edge --standalone`), another sends one query after the other, and the file is
 // replaced with a new version. The baseline is the longest latency without a reload in the same run.
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,6 +15,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../../../resolver/wire/message.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
+import { startInxt } from '../../../test/harness/launcher.ts'
 
 const names = Number(process.argv.find(word => /^[0-9]+$/.test(word)) ?? 1_000_000)
 const address = '127.0.93.2'
@@ -80,10 +81,9 @@ const words = [
   `${address}:${port}`,
   ...open,
 ]
-const inxtPath = join(import.meta.dirname, '../../../cli/inxt.mjs')
-const child = spawn(process.execPath, [inxtPath, ...words], { stdio: ['ignore', 'pipe', 'ignore'] })
+const { child, printed } = startInxt(words)
 try {
-  for await (const chunk of child.stdout) if (/^ready/m.test(String(chunk))) break
+  await printed(/^ready/m)
   const quietUntil = realClock.now() + quietMs
   print('at rest', await lookUp(() => realClock.now() > quietUntil), child)
   const startedAt = realClock.now()

@@ -4,15 +4,12 @@
 // as one from outside: their limits exempt 127.0.0.0/8.
 
 import { once } from 'node:events'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../../bed/network.ts'
-import { removeFolder } from '../../remove-folder.ts'
-import type { SiteFile } from '../sites.ts'
+import { temporaryFolder } from '../../harness/place.ts'
+import { type SiteFile, writeSite } from '../sites.ts'
 
 export const clientRange = '198.18.0.1/15'
 
@@ -61,8 +58,7 @@ const mib = 2 ** 20
 
 /** Everything ends with the stack. */
 export async function openNeighbourhood(stack: AsyncDisposableStack): Promise<Neighbourhood> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-neighbours-'))
-  stack.defer(() => removeFolder(folder))
+  const folder = await temporaryFolder('neighbours', stack)
   await openOrigin(stack)
   const machines = {
     hub: '127.0.0.1',
@@ -87,22 +83,14 @@ export async function openNeighbourhood(stack: AsyncDisposableStack): Promise<Ne
   const scripts = Array.from({ length: 12 }, (_, i) => page(`scripts/${i}.js`, 1_500_000 + i))
   const rules = `/api/* http://${originAddress}:${originPort}/:splat 200\n/inside/* ${forbiddenOrigin}/:splat 200\n`
   const files = [...pages, ...scripts, { path: '_redirects', bytes: Buffer.from(rules) }]
-  await publishFolder({ folder: await written(join(folder, 'shop'), files), name: 'shop', network })
+  await publishFolder({ folder: await writeSite({ name: 'shop', files }, folder), name: 'shop', network })
   const greedyWallet = network.walletFiles[greedyAccount - 1]!
   await publishFolder({
-    folder: await written(join(folder, greedyName), [page('index.html', 100)]),
+    folder: await writeSite({ name: greedyName, files: [page('index.html', 100)] }, folder),
     name: greedyName,
     network: { ...network, walletFile: greedyWallet },
   })
   return { network, greedyWallet, pages, scripts: scripts.map(({ path }) => path) }
-}
-
-async function written(folder: string, files: readonly SiteFile[]): Promise<string> {
-  for (const { path, bytes } of files) {
-    await mkdir(dirname(join(folder, path)), { recursive: true })
-    await writeFile(join(folder, path), bytes)
-  }
-  return folder
 }
 
 /** Text that compresses as scripts do. */

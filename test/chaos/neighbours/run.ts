@@ -1,20 +1,23 @@
 // A neighbours run: ordinary readers and resolvers alone, then beside clients that misuse the edges in every known way.
 //
-// Started by namespace.ts as `run.ts [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs] [--json]`.
+// Usage: `run.ts [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs] [--json]`.
 // SHARE is that of the time without misuse, and TEXT selects kinds of misuse. The exit code is 1 if an ordinary request
 // failed, its p99 more than doubled, or the memory of an edge goes on growing. With `--costs`, each kind runs alone
 // (costs.ts).
 
+import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
+import { namespaceMissing } from '../../conformance/tools.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../../private-network.ts'
 import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from '../watch.ts'
 import { costsText, measureCosts } from './costs.ts'
 import { falseName } from './misuse-overlay.ts'
 import { type MisuseProcess, openMisuse } from './misuse-process.ts'
-import { type MisuseTarget, type Neighbourhood, openNeighbourhood } from './network.ts'
+import { clientRange, type MisuseTarget, type Neighbourhood, openNeighbourhood } from './network.ts'
 import { noFigures, readPages, resolveNames } from './readers.ts'
 import {
   type CpuUsage,
@@ -118,6 +121,10 @@ async function brokenPromises(edge: NetworkEdge, edges: readonly NetworkEdge[]):
 }
 
 if (import.meta.main) {
+  enterPrivateNetwork()
+  const missing = namespaceMissing() || (!isNetworkPrivate() && 'needs a network namespace of its own')
+  if (missing) throw new Error(missing)
+  execFileSync('ip', ['address', 'add', clientRange, 'dev', 'lo'])
   const { values } = parseArgs({
     options: {
       minutes: { type: 'string', default: '10' },
@@ -130,8 +137,7 @@ if (import.meta.main) {
   })
   await using stack = new AsyncDisposableStack()
   const stop = (): void => void stack.disposeAsync().finally(() => process.exit(1))
-  for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.once(event, stop)
-  process.channel?.unref()
+  for (const event of ['SIGINT', 'SIGTERM']) process.once(event, stop)
   const say = (line: string): void => console.error(`${Math.round(performance.now() / 1000)} s  ${line}`)
   const misuse = await openMisuse(stack)
   const neighbourhood = await openNeighbourhood(stack)

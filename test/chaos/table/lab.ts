@@ -6,15 +6,14 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../../base/api/edge.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { type RunningEdge, startEdge } from '../../../cli/devnet/edges.ts'
 import { type DevnetPlan, type EdgePlan, publisherAccount } from '../../../cli/devnet/plan.ts'
 import { registerEdges } from '../../../cli/devnet/register-edges.ts'
 import { writeProfile } from '../../../client/network-profile.ts'
-import { devnetMnemonic } from '../../../registry-contract/io/deployment/anvil.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
-import { openTestbedChain, walletOf } from '../../bed/network.ts'
+import { openTestbedChain, walletOf, writeWallet } from '../../bed/network.ts'
 import { openTestbed, type Testbed } from '../../bed/testbed.ts'
-import { until } from '../../e2e/devnet.ts'
+import { EdgeProcess } from '../../harness/launcher.ts'
+import { inxtPath, until } from '../../harness/processes.ts'
 import { openDisk } from '../network.ts'
 
 export type Preset = 'internet' | 'devnet'
@@ -25,7 +24,6 @@ const redisPort = 6379
 const adminPort = 9090
 const rttMs = 20
 const diskBytes = 256 * 1024 * 1024
-const program = join(import.meta.dirname, '../../../cli/inxt.mjs')
 
 export interface Outcome {
   readonly code: number
@@ -40,7 +38,7 @@ export class Lab {
   /** When an edge was killed, by its address and `performance.now`. */
   readonly kills: { readonly address: string; readonly at: number }[] = []
   readonly #preset: Preset
-  readonly #running = new Map<number, RunningEdge>()
+  readonly #running = new Map<number, EdgeProcess>()
 
   private constructor(bed: Testbed, plan: DevnetPlan, chainPid: number, preset: Preset) {
     this.bed = bed
@@ -65,8 +63,6 @@ export class Lab {
     )
     const addresses = (await readAddresses(plan.addressesFile))!
     await writeProfile(plan.networkFile, { rpc: plan.rpc, addresses, edges: [] })
-    const writeWallet = (file: string, account: number): Promise<void> =>
-      writeFile(file, JSON.stringify({ mnemonic: devnetMnemonic, account }), { mode: 0o600 })
     await writeWallet(lab.file('wallet.json'), publisherAccount)
     for (const machine of machines) {
       await lab.shiftClock(machine, 0)
@@ -89,7 +85,7 @@ export class Lab {
   }
 
   pidOf(machine: number): number {
-    return this.#running.get(machine)!.pid
+    return this.#running.get(machine)!.pid!
   }
 
   running(): number[] {
@@ -109,18 +105,19 @@ export class Lab {
       chain: { rpc: this.plan.rpc, addresses: this.plan.addressesFile },
       content: { denyLists: this.file(`${machine}.deny`) },
     }
-    await writeFile(member.configFile, JSON.stringify(settings))
     const inside = [...this.bed.inside(machine), 'env', `INXT_TEST_CLOCK=${this.file(`${machine}.clock`)}`]
     const nodeFlags = ['--import', join(import.meta.dirname, '../../bed/shift-clock.mjs')]
-    this.#running.set(machine, await startEdge(member, { preset: this.#preset, inside, nodeFlags }))
+    const edge = new EdgeProcess(member, { preset: this.#preset, inside, nodeFlags })
+    await edge.configure(settings)
+    await edge.start()
+    this.#running.set(machine, edge)
   }
 
   async kill(machine: number, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     const edge = this.#running.get(machine)
     if (edge === undefined) return
     if (signal === 'SIGKILL') this.kills.push({ address: this.bed.address(machine), at: performance.now() })
-    process.kill(edge.pid, signal)
-    await edge.ended
+    await edge.stop(signal)
     this.#running.delete(machine)
   }
 
@@ -161,13 +158,16 @@ export class Lab {
 
   doctor(machine: number): Promise<Outcome> {
     const { folder, configFile } = this.member(machine)
-    return this.#run([process.execPath, program, 'doctor', '--data', folder, '--config', configFile], machine)
+    return this.#run(
+      [process.execPath, inxtPath, 'doctor', '--data', folder, '--config', configFile],
+      machine,
+    )
   }
 
   /** Runs a command of the publisher, by default at the hub, which reaches every machine. */
   inxt(words: readonly string[], machine?: number): Promise<Outcome> {
     const account = ['--network', this.plan.networkFile, '--wallet', this.file('wallet.json')]
-    return this.#run([process.execPath, program, ...words, ...account], machine)
+    return this.#run([process.execPath, inxtPath, ...words, ...account], machine)
   }
 
   /** Waits until each running edge names all running edges and has no problem. */

@@ -4,13 +4,10 @@
 // next address only if a connection cannot be opened. A page is two files. Each must belong to a published version, and
 // to the newest one unless the response says otherwise.
 
-import { get, type IncomingHttpHeaders } from 'node:http'
 import { delay } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
-import { addressText } from '../../../base/ip-address.ts'
 import { shuffle } from '../../../base/random.ts'
-import { queryDns } from '../../../resolver/io/dns-client.ts'
-import { types } from '../../../resolver/wire/codes.ts'
+import { loadPage, NoConnection, type Page, resolveAt } from '../../harness/reader.ts'
 import { edgeMachines, type Lab, spareMachine } from './lab.ts'
 
 export interface Counts {
@@ -22,11 +19,7 @@ export interface Counts {
   readonly failures: string[]
 }
 
-export interface Answer {
-  readonly status: number
-  readonly headers: IncomingHttpHeaders
-  readonly body: string
-}
+export type Answer = Omit<Page, 'body'> & { readonly body: string }
 
 const pauseMs = 500
 const connectMs = 3000
@@ -40,38 +33,14 @@ export const siteFiles = (version: number): Record<string, string> => ({
 })
 
 /** Resolves to undefined if no connection can be opened. */
-export function request(address: string, host: string, path: string): Promise<Answer | undefined> {
-  return new Promise((resolve, reject) => {
-    let isConnected = false
-    const fail = (error: Error): void => (isConnected ? reject(error) : resolve(undefined))
-    const options = {
-      host: address,
-      path,
-      headers: { host },
-      agent: false,
-      signal: AbortSignal.timeout(responseMs),
-    }
-    const sent = get(options, response => {
-      const { statusCode: status = 0, headers } = response
-      response.toArray().then(parts => resolve({ status, headers, body: `${Buffer.concat(parts)}` }), fail)
-    })
-    const timer = setTimeout(() => isConnected || sent.destroy(), connectMs)
-    sent.on('socket', socket => socket.once('connect', () => (isConnected = true)))
-    sent.on('error', fail).on('close', () => clearTimeout(timer))
-  })
-}
-
-/** Returns no addresses if the server fails or does not answer. */
-export async function resolveAt(
-  server: string,
-  name: string,
-): Promise<{ addresses: string[]; ttlS: number }> {
-  const answer = await queryDns({ server, port: 53, name, type: types.A, timeoutMs: 1000 }).catch(
-    () => undefined,
-  )
-  const records = answer?.answers ?? []
-  const addresses = records.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : []))
-  return { addresses, ttlS: records[0]?.ttlS ?? 0 }
+export async function request(address: string, host: string, path: string): Promise<Answer | undefined> {
+  try {
+    const page = await loadPage({ address, host, path, connectMs, signal: AbortSignal.timeout(responseMs) })
+    return { ...page, body: `${page.body}` }
+  } catch (error) {
+    if (error instanceof NoConnection) return undefined
+    throw error
+  }
 }
 
 export class SteadyReaders implements AsyncDisposable {

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createClient } from '@redis/client'
 import type { ProblemKind } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { until } from '../../e2e/devnet.ts'
+import { until } from '../../harness/processes.ts'
 import { Lab, type Outcome, type Preset } from './lab.ts'
 import { request, SteadyReaders, siteFiles } from './steady-readers.ts'
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import type { Page } from 'playwright-core'
-import { until } from '../../e2e/devnet.ts'
+import { until } from '../../harness/processes.ts'
 
 export interface Visit {
   readonly page: Page

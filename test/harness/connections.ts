@@ -5,6 +5,7 @@ import * as http from 'node:http'
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
 import { connect } from 'node:tls'
+import { beginRequest } from './reader.ts'
 
 export const manners = ['http', 'http kept', 'https', 'https kept', 'h2'] as const
 
@@ -129,13 +130,10 @@ function requestAlone(
   responseEvents: ResponseEvents,
   { localAddress, ca, kept }: Client,
 ): () => void {
-  const { manner, address, port, host, path } = question
-  const headers = { ...question.headers, host: `${host}:${port}` }
-  const options = { host: address, port, path, headers, localAddress }
-  const isKept = manner.endsWith('kept')
-  const queried = isPlain(manner)
-    ? http.request({ ...options, agent: isKept && kept.plain })
-    : https.request({ ...options, ca, servername: host, agent: isKept && kept.secure })
+  const { manner, port, host } = question
+  const scheme = isPlain(manner) ? 'http' : 'https'
+  const agent = manner.endsWith('kept') && (isPlain(manner) ? kept.plain : kept.secure)
+  const queried = beginRequest({ ...question, host: `${host}:${port}`, scheme, agent, localAddress, ca })
   queried.on('error', error => responseEvents.failed(error.message))
   queried.on('socket', socket => {
     if (queried.reusedSocket) responseEvents.connected(true)

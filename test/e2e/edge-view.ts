@@ -1,12 +1,10 @@
-// What a client sees of the network: publishing, the pages of a site, and the status of an edge.
+// What a client sees of the network: the status of an edge, its DNS answers, and where a site is published.
 
-import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import { get } from 'node:http'
-import { buffer } from 'node:stream/consumers'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
-import { inxt, type Ran, ran, until } from './devnet.ts'
+import { inxt, outputOf, type Ran, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { dig, digShort } from './tools.ts'
 
 export interface EdgeView extends NetworkEdge {
@@ -17,40 +15,6 @@ export interface EdgeView extends NetworkEdge {
   readonly aliveAddresses: readonly string[]
   /** The edge names these addresses in DNS. */
   readonly serving: readonly string[]
-}
-
-export interface Got {
-  readonly status: number
-  readonly headers: Readonly<Record<string, string | string[] | undefined>>
-  readonly body: Buffer
-}
-
-/** One request on a new connection. Rejects if the connection fails or is cut. */
-export function fetchSite(
-  edge: { address: string; httpPort: number },
-  host: string,
-  path: string,
-  fields: Readonly<Record<string, string>> = {},
-): Promise<Got> {
-  return new Promise((resolve, reject) => {
-    const headers = { ...fields, host: `${host}:${edge.httpPort}` }
-    const request = get({
-      host: edge.address,
-      port: edge.httpPort,
-      path,
-      headers,
-      agent: false,
-      timeout: 120_000,
-    })
-    request.once('error', reject)
-    request.once('timeout', () => request.destroy(new Error('no answer within 2 minutes')))
-    request.once('response', response => {
-      buffer(response).then(
-        body => resolve({ status: response.statusCode!, headers: response.headers, body }),
-        reject,
-      )
-    })
-  })
 }
 
 export async function edgeView(edge: NetworkEdge): Promise<EdgeView> {
@@ -95,9 +59,7 @@ export async function publish(
   name: string,
   run: (words: readonly string[]) => Promise<Ran> = inxt,
 ): Promise<Published> {
-  const { code, stdout, stderr } = await run(['publish', folder, name, '--data', data, '--json'])
-  assert.equal(code, 0, stderr)
-  return JSON.parse(stdout) as Published
+  return JSON.parse(outputOf(await run(['publish', folder, name, '--data', data, '--json']))) as Published
 }
 
 /** Number of edges that a site is assigned to: the default of `content.replicas`. */
