@@ -16,7 +16,7 @@ export type EdgeEvents = EventEmitter<{
 
 export function createEvents(): EdgeEvents {
   const events: EdgeEvents = new EventEmitter()
-  // Each part of an edge subscribes once: more than Node's default of ten is no leak.
+  // Each part of an edge subscribes once, so exceeding Node's default of ten is not a leak.
   events.setMaxListeners(100)
   return events
 }

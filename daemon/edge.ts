@@ -490,7 +490,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
-  // No term has ended at time 0.
+  // Time 0 includes expired names.
   const nameOf = (label: string) => chain.follower.registry.lookup(label, 0)
   const successionOf = (label: string) => chain.team().successionOf(nameOf(label)?.node ?? '')
   const tenures = await openTenures(context, label => nameOf(label)?.owner, chain.builtIn && successionOf)

@@ -31,7 +31,7 @@ test('an edge serves if it is registered, alive and gossips from its registered 
   assert.deepEqual(liveEdges([], live), [])
 })
 
-test('an edge that is still fetching a site is no provider yet', () => {
+test('an edge that is still fetching a site is not a provider yet', () => {
   const edges = [1, 2, 3].map(byte => ({ ...entry(byte), peer: member(byte).id }))
   const record = (byte: number, isComplete: boolean) => {
     const publisher = member(byte).id

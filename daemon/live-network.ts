@@ -70,7 +70,7 @@ export interface Network {
   changed(): void
   /** Calls `action` with each change of the registry. */
   onChain(action: (changes: Changes) => void): void
-  /** The last exchange (selection/load-exchange.ts) reported these loads. */
+  /** Loads reported in the last exchange (selection/load-exchange.ts). */
   readonly loads: Map<PeerId, EdgeLoad>
   /** Returns the live edges that hold a complete root, this one included, nearest first. */
   providers(cid: string): Promise<readonly LiveEdge[]>

@@ -53,11 +53,11 @@ export interface BaseHost {
   /** SIGHUP changes the reloadable settings. Read them where they are used, or subscribe with `onReload`. */
   readonly settings: Settings
   onReload(apply: () => void): void
-  /** Signed texts name the network by this. */
+  /** Identifies the network in signed messages. */
   readonly networkId: string
-  /** In a private network, all edges and names belong to one team. */
+  /** Whether all edges and names belong to one team. */
   readonly isPrivateNetwork: boolean
-  /** The edge stores its state in this folder. */
+  /** The edge's data folder. */
   readonly folder: string
   /** Damaged files of the folder. A service refuses what depends on them. */
   readonly damage: DamagedFiles
@@ -81,7 +81,7 @@ export interface BaseHost {
   /** Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). */
   mayBeTrial(): boolean
   readonly random: Random
-  /** The edge unwinds this stack when it stops. */
+  /** Unwound when the edge stops. */
   readonly stack: AsyncDisposableStack
   /** An edge that shuts down waits for `action` before it tells the others. It gives up when the signal aborts. */
   beforeLeaving(action: (signal: AbortSignal) => Promise<void>): void
@@ -124,7 +124,7 @@ export interface Service {
   readonly functions?: FunctionService
   readonly application?: OpenApplication & SharedPart
   readonly proxy?: OtherEdges & {
-    /** Is called once with the request pipeline, which answers the edges that use this one as their shield. */
+    /** Called once with the request pipeline, which serves the edges that use this one as their shield. */
     connect(pipeline: Handler): void
     share(group: ThreadGroup): void
   }
@@ -178,7 +178,7 @@ export type OpenApplication = (rule: ApplicationRule) => Origin & { close(): Pro
 export interface ApplicationRule {
   /** Text after `app:` in the rule. */
   readonly target: string
-  /** The rule belongs to this site. */
+  /** Site that the rule belongs to. */
   readonly site: string
   readonly http2: boolean
 }
@@ -234,7 +234,7 @@ export interface HostedContent {
   /** Reads all names of the registry. */
   followingSites(): Iterable<string>
   followedRoot(label: string, source: string): string | undefined
-  /** The edge serves this version whenever the site follows the source. */
+  /** Sets the version that the edge serves while the site follows the source. */
   setFollowedRoot(label: string, source: string, root: string | undefined): void
   /** Returns the live edges that store all of a root, the nearest first. */
   holdersOf(root: string): Promise<readonly Peer[]>
@@ -264,7 +264,7 @@ export interface Access {
    * the cause, name/invalid.
    */
   require(key: string | undefined, action: Action, label: string): Promise<() => boolean>
-  /** Returns undefined for a text that is no token of a key. Fault access/denied, always so on an open network. */
+  /** Returns undefined if the text is not a key's token. Fault access/denied, always so on an open network. */
   accountOfToken(text: string): string | undefined
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
   watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>

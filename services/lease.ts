@@ -36,7 +36,7 @@ export interface Vote {
 export interface LeaseOptions {
   readonly self: string
   readonly random: Random
-  /** The process started at this time, and may have made a promise just before. */
+  /** Start time of the process. Its predecessor may have made a promise just before. */
   readonly startedAt: number
   /** The list may change by one member at a time. */
   members(): readonly string[]

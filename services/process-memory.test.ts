@@ -17,7 +17,7 @@ test('concurrent starts cannot overbook the memory', async () => {
   assert.deepEqual([started, refusals], [2, 1])
 })
 
-test('stores take turns in the order of their arrival, and wait while the queue moves', async () => {
+test('stores are admitted in order of arrival, and wait while the queue moves', async () => {
   const clock = new TestClock()
   const memory = new ProcessMemory(clock, () => ({ totalBytes: 1000, freeBytes: 250 }))
   const order: string[] = []

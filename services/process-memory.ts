@@ -22,7 +22,7 @@ export interface IdleProcess {
 
 export const roomWaitMs = 5000
 export const roomCheckMs = 100
-/** Longest wait while stores take turns. A request may need two of them before its timeout. */
+/** Longest wait in the stores' queue. A request may need two stores before its timeout. */
 const queueMsMax = 12_000
 const longWaitMs = 2000
 const mib = 1024 ** 2

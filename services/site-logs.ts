@@ -7,17 +7,17 @@ export interface SiteLogLine {
   readonly id: number
   /** Unix time in ms. */
   readonly at: number
-  /** Examples are `log`, `warn` and `error`. */
+  /** Log level, such as `log`, `warn` or `error`. */
   readonly level: string
   readonly text: string
-  /** A line that a function prints during a request has both. */
+  /** Set, like the next field, for lines that a function prints during a request. */
   readonly request?: string
   readonly requestId?: string
 }
 
 const sitesMax = 1000
 const linesMax = 200
-/** The limit applies to all lines of a site, so that logs take at most 64 MB. */
+/** Limit per site, so that logs take at most 64 MB. */
 const charactersMax = 32_000
 
 const lengthOf = ({ text, request = '' }: SiteLogLine): number => text.length + request.length

@@ -99,7 +99,7 @@ export interface ExchangeOptions {
     nearest(edges: readonly Peer[], countMax: number): readonly Peer[]
   }
   readonly ask: (peer: string, request: StatementRequest) => Promise<StatementResponse>
-  /** All edges of a private network belong to one team, so the word of one is enough. */
+  /** Whether one edge's word is enough, as in a private network, where all belong to one team. */
   readonly trustsEdges: boolean
   readonly clock: Clock
   readonly random: Random
@@ -119,7 +119,7 @@ const waitMs = 2000
 const comparisonMsMax = 30_000
 /** Cap on the exponential backoff, starting at one round, for requesting a rejected statement again. */
 const retryMsMax = 600_000
-/** The limit applies to each edge that sends. A check takes about 2 ms. */
+/** Rate limit per sending edge. A check takes about 2 ms. */
 const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 
 export class StatementExchange {

@@ -15,7 +15,7 @@ export interface HandoverOffer {
   readonly from: string
   /** Null if the owner withdrew the offer. */
   readonly to: string | null
-  /** The owner signed the offer at this time, in ms since the epoch. */
+  /** When the owner signed the offer, as Unix time in ms. */
   readonly at: number
 }
 
@@ -38,7 +38,7 @@ export interface TenureOptions {
   readonly save: (records: readonly TenureRecord[]) => Promise<void>
 }
 
-/** The clocks of the owner and of the edge may differ by this. */
+/** Tolerated clock skew between the owner and the edge. */
 export const offerSkewMsMax = skewsMsMax['hand-over of data']
 
 /** Strips the key's optional suffix, which begins with an underscore. Labels contain none. */

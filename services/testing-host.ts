@@ -36,7 +36,7 @@ export const [ann, bob, eve] = ['a', 'b', 'e'].map(digit => `0x${digit.repeat(40
 export interface TestEdgeOptions {
   readonly settings?: Partial<Settings>
   readonly peers?: Partial<Peers>
-  /** A service that opens files by itself needs it. */
+  /** Data folder, for services that open files themselves. */
   readonly folder?: string
   readonly limits?: Host['limits']
   readonly usage?: Host['usage']

@@ -331,7 +331,7 @@ for (const [name, open] of [
   })
 }
 
-test('a torn end of a write-ahead log is no damage, but a lost header is', async t => {
+test('a torn end of a write-ahead log is not damage, but a lost header is', async t => {
   for (const [kind, where, outcome] of [
     ['a cut', 0.99, 'intact'],
     ['a zeroed page', 0, 'refused'],

@@ -63,7 +63,7 @@ export class RestoredCopy {
     if ((await readOriginal(this.#folder)) === undefined) return this.#confirm()
     const { address, isRegisteredHere, others } = standing
     if (!isRegisteredHere) return (await standing.isOriginalRunning()) ? this.refuse() : undefined
-    // An only edge registers itself, so its entry proves nothing.
+    // A sole edge registers itself, so its entry proves nothing.
     const getsReaders =
       others === 'none' && (address === this.#original.address || (await standing.isDelegated()))
     if (others === 'alive' || getsReaders) await this.#confirm()

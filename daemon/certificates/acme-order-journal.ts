@@ -201,7 +201,7 @@ export class AcmeOrders {
   }
 
   async #addPause(host: string, pause: Pause): Promise<void> {
-    // An adopted pause is no order of the last hour.
+    // An adopted pause does not count towards the hourly order limit.
     const entry = this.#entries.get(host) ?? { at: 0, tries: 0 }
     const others = (entry.pauses ?? []).filter(({ authority }) => authority !== pause.authority)
     await this.#write(host, { ...entry, pauses: [...others, pause] })

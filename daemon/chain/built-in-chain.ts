@@ -323,7 +323,7 @@ export class BuiltIn implements Rpc {
     const { success, output } = v.safeParse(sendParams, params)
     if (!success)
       return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
-    // A block behind the damage could not be read again.
+    // A block appended after the damage could not be read back.
     if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
     const [transaction, forwarded] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))

@@ -40,7 +40,7 @@ export async function openFollowedRoots(
   const file = await openStateFile(join(folder, fileName), { parse, text, damage }, log)
   stack.defer(() => file.close())
   for (const [label, source, root] of file.restored) {
-    // No term has ended at time 0, so a wrong clock drops nothing.
+    // At time 0 no registration has expired, so a wrong clock drops nothing.
     if (followedSource(registry.lookup(label, 0)?.contenthash) === source)
       entries.set(`${label} ${source}`, [label, source, root])
   }

@@ -205,7 +205,7 @@ describe('connections of DNS over HTTPS', () => {
   test('neither PING nor a body that arrives byte by byte keeps one open', async () => {
     const { port, counts } = await serve({ idleTimeoutMs: 1000 })
     const pinging = await openSession(port)
-    // As fast as the machine can, they would be a flood.
+    // Sent at full speed, these would count as a flood.
     const onceMore = async (action: () => void): Promise<void> => {
       await delay(20)
       action()
@@ -220,7 +220,7 @@ describe('connections of DNS over HTTPS', () => {
     const more = (): void => void (stream.destroyed || stream.write(Buffer.of(0), () => void onceMore(more)))
     more()
     await Promise.all([closed(pinging), closed(slow)])
-    // On a busy machine the time can end before the request arrives.
+    // On a busy machine, the timeout can fire before the request arrives.
     const { 'dns.https.slow': slowOnes = 0, 'dns.https.idle': idleOnes = 0 } = counts()
     assert.equal(slowOnes + idleOnes, 2)
   })

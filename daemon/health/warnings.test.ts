@@ -66,7 +66,7 @@ test('a site fails if its errors last, until it gives good answers', () => {
   assert.equal(verdicts(...times(6, 1, 1), ...times(8, 1, 0)), '....xxxxxx....')
 })
 
-test('a burst or a small share of errors is no failure', () => {
+test('a burst or a small share of errors is not a failure', () => {
   assert.equal(verdicts([100, 100], ...times(5, 0, 0)), '......')
   assert.equal(verdicts(...times(6, 1000, 100)), '......')
 })

@@ -193,7 +193,7 @@ describe('what one name may bring to an edge', () => {
     assert.ok(edge.pinned() <= siteBytesMax)
   })
 
-  test('who publishes often, and changes little, is not held up', async () => {
+  test('frequent publications with small changes are not throttled', async () => {
     const edge = openEdge()
     for (let version = 0; version < 6; version++) {
       edge.at += graceMs / 100

@@ -90,6 +90,6 @@ test('slow requests of one client take only a share of the channel', async () =>
   assert.equal((await post(home)).status, 200)
 })
 
-test('a target that is no URL is refused', async () => {
+test('a target that is not a URL is refused', async () => {
   assert.equal((await post({}, '//')).code, 'input/invalid')
 })

@@ -19,7 +19,7 @@ test('the control address is that of the service that forwards ports', () => {
       'http://192.168.0.1:81/ip',
     ],
     [device(layer), undefined],
-    // Another machine than the router must not receive requests of the edge.
+    // The edge must send requests to no machine but the router.
     [device(service('WANIPConnection:1', 'http://192.168.0.2/ip')), undefined],
     [`<URLBase>http://192.168.0.2/</URLBase>${device(service('WANIPConnection:1', 'ip'))}`, undefined],
     ['', undefined],

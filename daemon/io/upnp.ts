@@ -16,7 +16,7 @@ const searchEveryMs = 1_000
 const leaseSeconds = 3_600
 const bytesMax = 256 * 1024
 const totalMs = 5_000
-/** A router returns this error code if it supports only permanent mappings. */
+/** UPnP error code of a router that supports only permanent mappings. */
 const onlyPermanent = 725
 
 interface Mapping {

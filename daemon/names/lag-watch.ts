@@ -23,7 +23,7 @@ export interface LagWatchOptions {
   readonly digests: () => Promise<Digests>
   readonly witnesses: () => readonly Witness[]
   readonly ask: AskWitness
-  /** Takes the names in which this edge differs from a witness from the P-Grid. */
+  /** Fetches from the P-Grid the names on which this edge and a witness differ. */
   readonly complete: (witness: Witness) => Promise<void>
   readonly onChange: (standing: Standing) => void
   readonly now: () => number
@@ -38,7 +38,7 @@ export const freshBlockMs = 15_000
 export const askMs = 4000
 /** Time for the endpoints to deliver a block that others have, or to recover from an error. */
 const graceMs = 4000
-/** The same while a read is still running. */
+/** Replaces `graceMs` while a read is still running. */
 const slowReadMs = 10_000
 const wakeMs = 20_000
 /** Age of the newest block at which the next is due. Rare reads would then make a live endpoint look frozen. */

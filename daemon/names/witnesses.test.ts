@@ -31,7 +31,7 @@ test('a block needs two thirds of all witnesses, and never only one', async () =
       }
 })
 
-test('edges that registered after the draw are no witnesses', () => {
+test('edges that registered after the draw are not witnesses', () => {
   const drawn = drawWitnesses({ seed: 'seed', entrants: new Set(['3', '4', '5']) }, edgesOf(100))
   assert.deepEqual(drawn.map(({ peer }) => peer).sort(), ['3', '4', '5'])
 })

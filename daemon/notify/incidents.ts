@@ -15,7 +15,7 @@ export interface Fact {
   readonly subjects: readonly string[]
 }
 
-/** The last thing that the webhook was told about an incident. */
+/** The last notification sent about an incident. */
 export interface Told extends Fact {
   readonly isOpen: boolean
   /** Wall-clock time. */
@@ -27,7 +27,7 @@ export interface Told extends Fact {
 export interface News {
   readonly began: readonly Fact[]
   readonly ended: readonly Fact[]
-  /** Store these when the message is delivered. */
+  /** Notifications to store once the message is delivered. */
   readonly told: readonly Told[]
 }
 
@@ -47,14 +47,14 @@ interface Track {
   quietMs: number
   /** How long the problem has had subjects not yet reported to the webhook. */
   grownMs: number
-  /** The webhook should hear of it, even if it ends first. */
+  /** Whether a notification is due even if the problem is resolved first. */
   isOwed: boolean
   wasCutOff: boolean
 }
 
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
-/** A restart, also of the machine, takes less. The times of a problem that comes and goes add up. */
+/** Longer than a restart or a reboot takes. The durations of a flapping problem add up. */
 const lastingMs = 2 * minuteMs
 /** A problem of this age joins a message that is sent anyway, because it probably has the same cause. */
 const joiningMs = 30_000
@@ -86,7 +86,7 @@ function factsOf({ reports }: View): Map<string, Fact> {
   return facts
 }
 
-/** The wait grows with each return, so that a fault that flaps becomes one incident. */
+/** Grows with each recurrence, so that a flapping fault becomes one incident. */
 function quietMsOf(kind: string, returns = 0): number {
   return Math.min(hourMs, (slowKinds.includes(kind) ? slowQuietMs : quietMs) * 4 ** returns)
 }
@@ -130,7 +130,7 @@ export class Incidents {
     }
   }
 
-  /** Call it when the webhook was told of an end, by any edge. */
+  /** Call when any edge has reported the incident as resolved. */
   forget(key: string): void {
     this.#tracks.delete(key)
   }

@@ -77,12 +77,12 @@ export class Notices {
     return (this.#table.get(label, 'heartbeat') as Of<'heartbeat'> | undefined)?.target ?? undefined
   }
 
-  /** Every change raises this number, so an edge that lacks one has a lower number than the others. */
+  /** Counter that every change raises, so an edge that missed one has a lower value than the others. */
   get knowledge(): number {
     return this.#table.of(label).reduce((sum, one) => sum + one.version, 0)
   }
 
-  /** A new webhook has been told nothing, and so hears of all present problems. */
+  /** Returns the notifications sent. Empty for a new webhook, which is thus notified of all current problems. */
   told(): Map<string, Told> {
     const to = this.webhook?.version
     const rows = this.#table.of(label).flatMap(one => (one.type === 'told' && one.to === to ? one.told : []))

@@ -136,7 +136,7 @@ test('planned restarts cause no message, and repeat none', async () => {
   assert.deepEqual(world.taken, ['+space 192.0.2.2'])
 })
 
-test('an only edge remembers across a restart what it has told', async () => {
+test('a sole edge remembers its notifications across a restart', async () => {
   const world = await World.of(1)
   world.setAll(problem('backup'))
   await world.pass(3)
@@ -216,7 +216,7 @@ test('all edges honour Retry-After, and the message arrives once with its first 
   assert.deepEqual(world.taken, ['+split'])
 })
 
-test('a webhook that was away learns of a problem that has ended meanwhile', async () => {
+test('a webhook that was down is notified of a problem resolved meanwhile', async () => {
   const world = await World.of(3)
   world.answer = () => away
   world.setAll(problem('changes'))
@@ -248,7 +248,7 @@ for (const edge of [1, 2, 3])
     assert.deepEqual(world.taken, [`+edge ${addressOf(edge)}`, `-edge ${addressOf(edge)}`])
   })
 
-test('a new webhook hears of the open problems', async () => {
+test('a new webhook is notified of open problems', async () => {
   const world = await World.of(2)
   world.setAll(problem('changes'))
   await world.pass(5)

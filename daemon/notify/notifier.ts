@@ -21,7 +21,7 @@ export const reportSchema = v.object({
   runningMs: nonNegative,
   /** Failed attempts to deliver the pending message. */
   failures: nonNegative,
-  /** No edge should call the webhook for this long. */
+  /** How long all edges should back off from the webhook. */
   pauseMs: nonNegative,
   heartbeatFailure: v.optional(v.string()),
 })
@@ -50,7 +50,7 @@ export interface NotifierOptions {
   /** Resolves to undefined if the receiver accepted the request, as does `beat`. */
   readonly send: (webhook: Webhook, message: Message) => Promise<Failure | undefined>
   readonly beat: (url: string) => Promise<Failure | undefined>
-  /** Gets the reason while a message waits because of the webhook, and undefined afterwards. */
+  /** Called with the reason while the webhook holds up a message, and with undefined afterwards. */
   readonly onWaiting: (why: string | undefined) => void
   readonly now: () => number
   readonly date: () => number
@@ -121,7 +121,7 @@ export class Notifier {
   async #notify(reports: readonly Reporter[]): Promise<void> {
     const { notices, self, now, date } = this.#options
     const { webhook } = notices
-    // A process that was suspended has not seen a problem last.
+    // Time spent suspended does not count towards the duration of a problem.
     const passedMs = Math.min(now() - this.#observedAt, 3 * roundMs)
     this.#observedAt = now()
     if (this.#webhook !== webhook?.version) {
@@ -136,7 +136,7 @@ export class Notifier {
     for (const other of reports.slice(1))
       if (other.knowledge === knowledge && other.pauseMs > 0)
         this.#retryAt = Math.max(this.#retryAt, now() + other.pauseMs)
-    // The second round leaves time for what the former sender has just told to arrive here.
+    // Waiting a second round lets the previous sender's state replicate.
     const isFirst = firstOf(reports)?.peer === self.peer
     const isSender = isFirst && this.#wasFirst
     this.#wasFirst = isFirst
@@ -201,7 +201,7 @@ export class Notifier {
   }
 }
 
-/** Edges take turns after a failure, because the cause may be the connection of one of them. */
+/** Rotates the sender after a failure, because the cause may be one edge's connection. */
 function firstOf(reports: readonly Reporter[]): Reporter | undefined {
   return reports
     .filter(({ isRunning }) => isRunning)

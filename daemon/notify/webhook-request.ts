@@ -59,7 +59,7 @@ export function webhookRequest(
   }
 }
 
-/** Servers that copy Slack's format find mentions in plain text, unless a space of no width follows the sign. */
+/** Slack-compatible servers detect mentions in plain text, unless a zero-width space follows the sign. */
 const forSlack = (line: string): string =>
   line.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('@', '@\u200b')
 

@@ -52,7 +52,7 @@ export interface Grid {
   status(): OverlayStatus['grid']
 }
 
-/** Expired records are removed this often. */
+/** Interval at which expired records are removed. */
 const sweepMs = 5000
 /** The address record of this peer is renewed after half of this lifetime. */
 const addressTtlMs = 24 * 60 * 60 * 1000
@@ -101,7 +101,7 @@ export async function openGrid(
     tuning: queryTuning(settings),
     answerMs: peer => roundTripsTo(peer) * (rttMs(peer) ?? settings['membership.probeTimeoutMs']),
   })
-  /** The records of the grid have the addresses of these peers, which the membership may lack. */
+  /** Peer addresses from the grid's records, which the membership may lack. */
   const moved = new LRUCache<PeerId, Contact>({ max: 1024 })
   const contactOf = (peer: PeerId): Contact | undefined =>
     admits(peer) ? (membership.routableMember(peer) ?? moved.get(peer)) : undefined

@@ -27,7 +27,7 @@ export interface ReaderContent extends Required<Pick<Sites, 'refusesPath'>> {
   readonly onDenyListChange: (action: () => void) => void
 }
 
-/** A report of this many blocks or sites is sent early. */
+/** Number of blocks or sites at which a report is sent early. */
 const reportedMax = 4096
 /** The main thread's queue may have been full, so a compression is requested again after this time. */
 const rescheduleMs = 1000

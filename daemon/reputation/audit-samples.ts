@@ -13,7 +13,7 @@ const rootsTriedMax = 200
 const lookupsMax = 10
 /** To find out who is responsible for a root takes one hash for each edge. */
 const hashesMax = 20_000
-/** Reading so many roots takes less than a millisecond. */
+/** Few enough to read in under a millisecond. */
 const skippedMax = 10_000
 
 export interface Sample {

@@ -16,7 +16,7 @@ import { operatorKey } from '../chain/operator-key.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { writeStatement } from './statement-header.ts'
 
-/** A signature takes about a millisecond, and the hash of a block of 256 KiB several. */
+/** Rate limit. Signing takes about a millisecond, and hashing a 256 KiB block several. */
 const perS = 50
 /** The edge may be registered later, or the endpoint may answer then. */
 const retryMs = 60_000

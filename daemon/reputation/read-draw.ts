@@ -15,9 +15,9 @@ import type { EdgeContext } from '../edge-context.ts'
 /** The present draw, followed by the one before if this edge knows it. */
 export type Draws = () => readonly [Draw, ...Draw[]]
 
-/** Ethereum has this many blocks in a day. */
+/** Ethereum blocks per day. */
 const drawBlocks = 7200
-/** A block of this age is final, so all edges read the same seed. */
+/** Depth at which a block is final, so that all edges read the same seed. */
 const finalBlocks = 96
 const checkMs = 5000
 const retryMs = 60_000

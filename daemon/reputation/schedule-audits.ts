@@ -24,12 +24,12 @@ import type { Reputation } from './reputation.ts'
 /** The list of accused edges is checked at this interval, which costs little. */
 const turnMs = 2000
 const auditMs = 10_000
-/** An edge that falsifies one answer in a hundred passes so many requests with a probability of 5 %. */
+/** Sample size. An edge that falsifies 1 % of its answers passes with a probability of 5 %. */
 const requestsPerAccusation = 300
 const bytesPerAccusation = 16 * 1024 * 1024
 /** Distant edges would take too long to answer one request after the other. */
 const accusationConcurrency = 8
-/** An accused edge that could not be audited is tried again after this time. */
+/** Delay before retrying an accused edge that could not be audited. */
 const retryMs = 15_000
 
 export function startAudits(

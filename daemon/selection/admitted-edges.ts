@@ -14,7 +14,7 @@ import { createSitePolicies, type SitePolicies } from './edge-policies.ts'
 import { NamedEdges } from './named-edges.ts'
 import { type EdgePrices, policyFilter } from './policy-filter.ts'
 
-/** The edges of this many sites are remembered. Each list takes 32 KiB with 4,096 edges. */
+/** Number of sites whose edges are cached. Each list takes 32 KiB with 4,096 edges. */
 const sitesMax = 200
 
 /** Returns the edges of a site by its label, or undefined if all edges serve it. */

@@ -16,7 +16,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import { openOverlay } from '../overlay/overlay.ts'
 import { openEdgeSelector } from './select-edges.ts'
 
-/** Of this process alone: all of 127/8 is loopback on Linux. */
+/** Subnet for this process alone. All of 127/8 is loopback on Linux. */
 const net = `127.93.${1 + (process.pid % 250)}`
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-clients-grid-'))

@@ -15,7 +15,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
 export interface LoadReport {
-  /** The answers of the sender name the receiver this many times per second. */
+  /** DNS answers per second in which the sender names the receiver. */
   readonly traffic: number
   /** Highest load penalty known to the sender (resolver/selection/load-price.ts). */
   readonly penaltyMs: number

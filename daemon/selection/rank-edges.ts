@@ -19,7 +19,7 @@ export type ClientKey = ClientLocation | typeof unplaced
 
 export interface EdgeRanking {
   readonly source: 'map' | 'plan' | 'location' | 'here'
-  /** The client gets these edges in turn. Further ones are a fallback. */
+  /** Edges that the client gets round-robin. The others are a fallback. */
   readonly preferred: readonly LiveEdge[]
   /** Returns the edges for the answer with the number `turn`, best first. */
   pick(turn: number, countMax: number): LiveEdge[]

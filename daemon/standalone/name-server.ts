@@ -121,7 +121,7 @@ interface ServerContext {
 }
 
 interface Listeners {
-  /** The line `ready: …` prints these. */
+  /** Addresses printed in the `ready: …` line. */
   readonly addresses: readonly string[]
   /** Secondary servers know this one by its addresses of plain DNS. */
   readonly dns: readonly ListenAddress[]

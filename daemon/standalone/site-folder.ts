@@ -62,7 +62,7 @@ export interface ServedFolder {
   root(): string
   /** Reads the folder again. Faults as those of `openFolder`; the last version is served on. */
   reload(): Promise<void>
-  /** Another text after each change of a file that belongs to the site. Faults: config/unreadable. */
+  /** Returns a string that changes whenever a file of the site does. Faults: config/unreadable. */
   version(): Promise<string>
   /** Lets the background work of functions finish, and ends their processes. */
   drain(): Promise<void>

@@ -38,7 +38,7 @@ export interface TrafficReport extends Payer {
 export interface TrafficCounterOptions {
   /** Takes a `Host` field. Returns undefined if that names no site. */
   readonly payerOf: (host: string) => Payer | undefined
-  /** Returns another number whenever `payerOf` may have changed. */
+  /** Returns a number that changes whenever `payerOf` may have. */
   readonly epoch: () => number
   readonly send: (report: TrafficReport) => void
 }

@@ -10,9 +10,9 @@ import type { RequestDetails } from './traffic-counter.ts'
 
 const requestsMin = 2
 const namesPerDoubling = 20
-/** A site may have this many paths that are not named yet. Then the rarer half is forgotten. */
+/** Limit per site on paths not yet named. Beyond it, the rarer half is dropped. */
 const unnamedMax = 500
-/** All sites together may have this many paths in memory. Further ones are not counted. */
+/** Limit on the paths in memory for all sites. Further ones are not counted. */
 const pathsMax = 100_000
 const hourMs = 3_600_000
 

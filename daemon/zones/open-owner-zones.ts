@@ -38,7 +38,7 @@ type ZoneDomains = Pick<Domains, 'serves' | 'withSite' | 'logs' | 'confirmedOf' 
 
 /** Signatures age in hours, clocks may jump at any time, and missing content may become available. */
 const reconcileIntervalMs = 10_000
-/** A start waits this long for the zones, so that their first queries do not fail. */
+/** How long startup waits for the zones, so that their first queries do not fail. */
 const firstLoadMs = 3000
 const readTimeoutMs = 60_000
 const stored = v.object({

@@ -4,7 +4,6 @@ import * as v from 'valibot'
 import { defineRoutes, numberParameter } from '../../base/api/route.ts'
 import { about, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
 
-/** A request carries at most this many records. */
 export const recordsPerRequestMax = 50
 
 const texts = v.array(v.string())

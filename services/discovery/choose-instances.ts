@@ -28,7 +28,7 @@ export interface CatalogueOptions {
 export interface Catalogue {
   /** Returns the instances that may appear in answers, in the order of their keys. */
   available(site: string): readonly RegisteredInstance[]
-  /** Sorts by distance. Equally near instances take turns in proportion to their weights. */
+  /** Sorts by distance, with weighted round-robin among equally near instances. */
   nearest<T extends RegisteredInstance>(instances: readonly T[], client: ClientPrefix | undefined): T[]
   /** Groups the instances by their distance to this edge, the nearest first. */
   bands(instances: readonly RegisteredInstance[]): readonly (readonly RegisteredInstance[])[]

@@ -5,7 +5,7 @@ import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 
 export interface Admission {
-  /** The key registers nothing from this time on, in ms since the epoch. */
+  /** Expiry of the admission, as Unix time in ms. */
   readonly untilAt: number
   /** 65 bytes in 0x-prefixed hex. */
   readonly signature: string

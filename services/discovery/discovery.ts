@@ -52,7 +52,7 @@ const roundIntervalMs = 1000
 /** The edge reads all registrations from the P-Grid this often, in case it missed one. */
 const repairIntervalMs = 60_000
 const firstRepairMs = 1000
-/** The clocks of a reader and of the edge may differ by this. */
+/** Tolerated clock skew between a reader and the edge. */
 const readerMs = 300_000
 const verify = createVerify()
 
@@ -313,7 +313,7 @@ export class Discovery {
     this.#scheduleRound()
   }
 
-  /** No event tells that a key has expired, and answers are cached until the next change. */
+  /** Polls for expired keys: expiry raises no event, and answers are cached until the next change. */
   #noticeExpiredKeys(): void {
     const signers = new Map(this.#table.all().map(one => [`${one.site} ${one.signer}`, one]))
     const ended = [...signers].flatMap(([id, { site, signer }]) =>

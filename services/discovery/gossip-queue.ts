@@ -6,9 +6,9 @@
 export const spreading = {
   /** Fan-out: edges that each message is sent to. */
   receivers: 4,
-  /** Messages to that many edges in which each edge repeats an item. */
+  /** Gossip rounds in which each edge repeats an item. */
   repeats: 2,
-  /** Messages are this far apart. The first item after a pause does not wait. */
+  /** Interval between messages. The first item after a pause is sent at once. */
   intervalMs: 200,
 }
 

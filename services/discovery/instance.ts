@@ -25,7 +25,7 @@ export interface Instance {
   readonly subtypes: readonly string[]
   /** Health check: `none`, `tcp`, `udp`, or `http:` with a path. */
   readonly check: string
-  /** Only clients in these networks find it. An empty list allows everybody. */
+  /** Client networks that can discover the instance. An empty list allows everybody. */
   readonly allow: readonly string[]
   readonly state: 'passing' | 'critical' | 'maintenance'
   /** Nearest edge; empty if unknown. */

@@ -13,7 +13,7 @@ export interface LinkPublisherOptions {
   readonly edge: () => string | undefined
   /** Whether that edge is the proxy, so that its services end with it. */
   readonly isTied: boolean
-  /** Only clients in these networks find it. An empty list allows everybody. */
+  /** Client networks that can discover the services. An empty list allows everybody. */
   readonly allow: readonly string[]
   /** Rejects with a Fault. */
   readonly register: (type: string, offer: Offer, leaseMs: number) => Promise<SignedRecord>

@@ -9,11 +9,11 @@ import { parseRecordText, recordText } from './record-text.ts'
 export interface SrpName {
   /** The domain combined with a host or instance name. */
   readonly name: string
-  /** The device's key is in hexadecimal digits. */
+  /** The device's key in hex. */
   readonly key: string
-  /** The lease of the key ends at this time, in ms since the epoch. */
+  /** Expiry of the key's lease, as Unix time in ms. */
   readonly untilAt: number
-  /** Only the name of an instance has a registration. */
+  /** Set only for instance names. */
   readonly record?: SignedRecord | undefined
 }
 

@@ -115,7 +115,7 @@ async function apply(
       const before = names.recordOf(instanceKey(domain, service))
       const record = await register(type, offer, 1000 * grantedS)
       names.setRecord(instanceKey(domain, service), record)
-      // At another address or port it is another record.
+      // A different address or port gives a different record.
       if (before !== undefined && before.key !== record.key) await withdraw(before)
     }
   } catch (error) {

@@ -36,16 +36,16 @@ export interface BuiltZonesOptions {
 export interface Built extends BuiltZone {
   readonly log: ChangeLog
   readonly targets: readonly string[]
-  /** The first look-up of a target has not ended. */
+  /** Whether the first look-up of a target is still running. */
   readonly isLookingUp: boolean
-  /** The edge lacks the key of a signed zone. */
+  /** Whether the zone is signed and this edge lacks its key. */
   readonly lacksKey: boolean
 }
 
 export interface SignatureEnd {
   readonly name: string
   readonly endsAt: number
-  /** The signatures should have been renewed by now. */
+  /** Whether renewal of the signatures is overdue. */
   readonly isNear: boolean
   readonly hint: string
 }
@@ -61,7 +61,7 @@ const fixedEdgesMax = 4
 /** The serial of a zone with secondaries counts the hours since 2026, so that they fetch new signatures and edges. */
 const hoursFrom = Date.UTC(2026, 0)
 
-/** What a log needs of its surroundings does not change with them. */
+/** Cache of the sites and targets that a log refers to, which depend only on the log. */
 const needs = new WeakMap<ChangeLog, { sites: string[]; targets: string[] }>()
 
 export class BuiltZones {

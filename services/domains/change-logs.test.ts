@@ -139,7 +139,7 @@ async function startTeam(t: TestContext) {
     remove: (member: Wallet) => team.apply({ block: 2, kind: 'removed', account: accountOf(member) }),
     propose: async (by: Author, edit: (draft: Draft) => void, id = claimant) =>
       logs.add(id, [], await sign(by, edit, id)),
-    /** Neither as a new change, nor as one that another edge is said to have. */
+    /** Asserts that a change is rejected both as a new one and as one relayed by another edge. */
     async assertRefused(by: Author, message: RegExp) {
       const [before, late] = [logs.get(claimant), await sign(by, adding('a TXT refused'))]
       await assert.rejects(logs.add(claimant, [], late), { code: 'access/denied', message })

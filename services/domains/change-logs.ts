@@ -35,7 +35,7 @@ export interface ChangeLogsOptions extends Pick<BaseHost, 'settings' | 'folder' 
 
 const noTeam = new Team()
 
-/** A served domain always gets this much, whatever others have stored. The log of a key gets no more. */
+/** Quota guaranteed to each served domain, whatever others store. Also the limit of a key's log. */
 const assuredBytes = 64 * 1024
 
 export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
@@ -48,7 +48,7 @@ export class ChangeLogs {
   readonly #files = new Map<string, LogFile>()
   /** Entries of `#logs` that belong to keys for programs. */
   readonly #ofKeys = new Set<string>()
-  /** Other edges have changes for these files, but this edge has no room for them. */
+  /** Files for which other edges have changes that this edge has no room for. */
   readonly #unstored = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
   readonly #mutex = createKeyedMutex()
@@ -71,7 +71,7 @@ export class ChangeLogs {
     return logs
   }
 
-  /** The owner's changes may fill a log up to this size. */
+  /** Size limit of a log for the owner's changes. */
   get bytesMax(): number {
     return this.#options.settings['zones.bytesMax']
   }

@@ -76,7 +76,7 @@ export class ChangeRights {
     return `a key is valid only while its creator may change the domain, and ${this.refusalOfAccount(log.id, maker)}`
   }
 
-  /** Whether a key of the domain has ended with the rights of its makers. */
+  /** Whether a key of the domain became invalid because its creators lost their rights. */
   isOrphaned(log: ChangeLog, keyId: string): boolean {
     return !hasValidMaker(
       this.#team(),

@@ -12,7 +12,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import type { Domains } from './domains.ts'
 import type { LogExchange } from './log-exchange.ts'
 
-/** The edge looks up this many domains for callers at the same time. */
+/** Limit on concurrent look-ups for callers. */
 const lookupsMax = 16
 const hostsMax = 8
 /** Commands of 0.3.0 ask for no pages, and read no larger response. */

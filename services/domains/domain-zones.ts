@@ -37,7 +37,7 @@ export interface DomainZonesOptions {
 }
 
 const roundIntervalMs = 1000
-/** Missing secrets are asked for this often. */
+/** Interval at which missing secrets are requested. */
 const repairIntervalMs = 5000
 
 export class DomainZones implements Service {
@@ -206,7 +206,7 @@ export class DomainZones implements Service {
     if (file !== undefined) return file
     const { registry } = host
     const label = registry.labelOf(claim.site)
-    // No term has ended at time 0.
+    // Time 0 includes expired names.
     const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
     const isAwaited =
       hasFile && (host.sites.ownerOf(label) === undefined || published.awaits(label, parseName(domain)))

@@ -165,7 +165,7 @@ export async function openDomains(
     isElsewhere: domain => monitor.status(domain)?.resultKind !== undefined && !atEdges.has(domain),
     statusOf: domain => monitor.status(domain),
     *wrongDelegations(watched) {
-      // An edge that is away is a problem of its own.
+      // An edge that is down is reported as a separate problem.
       const live = new Set(registry.edges().flatMap(({ address, ipv6 }) => [address, ipv6]))
       const wrong: { domain: string; what: string }[] = []
       for (const domain of new Set([...monitor.statuses().map(one => one.domain), ...lost, ...watched])) {

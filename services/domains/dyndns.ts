@@ -20,7 +20,7 @@ import type { UpdateKey } from './zone-secrets.ts'
 
 export interface DyndnsOptions {
   readonly host: Pick<BaseHost, 'log' | 'meter' | 'settings'>
-  /** Whether the edge has the changes that other edges stored while it was away. */
+  /** Whether the edge has the changes that other edges stored while it was down. */
   hasCaughtUp(): boolean
   zoneOf(name: Name): ChangeLog | undefined
   keysOf(zone: ChangeLog): readonly UpdateKey[]

@@ -124,7 +124,7 @@ test('an edge fetches a large log in pages, and applies it at once', async t => 
   assert.deepEqual(digests, [log.digest])
 })
 
-test('updates never fill a log, and an edge that was away gets a compaction with all before it', async t => {
+test('updates never fill a log, and an edge that was down gets a compaction with all before it', async t => {
   const { one, two, members } = await start(t, { bytesMax: 128 * 1024 })
   await one.exchange.round()
   assert.equal(one.exchange.isInStep(), true)

@@ -39,7 +39,7 @@ const response = v.object({
   logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
   changes: v.optional(v.array(signedChange)),
   next: v.optional(wholeNumber),
-  /** Release 0.3.0 lacks it. */
+  /** Not sent by release 0.3.0. */
   canCompact: v.optional(v.boolean()),
 })
 
@@ -49,7 +49,7 @@ const firstRoundsMs = 500
 const partnersMax = 4
 /** A registered edge that reaches nobody for this long relies on its own files. */
 const aloneMs = 15_000
-/** The sender of a change waits this long for the other edges. */
+/** How long the sender of a change waits for the other edges. */
 const spreadMs = 2000
 const unheardMax = 32
 /**

@@ -30,7 +30,7 @@ const clients = ['192.0.2.1', '198.51.100.2'] as const
 
 /** Share of responses to check. Each check costs the site three more requests. */
 export const sampledShare = 0.01
-/** Least mean time between two samples of an edge, because the main thread runs the checks. */
+/** Minimum mean interval between an edge's samples, because the main thread runs the checks. */
 export const sampleIntervalMs = 10_000
 
 /** A request that was answered with status 200. */

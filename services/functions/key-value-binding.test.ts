@@ -16,7 +16,7 @@ test('errors of a function are statuses, and no bugs of the edge', async t => {
   assert.equal(await statusOf('PUT', '/a', 'x'.repeat(valueBytesMax + 1)), 413)
 })
 
-test('large writes take turns, and small ones pass them', async t => {
+test('large writes queue, and small ones overtake them', async t => {
   const started: string[] = []
   const stored = Promise.withResolvers<void>()
   const put = async (key: string): Promise<void> => {

@@ -32,7 +32,7 @@ export interface Program {
   readonly routing: Routing
 }
 
-/** Loading the code may take this much CPU time. */
+/** CPU time limit for loading the code. */
 export const startCpuMs = 2000
 export const codeLimits = { bytesMax: 32 * 1024 * 1024, filesMax: 500 }
 

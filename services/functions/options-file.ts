@@ -15,24 +15,24 @@ import { parseCron } from './cron-schedule.ts'
 export const optionsBytesMax = 2 * 1024 * 1024
 
 export interface FunctionOptions extends LinkOptions {
-  /** The code was written for the behaviour of the runtime at this date, as YYYY-MM-DD. */
+  /** Date of the runtime behaviour that the code was written for, as YYYY-MM-DD. */
   readonly compatibilityDate: string | undefined
   readonly compatibilityFlags: readonly string[]
-  /** The `scheduled` handlers run at these cron expressions, in UTC. */
+  /** Cron expressions of the `scheduled` handlers, in UTC. */
   readonly crons: readonly string[]
-  /** Texts and other JSON values that functions receive in `env`. */
+  /** Strings and other JSON values that functions receive in `env`. */
   readonly env: Readonly<Record<string, unknown>>
-  /** Previews receive these values instead of `env`. */
+  /** Replaces `env` for previews. */
   readonly previewEnv: Readonly<Record<string, unknown>> | undefined
   /** Key-value bindings in `env`, each with its own namespace. */
   readonly kv: readonly string[]
   readonly databases?: DatabaseBindings | undefined
-  /** The functions do not start without these secrets. */
+  /** Secrets that the functions require in order to start. */
   readonly secrets: readonly string[]
   /** `inxt publish` writes the remaining members. `RoutingOptions` explains the first two. */
   readonly pages: boolean
   readonly answersRest: boolean
-  /** The code and the other options are encrypted with this key (content/private-files.ts). */
+  /** Identifies the key that encrypts the code and the other options (content/private-files.ts). */
   readonly private: { readonly keyId: string; readonly entries: readonly string[] } | undefined
 }
 

@@ -58,7 +58,7 @@ export class RequestQueue {
   #admitNext(): boolean {
     for (const [next, waiting] of this.#waiting) {
       if (!this.#slots.acquire(next)) continue
-      // The others have their turn before this client has the next one.
+      // Round-robin: this client moves to the back of the queue.
       this.#waiting.delete(next)
       this.#waiting.set(next, waiting)
       const [end] = waiting

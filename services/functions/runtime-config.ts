@@ -21,9 +21,9 @@ export interface RuntimeOptions {
   readonly edgeAddress: string
   readonly assetsAddress: string
   readonly siteAddress: string
-  /** The name of each binding begins with it, so that other programs cannot use the edge's address. */
+  /** Secret prefix of each binding's name, so that other programs cannot use the edge's address. */
   readonly token: string
-  /** io/tcp-tunnels.ts explains it. */
+  /** See io/tcp-tunnels.ts. */
   readonly tlsMarker: string
   readonly heapMb: number
   /** Default for sites that set no date. */

@@ -46,7 +46,7 @@ export function assetsOf(
   }
 }
 
-/** The way to the function has added this edge to Via and CDN-Loop, and the way to the origin does so again. */
+/** Removes this edge from Via and CDN-Loop, because the request to the origin adds it again. */
 function withoutLastHop(fields: readonly Field[]): Field[] {
   const lists = ['Via', 'CDN-Loop']
   const dropped = [passedField, ...lists.map(name => name.toLowerCase())]

@@ -19,7 +19,7 @@ export interface CallOptions {
   readonly pipeline: Pipeline
   readonly suffix: string
   readonly newToken: () => string
-  /** A process may wait for this many calls. Unlike the depth, its code cannot change this count. */
+  /** Limit on a process's pending calls. Unlike the depth, its code cannot tamper with this count. */
   readonly callsMax: number
   readonly onLimit: (caller: string) => void
   /** Returns why the first site may not call the second one. */

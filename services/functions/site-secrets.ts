@@ -36,14 +36,14 @@ export interface OwnSeal {
 }
 
 const storeKey = 'all'
-/** The limit applies to each site. */
+/** Limit per site. */
 const secretsMax = 64
-/** The removals count too. Each stays, so that neither an old copy nor an old request brings its secret back. */
+/** Includes tombstones, which are kept so that no stale copy or replayed request brings a secret back. */
 const entriesMax = 512
 const sitesMax = 1000
-/** An edge uses the secrets that it has read for this long. */
+/** How long an edge caches secrets. */
 const freshMs = 10_000
-/** The clocks of owners and edges may differ by this. */
+/** Tolerated clock skew between owners and edges. */
 const aheadMsMax = 300_000
 /** Size of the signer cache. Verifying a signature takes a millisecond. */
 const checkedMax = 4096
@@ -159,7 +159,7 @@ function decode(bytes: Uint8Array | undefined): SiteSecret[] {
   return Array.isArray(all) ? all.slice(0, entriesMax).flatMap(one => parseSecret(one) ?? []) : []
 }
 
-/** Returns undefined for bytes that are no JSON. */
+/** Returns undefined for invalid JSON. */
 export function jsonOf(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(fromUtf8(bytes) ?? '')

@@ -14,13 +14,13 @@ export interface Application {
   readonly machines: readonly string[]
   /** Number of machines that run the application at once. */
   readonly count: number
-  /** At most this many machines run it under high load. The default is `count`. */
+  /** Maximum number of machines under high load. Defaults to `count`. */
   readonly countMax?: number
-  /** Machines that join later must be in one of these. An empty list allows all. Release 0.3.0 wrote none. */
+  /** Countries allowed for machines that join later. An empty list allows all. Release 0.3.0 wrote none. */
   readonly countries?: readonly string[]
   /** Port that serves requests. `health` is a path; without one, an open port counts as healthy. */
   readonly entrance: { readonly port: number; readonly health: string }
-  /** A rule such as `app:admin.shop` leads to one of these. */
+  /** Entrances for rules such as `app:admin.shop`. */
   readonly furtherEntrances?: readonly FurtherEntrance[]
   /** Whether it was deployed with access rules. Edges of release 0.4.0 then refuse the sites of other owners. */
   readonly isGuarded?: boolean
@@ -34,7 +34,7 @@ export interface Application {
   readonly waitForCopy?: WaitForCopy
   /** Holds the key of the archives of volumes (io/earlier-copies.ts), encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
-  /** If it is set, the volumes are claims in the cluster that is the only machine (engine-choice.ts). */
+  /** If set, the volumes are claims in a cluster, which is the only machine (engine-choice.ts). */
   readonly volumeEngine?: 'kubernetes'
   /** Holds the key of the private part (sealed-services.ts) in the same form. */
   readonly serviceKeys?: Readonly<Record<string, string>>
@@ -50,21 +50,21 @@ export interface Service {
   readonly name: string
   /** Podman reference relative to the published folder: `oci:images/web` or `docker-archive:images/web.tar`. */
   readonly image: string
-  /** Empty lists keep what the image says. */
+  /** Empty lists keep the image's defaults. */
   readonly entrypoint: readonly string[]
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** If it is empty, the image's user applies. */
+  /** Empty for the image's default user. */
   readonly user: string
   readonly workingFolder: string
-  /** Counts CPU cores, and may be a fraction. */
+  /** CPU cores; may be fractional. */
   readonly processors: number
   readonly memoryBytes: number
-  /** The Compose file sets no limit for these, so their figures above do not count. Read them by `limitsOf`. */
+  /** Resources without a limit in the Compose file, whose figures above do not apply. Use `limitsOf`. */
   readonly unlimited?: readonly Resource[]
-  /** The files in these folders are in memory, and count as such. */
+  /** Folders kept in memory, whose files count as memory use. */
   readonly temporary: readonly string[]
-  /** The content of these folders outlives containers and machines. */
+  /** Folders whose content outlives containers and machines. */
   readonly volumes?: readonly Volume[]
 }
 
@@ -90,7 +90,7 @@ export const servicesMax = 32
 export const volumesMax = 32
 export const furtherEntrancesMax = 8
 export const callersMax = 100
-/** Release 0.3.0 accepts this many services, and as many volumes. */
+/** Limit of release 0.3.0 on services, and on volumes. */
 const earlierPartsMax = 8
 const textsMax = 100
 const variablesMax = 500

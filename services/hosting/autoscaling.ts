@@ -9,11 +9,11 @@ export interface AutoscalingView {
   readonly loads: readonly number[]
   /** Load of this machine; undefined if it does not run the application. */
   readonly own: number | undefined
-  /** A machine before this one could start instead. */
+  /** Whether an earlier machine in the order could start instead. */
   readonly isPreceded: boolean
-  /** A machine after this one runs the application too. */
+  /** Whether a later machine in the order also runs the application. */
   readonly isFollowed: boolean
-  /** At most this many machines run the application. */
+  /** Maximum number of machines that run the application. */
   readonly countMax: number
 }
 
@@ -42,9 +42,9 @@ export function autoscalingOrder(
 }
 
 export interface AutoscalingTimes {
-  /** The others must be busy for this long before this machine starts. */
+  /** How long the others must be busy before this machine starts. */
   readonly growMs: number
-  /** The others must be able to do all the work for this long before this machine stops. */
+  /** How long the others must be able to do all the work before this machine stops. */
   readonly shrinkMs: number
 }
 

@@ -9,11 +9,11 @@ const startIntervalMs = 5000
 export class ContainerHealth {
   state: 'starting' | 'healthy' | 'unhealthy' = 'starting'
   readonly check: HealthCheck
-  /** The next check begins at this time. */
+  /** Time of the next check. */
   dueAt: number
   readonly #startedAt: number
   #failures = 0
-  /** An earlier failure does not count. */
+  /** Time before which failures do not count. */
   #countsAt: number
 
   constructor(check: HealthCheck, now: number) {

@@ -7,12 +7,12 @@ import type { Supervisor } from './supervisor.ts'
 /** A published version, together with the owner whose data it uses. */
 export interface Deployment extends PublishedApplication {
   readonly name: string
-  /** The owner's data is stored under this key (services/tenures.ts). */
+  /** Key of the owner's data (services/tenures.ts). */
   readonly tenure: string
 }
 
 export interface Instance {
-  /** The application answers HTTP at this Unix socket. */
+  /** Unix socket at which the application serves HTTP. */
   readonly socket: string
   /** Undefined in a cluster, which supervises the services itself. */
   readonly supervisor?: Pick<Supervisor, 'follow' | 'isReady' | 'startFailure' | 'services'>
@@ -24,7 +24,7 @@ export interface Instance {
   state(): ReturnType<Supervisor['state']>
   /** Names the services that are down now. */
   problem(): string
-  /** Says why the whole instance must be stopped. It is empty otherwise. */
+  /** Returns why the whole instance must be stopped, or an empty string. */
   failure(): string
   /**
    * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
@@ -33,9 +33,9 @@ export interface Instance {
   load(): number
   /** An instance that the edge has adopted passes no traffic before this call. Further calls do nothing. */
   resume?(): void
-  /** Ends everything but the containers. */
+  /** Releases everything, but leaves the containers running. */
   detach(): void
-  /** Ends the programs, and removes the containers. */
+  /** Stops the programs and removes the containers. */
   stop(): Promise<void>
 }
 

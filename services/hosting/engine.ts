@@ -72,13 +72,13 @@ export interface Launch extends Reports {
   readonly services: readonly FullService[]
   /** Folder with the decrypted published files. Deleted after the start. */
   readonly folder: string
-  /** The socket and other files of the instance go into this folder. */
+  /** Folder for the instance's socket and other files. */
   readonly stateFolder: string
   /** Version of the application that currently runs here. */
   readonly before: Running | undefined
-  /** The two versions cannot run at once. */
+  /** Whether the two versions cannot run side by side. */
   readonly mustReplace: boolean
-  /** The engine calls it once it has the images, and before it changes a container. */
+  /** Called once the engine has the images, before it changes any container. */
   readonly makeRoom: (isInPlace: boolean) => Promise<void>
 }
 

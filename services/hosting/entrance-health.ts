@@ -11,7 +11,7 @@ const firstAnswerMs = 120_000
 /** Health of the entrance during one run of its program. */
 export class EntranceHealth {
   isAnswering = false
-  /** The owner's check has failed since this time. */
+  /** Time since which the owner's health check has been failing. */
   silentAt: number | undefined
   hasAnswered = false
   #failures = 0

@@ -19,21 +19,21 @@ export const spareIntervalMs = 3000
 export class Hosted {
   readonly name: string
   running: Running | undefined
-  /** A new version runs beside the old one until all its services have started. */
+  /** New version, which runs beside the old one until all its services have started. */
   next: Running | undefined
-  /** The engine prepares this version now. */
+  /** Version that the engine is preparing. */
   starting: Deployment | undefined
   /** Version that ran last, on any machine. The rollback target if its successor does not start. */
   previous: Deployment | undefined
-  /** The programs of this version did not start. */
+  /** Version that failed to start. */
   failedRoot = ''
   /** Whether a rollback is about to start, in which case other machines must not take over. */
   fallsBack = false
-  /** The running version follows these. */
+  /** The owner's orders for the running version. */
   orders: readonly ServiceOrder[] = []
   /** Set if the application has volumes and this machine replicates them. */
   replica: VolumeReplica | undefined
-  /** The application did not start here, so another machine may take the volumes until this time. */
+  /** Time until which another machine may take the volumes, after a failed start here. */
   yieldsUntil = 0
   /** Version that should run. If it does not, `why` has the reason. */
   root = ''
@@ -48,7 +48,7 @@ export class Hosted {
   autoscaling: Autoscaling | undefined
   /** Whether the published version lists this machine. */
   isListed = false
-  /** A standby machine could not start the published version now. */
+  /** Whether this machine, as a standby, lacks the room to start the published version. */
   lacksRoom = false
 
   constructor(name: string) {

@@ -44,7 +44,7 @@ export function createInstanceStates(
     callEdge(edge, hostingApi.instance, { params: { name }, timeoutMs }),
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
-  // An edge that shuts down is no member, but goes on serving for a while. It is gone when it misses a question.
+  // An edge that shuts down leaves the membership but serves for a while. It counts as gone once it misses a poll.
   const gone = new LRUCache<string, true>(entriesUpTo(goneMax))
   const liveEdge = (peer: string): Peer | undefined => {
     const member = peers.members().find(edge => edge.peer === peer)

@@ -1,6 +1,6 @@
 // Spreads bytes over time, so that they stay within a rate.
 
-/** Bytes of so many milliseconds may come at once. */
+/** Burst size, in milliseconds of traffic. */
 const burstMs = 100
 
 /** The returned function says how many ms to wait before `bytes` are passed on. `now` is a steady clock in ms. */

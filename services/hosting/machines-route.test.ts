@@ -30,7 +30,7 @@ const record = (publisher: string, key: string, value: Uint8Array, sequence = 1)
 const records = [
   record('near', offerKey(offer, 'near'), encodeOffer(offer)),
   record('small', offerKey(small, 'small'), encodeOffer(small), 2),
-  // Of a process before: the machine has less now.
+  // Stale offer of an earlier process: the machine has less room now.
   record('small', offerKey(offer, 'small'), encodeOffer(offer)),
   record('small', earlierKey('small'), encodeEarlierOffer(small)),
   record('old', earlierKey('old'), encodeEarlierOffer(offer)),

@@ -81,7 +81,7 @@ async function findMachines(
 ): Promise<Machine[]> {
   const { peers } = host
   const rttOf = distanceFrom(host, near)
-  // Without those whose ports are closed, or that others exclude.
+  // Omits edges whose ports are closed, or that others exclude.
   const edges = new Map(peers.live().map(edge => [edge.peer, edge]))
   const machineOf = (peer: string, offer: MachineOffer | FoundOffer): Machine | undefined => {
     const edge = edges.get(peer)

@@ -23,7 +23,7 @@ export function refuses(
 export interface Needs {
   readonly processors: number
   readonly memoryBytes: number
-  /** The limit applies to one machine for one month. */
+  /** Limit per machine and month. */
   readonly priceMaxInxt?: number | undefined
   /** Two-letter country codes in upper case. An empty list allows all. */
   readonly countries?: readonly string[]

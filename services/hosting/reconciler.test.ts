@@ -27,7 +27,7 @@ interface Container {
   changedAt: number
 }
 
-/** A machine keeps this over a restart. */
+/** State that survives a machine's restart. */
 class Disk implements CopyStore {
   static #count = 0
   data = ''
@@ -79,12 +79,12 @@ class Machines extends TestNetwork {
   readonly earlier = new Map<string, AppResponse>()
   /** Holds the disks by machine and tenure. */
   readonly disks = new Map<string, Disk>()
-  /** Clients have seen these rows. */
+  /** Rows acknowledged to clients. */
   readonly confirmed: string[] = []
   numbers: readonly number[]
   volumeEpoch = 0
   health = ''
-  /** Programs take this long to end. */
+  /** Time that programs take to exit. */
   stopMs = 0
   /** No machine can fetch a copy. */
   isFetchBroken = false
@@ -168,7 +168,7 @@ class Machines extends TestNetwork {
     return this.confirmed.filter(row => !rows.has(row))
   }
 
-  /** Shuts an edge down in the orderly way. */
+  /** Shuts an edge down gracefully. */
   async leave(number: number): Promise<void> {
     let isDone = false
     const reconciler = this.#reconcilers.get(number)!
@@ -393,7 +393,7 @@ for (const service of [{}, withVolume])
     assert.deepEqual([machines.running(), machines.answerOf(2).why], [['mended at 2'], ''])
   })
 
-/** A client writes throughout these. */
+/** Events during which a client keeps writing. */
 const events: Readonly<Record<string, (machines: Machines, writer: number) => Promise<void>>> = {
   'an update': async machines => machines.publish(`build ${machines.clock.now()}`, withVolume),
   async 'a broken update'(machines) {

@@ -21,7 +21,7 @@ export type { Room }
 
 export interface ReconcilerOptions extends VersionOptions, WriterOptions {
   readonly find: FindApplication
-  /** Is called at each look at an application that is published for this machine. */
+  /** Called at each check of an application that is published for this machine. */
   readonly onListed: (deployment: Deployment) => void
   /** Called with the names that this machine must learn again after a restart, its free room, and its fallbacks. */
   readonly onChange: (names: readonly string[], free: Room, proven: readonly Deployment[]) => Promise<void>
@@ -71,7 +71,7 @@ export class Reconciler {
     const one = this.#hosted.get(name) ?? new Hosted(name)
     this.#hosted.set(name, one)
     this.#scheduleRound()
-    // The edge has stopped during an update side by side.
+    // The edge stopped while two versions were running side by side.
     if (one.running !== undefined) return void running.instance.stop().catch(err => this.#logBug(name, err))
     one.running = running
     if (one.tenure !== tenure) one.previous = running

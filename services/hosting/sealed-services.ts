@@ -65,14 +65,14 @@ const runtime = v.object({
     v.object({
       service: v.string(),
       until: v.picklist(conditions),
-      // These are `restart: true` and `required: false` of `depends_on`.
+      // `restart: true` and `required: false` of `depends_on`.
       restarts: v.optional(v.boolean()),
       isOptional: v.optional(v.boolean()),
     }),
   ),
   health: v.optional(healthCheck),
   restart: v.picklist(['no', 'on-failure', 'always', 'unless-stopped']),
-  // The count of `on-failure:3`. Without it, there is no end to the restarts.
+  // The count in `on-failure:3`. If absent, restarts are unlimited.
   restartsMax: v.optional(whole),
   capabilities: listOf(v.picklist(grantedCapabilities)),
   switches: listOf(v.picklist(['read_only', 'init', 'tty', 'stdin_open'])),

@@ -19,7 +19,7 @@ export type Dependency = Supervised['waitsFor'][number]
 export type Ending = Pick<ServiceExit, 'cause' | 'what'>
 
 const pauseMsMax = 30_000
-/** A program that ran for this long starts again without a long pause. */
+/** Uptime after which the restart backoff resets. */
 const stableMs = 10_000
 /** Signals whose numbers are the same on all Linux architectures that run containers (signal(7)). */
 const signals: Readonly<Record<number, string>> = {
@@ -49,7 +49,7 @@ export class Program {
   phase: Exclude<ServiceState['state'], 'stopped'> = 'waiting'
   /** Stopped by the owner. */
   isStopped = false
-  /** The program must be stopped for this reason. It then waits for its next start. */
+  /** Reason why the program must be stopped. It then waits for its next start. */
   mustEnd: Ending | undefined
   /** Already running when this edge started. */
   isAdopted = false
@@ -58,14 +58,14 @@ export class Program {
   health: ContainerHealth | undefined
   startedAt = 0
   restartAt = 0
-  /** Counts the restarts by its policy. */
+  /** Restarts caused by the restart policy. */
   restarts = 0
-  /** Counts the exits since it last ran for some time. */
+  /** Exits since the last stable run. */
   quickExits = 0
-  /** The last order of the owner has this date. */
+  /** Date of the owner's last order. */
   orderedAt = 0
   lastEnding: Ending | undefined
-  /** A start, a stop or a question for its exit is under way. */
+  /** Pending start, stop or exit check. */
   task: Promise<void> | undefined
   isChecking = false
 
@@ -85,7 +85,7 @@ export class Program {
     return this.isRunning && (this.health?.state ?? 'healthy') === 'healthy'
   }
 
-  /** Makes it start like a new one. If it runs, it is stopped first. */
+  /** Resets the program for a fresh start. A running one is stopped first. */
   renew(ending: Ending): void {
     if (this.phase === 'running' || this.task !== undefined) this.mustEnd ??= ending
     else this.phase = 'waiting'

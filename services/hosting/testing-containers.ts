@@ -7,10 +7,10 @@ import type { Containers, Exit } from './supervisor.ts'
 
 /** Times are seconds since the start of the program. */
 export interface Script {
-  /** The program ends after this time, with this code. */
+  /** When the program exits, and with which code. */
   readonly ends?: readonly [afterS: number, code: number | 'memory']
   readonly passes?: (ageS: number) => boolean
-  /** A health check takes this long. */
+  /** Duration of a health check. */
   readonly checkS?: number
   /** Time from the stop signal to the exit. */
   readonly stopS?: number

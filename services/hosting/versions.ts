@@ -37,7 +37,7 @@ export interface VersionOptions {
 
 interface Machine {
   free(): Room
-  /** Is called when the free room may have changed. */
+  /** Called when the free capacity may have changed. */
   changed(): Promise<void>
 }
 
@@ -113,7 +113,7 @@ export class Versions {
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
       if (code === undefined) log.error({ err: error, application }, 'a start failed because of a bug')
-      // A full disk, for example, is no Fault. Its message has paths, and everybody can read the reason.
+      // Errors such as a full disk are not Faults. Their messages contain paths, and the reason is public.
       const why = isFault(error) ? message : `the machine has failed: ${code ?? 'its log says why'}`
       const isMixed = one.running?.application.build === ''
       if (isMixed && (version !== one.root || !one.fallsBack)) await this.end(one)

@@ -8,7 +8,7 @@ import type { Vote } from '../lease.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { type Copy, type CopyStore, VolumeReplica } from './volume-replica.ts'
 
-/** A machine keeps this over a restart. */
+/** State that survives a machine's restart. */
 class Disk implements CopyStore {
   rows: readonly string[] = []
   vote: Vote = { epoch: 0 }
@@ -178,7 +178,7 @@ async function started(machines: string): Promise<Servers> {
   return servers
 }
 
-test('an only machine goes on at once after a restart', async () => {
+test('a sole machine resumes at once after a restart', async () => {
   const servers = await started('a')
   await servers.suspend('a')
   servers.open('a')
@@ -186,7 +186,7 @@ test('an only machine goes on at once after a restart', async () => {
   await servers.assertWriter('a')
 })
 
-test('the members wait for a holder that restarts, and replace one that stays away', async () => {
+test('the members wait for a holder that restarts, and replace one that stays down', async () => {
   const servers = await started('abc')
   const { epoch } = servers.replicas.get('a')!.head!
   await servers.suspend('a')

@@ -37,12 +37,12 @@ const status = v.object({
   isLeaving: v.boolean(),
   /** Machine that becomes a member once it has the holder's newest copy. */
   learner: v.optional(peerId),
-  /** The edge of the holder stops, and may be back soon. Its programs keep running. */
+  /** Whether the holder's edge is stopping and may be back soon. Its programs keep running. */
   isSuspended: v.optional(v.boolean()),
 })
 export const replicaMessage = v.variant('kind', [...leaseMessages, status])
 export type ReplicaMessage = Infer<typeof replicaMessage>
-/** The status arrived `at` this time. At `progressAt`, the machine last fetched a copy or had the newest one. */
+/** `at`: arrival of the status. `progressAt`: when the machine last fetched a copy or had the newest one. */
 type Status = Infer<typeof status> & { readonly at: number; readonly progressAt: number }
 
 /** The volumes and their copies on this machine. Each change is on the disk when its promise resolves. */
@@ -87,7 +87,7 @@ const replaceMs = 60_000
 const orderMs = 15_000
 /** A member that fetches nothing for this long, for example with a full disk, must not hold up the responses. */
 const stuckMs = 30_000
-/** The members wait this long for a holder whose edge has stopped, because they cannot tell a restart from an end. */
+/** How long the members wait for a holder whose edge has stopped, because it may only be restarting. */
 const suspendedMs = 20_000
 const lastCopyMs = 30_000
 /** Snapshots in flight: the next is taken while the last is being sent. */
@@ -121,11 +121,11 @@ export class VolumeReplica {
   /** A server that was restored from a snapshot has less of that epoch than the other members. */
   #mayBeSetBack: boolean
   #isSuspended = false
-  /** The volumes may have more than the newest copy. */
+  /** Whether the volumes may have changed since the newest copy. */
   #isUnsaved: boolean
   /** Counts how often the volumes were replaced by another machine's copy. */
   #restores = 0
-  /** The last committed copy of the present epoch names these members. */
+  /** Members according to the last committed copy of the current epoch. */
   #committedMembers: readonly string[] = []
   /** Position of the first copy with the current epoch and members. */
   #membersAt: Position
@@ -288,7 +288,7 @@ export class VolumeReplica {
     const restores = this.#restores
     return async () => {
       if (restores !== this.#restores || !this.#isWriter) throw lost()
-      // Nobody can take over from an only member.
+      // A sole member has nobody to fail over to.
       if (this.#members.length === 1) return
       const waiter: Waiter = Promise.withResolvers()
       this.#uncopied.push(waiter)

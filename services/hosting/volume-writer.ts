@@ -28,7 +28,7 @@ export class VolumeWriter {
     this.#versions = versions
   }
 
-  /** `asked` resolves when the other machines have told their states. */
+  /** `asked` resolves when the other machines have reported their states. */
   async reconcile(one: Hosted, deployment: Deployment, asked: Promise<void>): Promise<void> {
     const { clock, sites } = this.#host
     const { copies } = this.#options

@@ -29,7 +29,7 @@ export function watchApplications(host: Host, reconciler: Reconciler): void {
       const hint = `\`inxt app status ${name}\` shows its services, and \`inxt app logs ${name}\` their output.`
       return { subject: name, cause: `in ${name}, ${why}`, hint }
     })
-    // A failure that only one look finds is a restart.
+    // A failure seen by only one check is treated as a restart.
     host.setProblem(
       'application',
       failures.filter(({ subject }) => before.has(subject)),

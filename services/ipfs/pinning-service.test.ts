@@ -4,7 +4,7 @@ import { filterOf } from './pinning-service.ts'
 
 const query = { match: 'exact', status: 'pinned' } as const
 
-test('pins are filtered by time, and a text that is no time is refused', () => {
+test('pins are filtered by time, and an invalid time is refused', () => {
   const status = {
     requestid: '1',
     status: 'pinned' as const,

@@ -5,7 +5,7 @@ import { withoutFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
 export const copyDelayMs = 5000
-/** The delay doubles up to this limit while an edge refuses the values or does not answer. */
+/** Cap on the exponential backoff while an edge rejects the values or does not answer. */
 const copyDelayMsMax = 600_000
 
 export class CopySchedule {

@@ -5,7 +5,7 @@ import { parseJson, wholeNumber } from '../../base/schema.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export type Question = {
-  /** The asking edge sees this owner of the name. Edges of earlier versions send none. */
+  /** Owner of the name as the requesting edge sees it. Earlier versions send none. */
   readonly owner?: string | undefined
 } & (
   | { readonly kind: 'get'; readonly site: string; readonly key: string }
@@ -18,10 +18,10 @@ export type Question = {
 export type KeyedValue = readonly [key: string, value: StoredValue]
 
 export interface Answer {
-  /** After a swap that replaced nothing, it is the value that is stored instead. */
+  /** After a failed swap, the value that is stored instead. */
   readonly value?: StoredValue | undefined
   readonly isSwapped?: boolean
-  /** After a put, it is the highest version that stayed instead. Release 0.3.0 sends none. */
+  /** After a put, the highest version that was kept instead. Release 0.3.0 sends none. */
   readonly kept?: number | undefined
   readonly keys?: readonly ListedKey[]
 }

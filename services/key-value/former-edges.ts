@@ -11,7 +11,7 @@ import type { ValueStore } from './value-store.ts'
 
 const incompleteSite = v.object({
   site: v.string(),
-  /** The homes were replaced at this time, in ms since the epoch. */
+  /** Unix time in ms at which the home edges were replaced. */
   since: v.pipe(v.number(), v.finite()),
   homes: v.array(v.string()),
 })
@@ -21,9 +21,9 @@ const stateFile = v.object({ version: v.literal(1), sites: v.array(incompleteSit
 export type IncompleteSite = Infer<typeof incompleteSite>
 
 export interface FormerHomesOptions {
-  /** An earlier run left these sites incomplete. */
+  /** Sites that an earlier run left incomplete. */
   readonly restored?: readonly IncompleteSite[]
-  /** `incomplete` has changed. */
+  /** Called when `incomplete` changes. */
   readonly onChange?: () => void
   readonly store: ValueStore
   /** Faults: net/unreachable, store/full. */
@@ -35,14 +35,14 @@ export interface FormerHomesOptions {
 
 interface Handover {
   readonly since: number
-  /** The values of these former homes are not all here yet. */
+  /** Former home edges whose values have not all arrived yet. */
   readonly missing: Set<string>
   attempt: Promise<void> | undefined
 }
 
 /** Edges learn of a new zone at different times. Later values of a former home are not taken. */
 const delayMsMax = 60_000
-/** A former home that is away for longer will not return. */
+/** Downtime after which a former home edge is not expected back. */
 const waitMsMax = 7 * 86_400_000
 const pageKeys = 500
 

@@ -17,7 +17,7 @@ export interface InternalKeys extends KeyValues {
     readonly entries: readonly { readonly key: string; readonly value: Uint8Array }[]
     readonly next: string | undefined
   }>
-  /** Only a store of databases runs it. */
+  /** Supported only by stores of databases. */
   sql(request: SqlRequest): Promise<SqlResult>
 }
 

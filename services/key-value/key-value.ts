@@ -29,7 +29,7 @@ import {
 } from './value-spaces.ts'
 import type { ValueStore } from './value-store.ts'
 
-/** An edge knows after this time which others are alive. Until then, it also asks some that seem to be away. */
+/** Time that an edge needs to learn which others are alive. Until then, it also asks some that seem down. */
 const meetingMs = 30_000
 const unseenMax = 9
 const repairMs = 3000

@@ -19,7 +19,7 @@ export type ReadCommand =
   | { readonly error: string }
 
 const lineBytesMax = 64 * 1024
-/** An argument takes this much memory in addition to its bytes. */
+/** Memory overhead per argument. */
 const argumentOverheadBytes = 100
 const numberDigitsMax = 10
 const [lineFeed, carriageReturn, asterisk, dollar, minus] = [0x0a, 0x0d, 0x2a, 0x24, 0x2d]
@@ -82,7 +82,7 @@ export class CommandReader {
     return command
   }
 
-  /** Returns the bytes behind the last whole command. Call it only after `next` has returned one. */
+  /** Returns the bytes after the last whole command. Call only after `next` has returned one. */
   rest(): Buffer {
     return this.#buffer.subarray(this.#start, this.#end)
   }
@@ -106,7 +106,7 @@ export class CommandReader {
     return undefined
   }
 
-  /** A line of words is a command too. */
+  /** Reads an inline command: a plain line of words. */
   #readInline(limits: CommandLimits): ReadCommand | undefined {
     const end = this.#lineEnd()
     if (end < 0) return this.#unlessTooLong('too big inline request')

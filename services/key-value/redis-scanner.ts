@@ -23,7 +23,7 @@ export class RedisScanner {
     return this.#lines === 0 && this.#skipped === 0
   }
 
-  /** Returns the position behind the message that the byte `at` belongs to, or -1 if it goes on in the next chunk. */
+  /** Returns the offset after the message that contains the byte `at`, or -1 if it continues in the next chunk. */
   end(chunk: Uint8Array, at: number): number {
     if (this.isBetweenMessages) {
       this.#lines = 1
@@ -42,7 +42,7 @@ export class RedisScanner {
     return this.isBetweenMessages ? at : -1
   }
 
-  /** Returns the number of messages that end in the chunk. An empty line is none. */
+  /** Returns the number of messages that end in the chunk. Empty lines do not count. */
   count(chunk: Uint8Array): number {
     let count = 0
     for (let at = 0; at < chunk.length && (at = this.end(chunk, at)) >= 0; ) if (!this.#isEmpty) count++

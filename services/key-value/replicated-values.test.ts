@@ -173,7 +173,7 @@ test('a file of another format is not read as former homes', () => {
     assert.equal(parseIncomplete({ version: 1, sites: [{ ...site, ...part }] }), undefined)
 })
 
-test('a list right after a change of all edges is complete, and one of them that is away is asked later', async () => {
+test('a list right after a change of all edges is complete, and one of them that is down is asked later', async () => {
   const { clock, names, live, known, edges, textAt } = await network(6)
   const before = names.slice(0, 3)
   known.clear()

@@ -57,7 +57,7 @@ export type ValueOptions = Pick<StoredValue, 'metadata' | 'expiresAt'>
 
 interface KeyPage {
   readonly keys: readonly ListedKey[]
-  /** The next page begins after this key. It is undefined on the last page. */
+  /** Key after which the next page begins; undefined on the last page. */
   readonly next: string | undefined
 }
 
@@ -66,7 +66,7 @@ const homesMs = 1000
 const sitesMax = 10_000
 /** Retry limit. An attempt fails only if a concurrent change succeeded. */
 const attemptsMax = 100
-/** An edge that did not answer is queried last for this time. */
+/** How long an unresponsive edge is queried last. */
 const silentMs = 10_000
 /** Longer than any edge is likely to miss a deletion. */
 const deletionMs = 7 * 86_400_000
@@ -213,7 +213,7 @@ export class ReplicatedValues {
 
   async #replace(site: string, key: string, value: NextValue): Promise<void> {
     const kept = await this.#write(site, [[key, { ...value, version: this.#nextVersion() }]])
-    // What beats the second write was written at the same time.
+    // Only a concurrent write can supersede this second one.
     if (kept > 0) await this.#write(site, [[key, { ...value, version: kept + 1 }]])
   }
 
@@ -238,14 +238,14 @@ export class ReplicatedValues {
       const { home, answer } = await this.#askFirst(site, { kind: 'swap', site, expected, value })
       if (answer.isSwapped) return void (await this.#write(site, [value], home))
       const isAhead = current !== undefined && (answer.value?.version ?? 0) < current.version
-      // A home that is new, or was away, lacks the last changes.
+      // A home edge that is new, or was down, lacks the latest changes.
       if (isAhead && !this.#isOver(current!)) await this.#write(site, [[key, current!]])
       else current = answer.value
     }
     throw new Fault('net/unreachable', `too many edges change ${key} at once`)
   }
 
-  /** Returns the rank of this edge among the homes of a site, or -1 if it is no home. */
+  /** Returns this edge's rank among a site's home edges, or -1 if it is not one. */
   rankOf(site: string): number {
     return this.#rankedHomesOf(site).indexOf(this.#options.self)
   }
@@ -255,7 +255,7 @@ export class ReplicatedValues {
     this.#requireClock()
     const answers = await this.#askAll(site, { kind: 'list', site, range })
     const newest = new Map<string, ListedKey>()
-    /** Behind it, an edge may have keys that it did not list. */
+    /** Key beyond which an edge may have keys that it did not list. */
     let end: Buffer | undefined
     for (const { keys = [] } of answers) {
       for (const one of keys) if ((newest.get(one.key)?.version ?? -1) < one.version) newest.set(one.key, one)
@@ -497,7 +497,7 @@ export class ReplicatedValues {
     const edges = edgesOf(site)
     const storing = edges.filter(edge => stores?.(edge, site) ?? true)
     const homes = rendezvous(sharedNameOf(site), storing.length > 0 ? storing : edges, homesMax)
-    // An edge that is no home misses the writes from now on.
+    // An edge that is no longer a home edge misses all further writes.
     const copied = this.#copiedTo.get(site)
     for (const edge of copied ?? []) if (!homes.includes(edge)) copied!.delete(edge)
     this.#homes.set(site, { homes, untilAt: now() + homesMs })

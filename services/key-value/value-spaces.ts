@@ -29,11 +29,11 @@ export const isInternalSpace = (space: string): boolean =>
 export const isDatabaseSpace = (space: string): boolean =>
   isSpaceOf('databases', space) || isSpaceOf('preview-databases', space)
 
-/** Only the edges that the owner trusts store such a space, and they encrypt it. */
+/** Whether a space is stored encrypted, and only on edges that the owner trusts. */
 export const isSecretSpace = (space: string): boolean =>
   isSpaceOf('secrets', space) || isSpaceOf('code-keys', space)
 
-/** The values of such a space can be computed again. */
+/** Whether a space's values can be recomputed. */
 export const isCachedSpace = (space: string): boolean =>
   isSpaceOf('responses', space) || isSpaceOf('preview-responses', space)
 

@@ -26,12 +26,12 @@ export interface ListedKey extends Omit<StoredValue, 'value'> {
 
 export interface KeyRange {
   readonly prefix: string
-  /** The range begins after this key. */
+  /** Exclusive start of the range. */
   readonly after: string
   readonly countMax: number
 }
 
-/** A store in this process answers at once. */
+/** An in-process store returns synchronously. */
 type Eventual<Value> = Value | Promise<Value>
 
 /** Every method fails with Fault net/unreachable while the store does not answer. */

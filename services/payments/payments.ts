@@ -41,7 +41,7 @@ export interface PaymentPart extends Service {
 
 const countsPerPeriod = 6
 const creditMs = 60_000
-/** Timers may end a little early. */
+/** Margin for timers that fire slightly early. */
 const marginMs = 20
 /** Time until the other edges know of a withdrawal. */
 const spreadMs = 10_000

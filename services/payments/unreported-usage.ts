@@ -5,7 +5,7 @@ import { priceOf } from '../../registry-contract/payments/prices.ts'
 
 export interface SiteUse {
   readonly site: string
-  /** The owner of the site pays. */
+  /** Owner of the site. */
   readonly payer: string
   readonly service: string
   readonly unit: string

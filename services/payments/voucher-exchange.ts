@@ -53,7 +53,7 @@ const keptS = 60 * 86_400
 const pageBytes = 4 * 1024 * 1024
 /** Share of a period's steps in which an edge must be alive to count as present. */
 const presentShare = 0.75
-/** The edge collects by itself in so many last periods of the contract. */
+/** Number of the contract's last periods in which the edge collects automatically. */
 const finalPeriods = 8
 
 export class VoucherExchange {

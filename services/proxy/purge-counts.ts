@@ -13,7 +13,7 @@ export const purgeCount = v.object({
   site: v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,63}$/)),
   source: v.pipe(v.string(), v.regex(/^\w{1,40}$/)),
   number: wholeNumber,
-  /** The edge that reports it has known it for this long. */
+  /** Time since the reporting edge learned of the purge. */
   ageMs: nonNegative,
 })
 

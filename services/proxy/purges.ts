@@ -32,7 +32,7 @@ const leaseMs = 2500
 const confirmationMs = 3500
 /** Age below which a purge is probably still in transit to this edge, and will remove only what it names. */
 const travelMs = 1000
-/** A request waits this long for a comparison. */
+/** How long a request waits for a comparison. */
 const catchUpMs = 1500
 const retryMs = 200
 /** After this time without a comparison, requests no longer wait for one. */
@@ -53,9 +53,9 @@ export class Purges {
   readonly #source: string
   #number = 0
   #apply: (label: string, purge: Purge) => void = () => {}
-  /** The last successful comparison with each edge began at this time. */
+  /** Start time of the last successful comparison with each edge. */
   readonly #comparedAt = new Map<PeerId, number>()
-  /** The edge that was asked least recently comes first. */
+  /** Edges in round-robin order, least recently asked first. */
   #turns = new Set<PeerId>()
   #usedAt = -never
   #leaseEndsAt = -never

@@ -30,11 +30,11 @@ interface Choice {
 }
 
 const originsMax = 1000
-/** The edge that chooses measures again after this time. */
+/** Interval at which the choosing edge measures again. */
 const chosenMs = 600_000
-/** The other edges ask it again after this time. */
+/** How long the other edges cache the choice. */
 const learnedMs = 30_000
-/** A failure to find a shield lasts this long. */
+/** How long a failure to find a shield is cached. */
 const noneMs = 5000
 /** Timeout for an edge that is asked to measure, and for a request that needs a shield. */
 const waitMs = 3000

@@ -6,7 +6,7 @@ import type { Host } from '../host.ts'
 import type { OpenExchange } from './edge-exchange.ts'
 
 export class TestExchange {
-  /** No message reaches or leaves these edges. */
+  /** Edges that can neither send nor receive messages. */
   readonly cutOff = new Set<string>()
   readonly earlier = new Set<string>()
   readonly #answers = new Map<string, (question: never, from: string) => unknown>()

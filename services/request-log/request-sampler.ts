@@ -23,7 +23,7 @@ export type CountedLine = readonly [count: number, line: LoggedRequest]
 
 interface SamplerOptions {
   readonly describe: (ended: EndedRequest) => LoggedRequest
-  /** Returns a number from 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly send: (batch: Batch) => void
 }

@@ -8,7 +8,7 @@ const hidesPages = (rule: SiteRule): boolean =>
   keepsOut(rule) && !(rule.action === 'block' && (rule.when?.addresses || rule.when?.agents))
 
 export class MissingRules {
-  /** For each site, the end of each rule by its id. */
+  /** Expiry of each rule, by site and rule id. */
   readonly #sites = new Map<string, { readonly owner: string; readonly ends: Map<string, number> }>()
 
   get isEmpty(): boolean {

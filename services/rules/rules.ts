@@ -13,7 +13,7 @@ import { isPossible, ownerOfRules, ruleKind, type StoredChange, sizeOf } from '.
 interface Snapshot {
   readonly changes: readonly RuleChange[]
   readonly packed: PackedRules | undefined
-  /** End of the first rule that expires. */
+  /** Earliest expiry of a rule. */
   readonly endsAt: number
 }
 

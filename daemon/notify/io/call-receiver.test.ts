@@ -7,7 +7,7 @@ import { createHttpClient } from '../../../base/io/http-client.ts'
 import { createGuard } from '../../../base/io/public-address.ts'
 import { callReceiver } from './call-receiver.ts'
 
-test('tells how a receiver has answered, without its URL', async t => {
+test('reports how a receiver answered, without its URL', async t => {
   const server = createServer(({ url }, response) => {
     if (url === '/reset') response.destroy()
     else response.writeHead(Number(url!.slice(-3)), { 'retry-after': '7' }).end(url)

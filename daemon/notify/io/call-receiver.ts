@@ -12,7 +12,7 @@ const pauseMsMax = 6 * 3_600_000
 /** Discord hands out URLs without a version. Before v8, its Retry-After counts milliseconds (discord-api-docs#2360). */
 const earlyDiscordPath = /^\/api(\/v[67])?\/webhooks\/\d+\//
 
-/** Without `request`, it sends a GET. Returns undefined if the receiver has taken it. */
+/** Sends a GET if `request` is absent. Returns undefined on success. */
 export async function callReceiver(
   client: Pick<HttpClient, 'request'>,
   url: string,

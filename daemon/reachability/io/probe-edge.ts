@@ -31,15 +31,15 @@ export interface ProberOptions {
 
 type WebPort = 'HTTP' | 'HTTPS'
 
-/** The padding takes this long at about 650 kbit/s. */
+/** Transfer time of the padding at about 650 kbit/s. */
 const slowMs = 400
-/** A prober whose own timers are this late cannot measure. */
+/** Timer lag at which a prober is too busy to measure. */
 const busyMs = 150
 const tickMs = 50
 const releaseCheckMs = 120_000
 /** An edge that seems to have no proxy is checked too, since HAProxy adds no header field. */
 const frontCheckMs = { proxied: 32_000, direct: 300_000 }
-/** A fault of so many sites in a row is taken for one of the whole edge. */
+/** Consecutive failing sites after which the whole edge counts as faulty. */
 const sampleSize = 3
 /** Limits the search for sites that the edge has not withdrawn from. */
 const drawsMax = 100

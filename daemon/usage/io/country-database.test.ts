@@ -25,7 +25,7 @@ test('finds the country of an address in the installed database and in that of t
   }
 })
 
-test('rejects a file that is no database', async () => {
+test('rejects a file that is not a database', async () => {
   await assert.rejects(openCountries(import.meta.filename, silentLog), error =>
     isFault(error, 'config/invalid'),
   )

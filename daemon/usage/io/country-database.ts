@@ -126,7 +126,7 @@ function countryIn(database: Database, address: string): string | undefined {
     const code = country_code ?? (country as { iso_code?: unknown } | undefined)?.iso_code ?? country
     return typeof code === 'string' && /^[A-Z]{2}$/.test(code) ? code : undefined
   } catch {
-    // A text that is no address, or a damaged database.
+    // Not an IP address, or a damaged database.
     return undefined
   }
 }

@@ -60,7 +60,7 @@ interface SiteSums {
   /** The first report fixes this key. It is stored in the column `site`. */
   readonly tenure: string
   readonly services: Map<UsageService, Map<string, number>>
-  /** An amount of 0 announces a report. This many writes had begun at the last one. */
+  /** Number of writes begun at the last announcement. An amount of 0 announces a report. */
   announcedAt?: number
 }
 

@@ -53,7 +53,7 @@ export class TcpTunnels {
     })
   }
 
-  /** Connections that are open stay so. */
+  /** Leaves established connections open. */
   async close(host: string): Promise<void> {
     const opening = this.#ports.get(host)
     this.#ports.delete(host)

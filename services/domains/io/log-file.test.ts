@@ -32,7 +32,7 @@ test('a file of release 0.3.0 opens, and stays one JSON object of that format', 
   }
 })
 
-test('changes are added to the file, which is written anew only when most of it is forgotten', async t => {
+test('changes are added to the file, which is rewritten only when most of it is obsolete', async t => {
   let { path, file, log, idsOnDisk } = await start(t)
   const sizes: number[] = []
   for (let i = 0; i < 40; i++) {

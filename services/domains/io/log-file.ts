@@ -81,7 +81,7 @@ export function removeLogFile(path: string): Promise<void> {
 /** Calls must not overlap. */
 export class LogFile {
   readonly #path: string
-  /** The closing brackets begin at this offset. It is undefined unless a line can be added. */
+  /** Offset of the closing brackets; undefined unless a line can be appended. */
   #end: number | undefined
   /** CRC-32 of the bytes from the seal to `#end`. */
   #sum = 0

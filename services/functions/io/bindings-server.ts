@@ -25,7 +25,7 @@ export interface BindingsListener {
 
 const reasonLengthMax = 500
 
-/** Without a socket it listens on loopback. `onBug` receives errors that are no Faults. */
+/** Listens on loopback unless given a socket. `onBug` receives errors that are not Faults. */
 export async function serveBindings(
   { socket, token }: BindingsListener,
   bindings: Partial<Bindings>,

@@ -52,7 +52,7 @@ export interface ProcessOptions {
   readonly serveAssets?: (listener: BindingsListener) => Promise<BindingsServer | undefined>
   readonly tunnels?: TcpTunnels
   readonly heapMb: number
-  /** The process may use this much CPU time until it listens. On a busy machine that takes much longer. */
+  /** CPU time limit until the process listens. On a busy machine, the elapsed time is much longer. */
   readonly startCpuMs: number
   readonly onLog: (line: LogLine) => void
   readonly onBug: (error: unknown) => void

@@ -23,7 +23,7 @@ import { FunctionRunner, type FunctionSources } from './run-functions.ts'
 import { functionService } from './share-functions.ts'
 
 const self = 'this'
-/** After this time, the file with secrets is read again. */
+/** Interval at which the secrets file is reread. */
 const secretsMs = 1000
 
 /** Keys and values are kept in memory, and databases in a file. What functions print goes to the log. */

@@ -9,7 +9,7 @@ const bytesPerS = 128 * 1024
 export function readLines(stream: Readable, onLine: (text: string) => void): void {
   let rest = Buffer.alloc(0)
   let readBytes = 0
-  /** The beginning of a long line was given already. */
+  /** Whether the start of an overlong line was already emitted. */
   let isCut = false
   const give = (line: Buffer): void => {
     if (!isCut && line.length > 0) onLine(line.subarray(0, lineBytesMax).toString())

@@ -73,7 +73,7 @@ export interface FunctionSources
   readonly use: (usage: FunctionUsage) => void
   /** Passes a request to another edge if this one cannot run functions. */
   readonly elsewhere?: OtherEdges['request']
-  /** Whether visitors see the errors of functions. It is true on the author's own machine. */
+  /** Whether visitors see the errors of functions, as in local development. */
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
   readonly onLog: (tenure: string, line: LogLine) => void

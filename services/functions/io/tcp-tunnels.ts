@@ -36,7 +36,7 @@ export class TcpTunnels {
   readonly #options: TunnelOptions
   readonly #clients = new Set<Duplex>()
   readonly #servers = new Set<Socket>()
-  /** The two connections of a change to TLS meet here, in either order. */
+  /** Rendezvous for the two connections of a TLS upgrade, which may arrive in either order. */
   readonly #meetings = new Map<string, PromiseWithResolvers<Server | undefined>>()
 
   constructor(options: TunnelOptions) {

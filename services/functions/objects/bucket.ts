@@ -28,9 +28,9 @@ export interface ObjectSpace {
   /** Resolves when the part would survive the loss of an edge. The index must name it within `namingMsMax`. */
   write(content: Content): Promise<Part>
   read(part: Part, range: ByteRange, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** Call it after each change of the index. */
+  /** Call after each change of the index. */
   changed(): void
-  /** Returns a text that nobody can guess. */
+  /** Returns an unguessable id. */
   newId(): string
   date(): number
   /** Returns monotonic time. */
@@ -47,7 +47,7 @@ type Digests = { readonly [Name in (typeof digestNames)[number]]?: string | unde
 export interface Listing {
   readonly objects: readonly (StoredObject & { readonly name: string })[]
   readonly delimitedPrefixes: readonly string[]
-  /** If the listing is incomplete, the next one begins after this text. */
+  /** Key after which an incomplete listing continues. */
   readonly next: string | undefined
 }
 
@@ -148,7 +148,7 @@ export class Bucket {
     const prefix = base + checkedKey(range.prefix)
     const objects: Listing['objects'][number][] = []
     const delimitedPrefixes: string[] = []
-    // The room is for the last character of a cursor.
+    // Leaves room for the last character of a cursor.
     let last = range.after.slice(0, keyBytesMax + lastCharacter.length)
     for (let after: string | undefined = base + last; after !== undefined; ) {
       const page = await this.#space.keys.entries({

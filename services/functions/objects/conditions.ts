@@ -5,7 +5,7 @@ import type { Infer } from '../../../base/schema.ts'
 import { type ByteRange, parseRange } from '../../../edge/semantics/parse-range.ts'
 import { BucketFault, type StoredObject } from './object-records.ts'
 
-/** workerd writes integers of 64 bits as texts. */
+/** workerd encodes 64-bit integers as strings. */
 export const integer = v.pipe(v.union([v.string(), v.number()]), v.transform(Number), v.safeInteger())
 const tags = v.optional(v.array(v.object({ type: v.string(), value: v.optional(v.string()) })))
 

@@ -207,7 +207,7 @@ export class ObjectCopies implements ObjectSpace {
     this.#reviewAt = Math.min(this.#reviewAt, this.now() + (outcome?.isComplete ? restMs : reviewMsMin))
   }
 
-  /** All homes rank before an edge that is none, so two edges never count on each other. */
+  /** Home edges always outrank the others, so two edges never rely on each other. */
   async #askHomes(homes: readonly string[], isHome: boolean): Promise<void> {
     const { self, ask } = this.#options.edges
     const wantedAt = this.#wantedAt

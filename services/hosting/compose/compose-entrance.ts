@@ -8,7 +8,7 @@ import type { Options } from './compose-options.ts'
 import type { ComposeProject } from './compose-project.ts'
 import type { ComposeService } from './compose-service.ts'
 
-/** Databases, queues, debuggers and mail servers listen at these. Some of them speak HTTP. */
+/** Ports of databases, queues, debuggers and mail servers. Some of them speak HTTP. */
 const privatePorts = new Set([
   21, 22, 25, 53, 143, 389, 465, 587, 993, 1025, 1433, 1521, 1883, 2181, 2222, 2379, 3306, 4222, 5005, 5044,
   5432, 5672, 5984, 6333, 6379, 7474, 7687, 7700, 8086, 8123, 8529, 9042, 9092, 9200, 9229, 9230, 9300, 9600,
@@ -86,7 +86,7 @@ export function findFurtherEntrances(
 
 type Candidate = ComposeService['ports'][number] & { readonly service: ComposeService }
 
-/** A published port comes first, then a service that is no worker, then one on which no other one depends. */
+/** Prefers published ports, then services that are not workers, then those without dependents. */
 function rankedPorts(services: readonly ComposeService[]): Candidate[] {
   const needed = new Set(services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service)))
   const rank = ({ published, service }: Candidate): number =>

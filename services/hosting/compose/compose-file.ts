@@ -18,7 +18,7 @@ export interface ComposeApplication
   readonly furtherEntrances: readonly FurtherEntrance[]
   /** Says what becomes of writable folders, by their paths as the file has them. */
   readonly folders: ReadonlyMap<string, FolderUse>
-  /** The limit applies to one machine for one month. */
+  /** Limit per machine and month. */
   readonly priceMaxInxt: number | undefined
   /** An empty list allows all countries. */
   readonly countries: readonly string[]
@@ -26,9 +26,9 @@ export interface ComposeApplication
   /** Architecture as images name it; undefined if the file sets no platform. */
   readonly architecture: string | undefined
   readonly hasPrivateImages: boolean
-  /** The shell and the files of variables gave these values. */
+  /** Values substituted from the shell and from env files. */
   readonly insertedValues: readonly string[]
-  /** The user must see these differences from Compose. */
+  /** Differences from Compose, to be shown to the user. */
   readonly notes: readonly string[]
 }
 

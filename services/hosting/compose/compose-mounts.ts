@@ -7,7 +7,7 @@ import type { ComposeProject } from './compose-project.ts'
 import { readTmpfsOptions, tmpfsWordsOf } from './compose-tmpfs.ts'
 import { type ComposeObject, entriesOf, isObject, isOn, tableOf, textOf } from './compose-values.ts'
 
-/** The machine gets a copy of a file or folder of the user, or of a text. */
+/** A user's file, folder or inline text that is copied to the machine. */
 export interface ComposeCopy {
   readonly from: { readonly path: string } | { readonly text: string }
   readonly path: string

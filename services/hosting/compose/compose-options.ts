@@ -31,7 +31,7 @@ const optionNames = [
   'wait-for-copy',
 ]
 
-/** A number is a text after a variable was replaced. An empty text is no number. */
+/** Also accepts numeric strings, which interpolation produces, but not an empty one. */
 function numberOf(value: unknown): number | undefined {
   return value === undefined ? undefined : Number(textOf(value)?.trim() || Number.NaN)
 }

@@ -312,7 +312,7 @@ export class ServiceReader {
     if (word === 'unless-stopped') return { restart: word }
     const [isOnFailure, count = tableOf(policy)['max_attempts']] =
       /^on-failure(?::(\d{1,9}))?$/.exec(word) ?? []
-    // As in Docker, a count of 0 means no end.
+    // As in Docker, a count of 0 means unlimited.
     if (isOnFailure)
       return { restart: 'on-failure', ...(Number(count) > 0 && { restartsMax: Number(count) }) }
     if (['', 'no', 'none', 'false'].includes(word)) return { restart: 'no' }

@@ -6,12 +6,12 @@ export function isObject(value: unknown): value is ComposeObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Numbers and switches count as texts. */
+/** Converts numbers and booleans to strings too. */
 export function textOf(value: unknown): string | undefined {
   return ['string', 'number', 'boolean'].includes(typeof value) ? `${value}` : undefined
 }
 
-/** Returns undefined unless the value is a list of texts. */
+/** Returns undefined unless the value is a list of strings. */
 export function listOf(value: unknown): string[] | undefined {
   const texts = Array.isArray(value) ? value.map(textOf) : undefined
   return texts?.every(text => text !== undefined) ? texts : undefined
@@ -26,7 +26,7 @@ export function tableOf(value: unknown): ComposeObject {
   return isObject(value) ? value : {}
 }
 
-/** A switch is a text after a variable was replaced. */
+/** Also accepts a boolean as a string, which interpolation produces. */
 export function isOn(value: unknown): boolean {
   return /^(true|yes|on|y)$/i.test(`${value}`)
 }

@@ -13,7 +13,7 @@ const depthMax = 20
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$$' }
 
 export class Interpolation {
-  /** Compose replaces these variables with an empty text, and warns. */
+  /** Unset variables, which Compose replaces with an empty string and warns about. */
   readonly unset = new Set<string>()
   /** Substituted values, which may be passwords. */
   readonly inserted = new Set<string>()
@@ -24,7 +24,7 @@ export class Interpolation {
     this.#report = report
   }
 
-  /** Replaces the variables in all texts of a value. Keys stay as they are. */
+  /** Interpolates all strings in a value, but not its keys. */
   inValue(value: unknown, variables: Variables): unknown {
     if (Array.isArray(value)) return value.map(one => this.inValue(one, variables))
     if (isObject(value))

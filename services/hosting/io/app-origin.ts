@@ -94,7 +94,7 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
         const isAt = (state: InstanceState): boolean => machines.some(one => one.state === state)
         if (isAt('stopped'))
           return { failure: 'busy', what: `${rule.target} was stopped by its owner`, isStopped: true }
-        // A machine that has just stopped the application says why at the next question.
+        // A machine that has just stopped the application reports why at the next poll.
         const isComing = (isAt('running') && tries === 0) || isAt('starting')
         if (!isComing || held >= heldMax / threadCount || performance.now() > endsAt) break
         held++

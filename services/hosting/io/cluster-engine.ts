@@ -27,7 +27,7 @@ import { readCopies } from './read-copies.ts'
 import type { Session } from './sessions.ts'
 
 const pruneIntervalMs = 60_000
-/** A command that an owner runs in a container may take this long, and print this much. */
+/** Limits on the duration and output of a command that an owner runs in a container. */
 const executeMs = 60_000
 const executeBytesMax = 1024 * 1024
 
@@ -36,7 +36,7 @@ export class ClusterEngine implements Engine {
   readonly volumes: ClusterVolumes
   readonly #host: Host
   readonly #api: ClusterApi
-  /** Instances use these namespaces. */
+  /** Namespaces in use by instances. */
   readonly #used = new Set<string>()
   /** Namespaces that contain only volume claims. */
   readonly #emptied = new Set<string>()
@@ -113,7 +113,7 @@ export class ClusterEngine implements Engine {
     return []
   }
 
-  /** Removes what an earlier run, or a stop while the cluster was silent, has left. A failure is logged. */
+  /** Removes leftovers of an earlier run, or of a stop while the cluster was unreachable. Logs failures. */
   async prune(): Promise<void> {
     const labelSelector = `${labelNames.machine}=${shortHash(this.#host.peers.self)}`
     const all = await this.#api

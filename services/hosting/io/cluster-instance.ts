@@ -26,10 +26,10 @@ export interface ClusterInstanceOptions extends Launch {
   readonly api: ClusterApi
   readonly namespace: ClusterNamespace
   readonly objects: ApplicationObjects
-  /** The limit applies to each direction. */
+  /** Limit per direction. */
   readonly bytesPerSMax: number
   readonly now: () => number
-  /** Tells the owner and the operator what the cluster said. */
+  /** Called to report the cluster's error to the owner and the operator. */
   readonly onFault: (fault: Fault) => void
   /** Removes the objects of the instance. */
   readonly remove: () => Promise<void>
@@ -38,10 +38,10 @@ export interface ClusterInstanceOptions extends Launch {
 export type Place = Pick<Execution, 'namespace' | 'pod' | 'container'>
 
 const intervalMs = 1000
-/** The pods of an application that answers are read this often. */
+/** Polling interval for the pods of a healthy application. */
 const steadyIntervalMs = 3000
 const volumePodMs = 120_000
-/** The application starts anew when the owner's `health` path has failed for this long. */
+/** How long the `health` path may fail before the application is restarted. */
 const silentMs = 30_000
 
 export class ClusterInstance implements Instance {
@@ -170,7 +170,7 @@ export class ClusterInstance implements Instance {
       await task().catch(this.#options.onBug)
   }
 
-  /** Pods go on without the API server, so its silence fails nothing. */
+  /** Tolerates an unreachable API server, because pods keep running without it. */
   async #turn(): Promise<void> {
     if (this.#stopped.signal.aborted || this.#failure !== '') return
     try {

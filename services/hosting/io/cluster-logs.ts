@@ -14,7 +14,7 @@ const flushMs = 3000
 
 interface Followed {
   readonly pod: string
-  /** All lines of this container have been read. */
+  /** Container whose log has been read to the end. */
   endedId: string | undefined
   /** A new connection repeats lines, so those up to this time are dropped. */
   lastAt: string

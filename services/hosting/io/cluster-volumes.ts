@@ -24,7 +24,7 @@ interface Kept {
   readonly namespace: string
   /** Volumes that have ever had a claim. */
   readonly volumes: readonly string[]
-  /** No application has used them since this time, in ms since the epoch. */
+  /** Unix time in ms since which no application has used the volumes. */
   readonly unusedSince?: number | undefined
 }
 

@@ -27,7 +27,7 @@ export class ContainerLog {
     }
   }
 
-  /** Passes on the lines that have no end. */
+  /** Flushes unterminated lines. */
   end(): void {
     for (const [stream, text] of this.#begun) this.#onLine(stream, text)
     this.#begun.clear()

@@ -8,14 +8,14 @@ export function framed(message: Buffer): Buffer {
   return Buffer.concat([Uint8Array.of(message.length >> 8, message.length & 0xff), message])
 }
 
-/** Rejects if the socket ends before, or if the message has no header. */
+/** Rejects if the socket closes early, or if the message has no header. */
 export async function readMessage(socket: Socket): Promise<Buffer> {
   const bytes = (await readExactly(socket, 2)).readUInt16BE()
   if (bytes < headerBytes) throw new RangeError('a DNS message is too short')
   return readExactly(socket, bytes)
 }
 
-/** Rejects if the socket ends before. */
+/** Rejects if the socket closes early. */
 export function readExactly(socket: Socket, bytes: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const read = (): void => {

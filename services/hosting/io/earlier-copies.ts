@@ -24,7 +24,7 @@ const hashPattern = /^[0-9a-f]{64}$/
 
 /** The methods fail with Fault app/failed, bytes/malformed or bytes/too-large. */
 export class EarlierCopies {
-  /** Earlier edges can fetch these archives. */
+  /** Archives offered to edges of the earlier release. */
   offered: VolumeSnapshot | undefined
   readonly #host: Host
   readonly #store: VolumeStore

@@ -14,7 +14,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { WayOut } from './links.ts'
 
 export interface ForwarderPlan {
-  /** The limit applies to each direction. */
+  /** Limit per direction. */
   readonly bytesPerSMax: number
   /** The first address that accepts a connection gets it. */
   readonly entrances: readonly {

@@ -14,7 +14,7 @@ export interface Internet {
   readonly refuses: (origin: string) => string | undefined
 }
 
-/** Programs in the containers find the proxy at this port. */
+/** Port of the proxy, as seen from the containers. */
 export const proxyPort = 3128
 const connectMs = 10_000
 const idleMs = 600_000

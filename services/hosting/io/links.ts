@@ -50,7 +50,7 @@ export interface WayOut {
 const redisPort = 6379
 const httpPort = 80
 
-/** Returns the ways with their host names. */
+/** Returns the outbound links with their host names. */
 export function linksOf(
   name: string,
   services: readonly Pick<FullService, 'externalLinks'>[],

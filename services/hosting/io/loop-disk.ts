@@ -15,7 +15,7 @@ const formats = {
   ext4: ['mkfs.ext4', '-q', '-m', '0', '-i', '8192', '-O', '^has_journal'],
 } as const
 
-/** Says why this machine cannot make such disks. It is undefined if it can. */
+/** Returns why this machine cannot create such disks, or undefined if it can. */
 export async function diskProblem(type: keyof typeof formats): Promise<string | undefined> {
   const [program] = formats[type]
   if (!isInstalled(program)) return `${program} is not installed`

@@ -28,7 +28,7 @@ export class PodContainers {
   readonly #logs = new Map<string, ContainerLog>()
   readonly #inTurn = createKeyedMutex()
   #measured: readonly ContainerUsage[] = []
-  /** All services have used this CPU time since the edge began to measure them. */
+  /** Total CPU time of all services since the edge began measuring. */
   #cpuMs = 0
 
   constructor(ask: Ask, pod: string, onLine: Reports['onLine']) {
@@ -105,7 +105,7 @@ export class PodContainers {
     return this.#inTurn('', async () => {
       const all = await this.#ask(operations.usage, { pod: this.#pod })
       for (const { service, cpuMs, outOfMemoryKills } of all) {
-        // The figures begin again with each start.
+        // The counters reset at each start.
         const before = this.#measured.find(one => one.service === service && one.cpuMs <= cpuMs)
         this.#cpuMs += cpuMs - (before?.cpuMs ?? 0)
         if (outOfMemoryKills > (before?.outOfMemoryKills ?? 0))

@@ -11,19 +11,19 @@ import { outgoingWays } from './outgoing-connections.ts'
 import { type PodVersion, sharesLoopback } from './pod-version.ts'
 
 export interface NetworkOptions extends Outside, Pick<Reports, 'onLine'> {
-  /** The limit applies to each direction. */
+  /** Limit per direction. */
   readonly bytesPerSMax: number
 }
 
 export interface NetworkPlan {
-  /** The runtime sets this part up. */
+  /** The part that the runtime sets up. */
   readonly network: PodNetwork
   readonly forwarding: Forwarding
   /** Default environment variables, which a service can override. */
   readonly variables: Readonly<Record<string, string>>
 }
 
-/** The forwarder's socket of the main entrance has this name. */
+/** Name of the forwarder's socket for the main entrance. */
 export const mainSocket = 'in'
 
 export function planNetwork(version: PodVersion, options: NetworkOptions): NetworkPlan {

@@ -22,7 +22,7 @@ import { PodInstance } from './run-application.ts'
 import { endOf, lastWords } from './run-tool.ts'
 import type { Session } from './sessions.ts'
 
-/** A command that an owner runs without a session may take this long. */
+/** Timeout of a command that an owner runs without a session. */
 const executeMs = 60_000
 const retryMs = 200
 
@@ -178,7 +178,7 @@ export class PodmanEngine implements Engine {
 
   readonly #ask: Ask = (...call) => this.#repeatedly(() => this.#runtime.call(...call))
 
-  /** Containers go on while the runtime is away, so its absence is no failure of theirs. */
+  /** Retries while the runtime is down, because the containers keep running without it. */
   async #repeatedly<T>(call: () => Promise<T>): Promise<T> {
     for (const { signal } = this.#closed; !signal.aborted; await delay(retryMs, signal))
       try {

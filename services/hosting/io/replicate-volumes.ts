@@ -34,14 +34,14 @@ interface Opened {
 const unusedMs = 7 * 86_400_000
 /** File with the date since which no application has used the volumes. */
 const unusedFile = 'unused'
-/** The last messages of an edge that stops have this long to arrive. */
+/** Time allowed at shutdown for the last messages to arrive. */
 const flushMs = 2000
-/** A failure that repeats is logged this often. */
+/** Interval at which a recurring failure is logged. */
 const warningMs = 30_000
 
 /** Volumes and their copies are stored under the key of a tenure (services/tenures.ts). */
 export class Volumes implements Copies, EngineVolumes {
-  /** Says why this machine keeps no volumes. It is empty if it does. */
+  /** Why this machine cannot keep volumes; empty if it can. */
   readonly problem: string
   readonly #host: Host
   readonly #runtime: VolumesRuntime

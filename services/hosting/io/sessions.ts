@@ -19,7 +19,7 @@ import { write } from './write-stream.ts'
 export interface Session {
   /** Emits an error if the session breaks before the owner has sent everything. */
   readonly input: Readable
-  /** Aborts when the owner is gone. */
+  /** Aborts when the owner disconnects. */
   readonly signal: AbortSignal
   /** Resolves when all of `source` is sent. */
   send(kind: 'output' | 'errorOutput', source: AsyncIterable<Uint8Array>): Promise<void>

@@ -46,7 +46,7 @@ export interface Draft extends AsyncDisposable {
 /** Time allowed for a machine to report a copy that it has fetched. */
 const reportMs = 5000
 
-/** The methods fail with Fault app/failed, or net/unreachable if the runtime is away. */
+/** Methods throw Fault app/failed, or net/unreachable if the runtime is down. */
 export class VolumeStore implements CopyStore {
   vote: Vote
   readonly #options: StoreOptions
@@ -176,7 +176,7 @@ export class VolumeStore implements CopyStore {
     return this.#draftOf(await runtime.call(operations.snapshot, { tenure }))
   }
 
-  /** Ends a copy that is arriving. */
+  /** Aborts an incoming copy. */
   interrupt(): void {
     this.#isInterrupted = true
     this.#incoming?.[Symbol.dispose]()

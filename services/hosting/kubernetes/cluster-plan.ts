@@ -16,15 +16,15 @@ export interface ClusterPlan {
   readonly name: string
   readonly namespace: string
   readonly entrance: Application['entrance']
-  /** The service that answers visitors has this many pods. */
+  /** Number of pods of the service that answers visitors. */
   readonly replicas: number
   /** Services whose images are registry references. */
   readonly services: readonly FullService[]
   /** Holds the files of each copy, by its entry. */
   readonly copies: ReadonlyMap<number, readonly CopiedFile[]>
-  /** The pods have the values of their variables in place of references to a Secret. */
+  /** Whether variables are inlined in the pods instead of referring to a Secret. */
   readonly hasPlainVariables?: boolean
-  /** Words of commands with this property go into a Secret. */
+  /** Whether a command argument must go into a Secret. */
   readonly isPrivate: (word: string) => boolean
   /** Image with a statically linked BusyBox, which prepares volumes. */
   readonly helperImage: string
@@ -33,10 +33,10 @@ export interface ClusterPlan {
   /** An empty name selects the cluster's default. */
   readonly storageClass: string
   readonly hasUserNamespaces: boolean
-  /** Pods may reach public addresses at these ports, in the form of `origin.ports`. */
+  /** Ports at which pods may reach public addresses, in the format of `origin.ports`. */
   readonly publicPorts: string
   readonly architecture: string | undefined
-  /** Nodes pull the images with this content of a Docker `config.json`. */
+  /** Content of the Docker `config.json` with which nodes pull the images. */
   readonly registryAuth: string | undefined
 }
 

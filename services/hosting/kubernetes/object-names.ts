@@ -11,7 +11,7 @@ export const labelNames = {
   entrance: 'inxt.network/entrance',
   /** Pods with this label run on one node, because they share a volume. */
   sharing: 'inxt.network/shares-volumes',
-  /** A namespace belongs to the edge that this label names. */
+  /** Names the edge that owns a namespace. */
   machine: 'inxt.network/machine',
   /** A namespace with this label has volume claims, and outlives its pods. */
   data: 'inxt.network/has-data',
@@ -21,7 +21,7 @@ export function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12)
 }
 
-/** A Service can have such a name (RFC 1035). */
+/** Whether the name is valid for a Service (RFC 1035). */
 export function isDnsLabel(name: string): boolean {
   return /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)
 }

@@ -34,7 +34,7 @@ while $b test $# -gt 0; do
   shift 2
 done`
 
-/** A service has this long to pass its first health check. */
+/** Returns the time allowed for a service to pass its first health check. */
 export function firstCheckMs({ startMs, retries, intervalMs }: HealthCheck): number {
   return startMs + Math.max(1, retries) * Math.max(1000 * checkPeriodSMin, intervalMs)
 }

@@ -8,7 +8,7 @@ import type { FullService } from '../sealed-services.ts'
 import { idOf, labelNames } from './object-names.ts'
 import { firstCheckMs } from './pod-template.ts'
 
-/** A program that ends within this time has not started. */
+/** Minimum uptime for a start to count as successful. */
 const settleMs = 2000
 /** With the kubelet's pauses of 0, 10 and 20 s, a program has half a minute until its database answers. */
 const restartsMax = 3
@@ -43,7 +43,7 @@ class Program {
 export class Rollout {
   /** Whether all services have been up at once. */
   isReady = false
-  /** Says why the application cannot start. It is empty otherwise. */
+  /** Why the application cannot start, or empty. */
   failure = ''
   readonly #programs: ReadonlyMap<string, Program>
 

@@ -19,8 +19,8 @@ export interface CallOptions {
 }
 
 /**
- * A call fails with the Fault of its operation. Fault net/unreachable says that the runtime is away or has restarted:
- * the operation may or may not have happened, and containers keep running.
+ * Calls throw the Fault of their operation. Fault net/unreachable means that the runtime is down or has restarted: the
+ * operation may or may not have happened, and containers keep running.
  */
 export interface Runtime {
   call<O extends Operation>(

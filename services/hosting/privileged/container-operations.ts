@@ -84,7 +84,7 @@ export type Container = Infer<v.ObjectSchema<typeof container, undefined>>
 
 const exit = v.object({ code: v.number(), isOutOfMemory: v.boolean() })
 const containerState = v.object({
-  // It is missing before the first start, and after `stop`.
+  // Absent before the first start, and after `stop`.
   sinceStartMs: v.optional(v.number()),
   exit: v.optional(exit),
 })
@@ -133,7 +133,7 @@ export const containerOperations = defineOperations('containers', {
   addCopies: {
     request: v.strictObject({ pod, copies: listOf(copy, 10_000) }),
   },
-  /** Says why the pod cannot go on. The text is empty otherwise. */
+  /** Returns why the pod cannot continue, or an empty string. */
   check: { request: ofPod, response: v.string() },
   /** Adjusts the space for files outside volumes, and returns its use. Null if they have no disk of their own. */
   fitLayers: { request: ofPod, response: v.nullable(diskUse) },

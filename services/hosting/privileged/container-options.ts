@@ -11,11 +11,11 @@ export interface Placement {
   readonly container: string
   readonly sharesLoopback: boolean
   readonly logFile: string
-  /** Has the files `hosts` and `resolv.conf`. */
+  /** Folder with `hosts` and `resolv.conf`. */
   readonly networkFolder: string
-  /** Containers without a memory limit are in this control group. */
+  /** Control group of the containers without a memory limit. */
   readonly sharedGroup: string
-  /** Has the variables that fit on a line. */
+  /** File with the variables that fit on one line. */
   readonly variablesFile: string
   /** Holds the name of Podman's secret for each other variable. */
   readonly secrets: ReadonlyMap<string, string>

@@ -78,7 +78,7 @@ interface Run {
   readonly startedAt: number
   /** False while the process waits for its network. */
   readonly hasBegun: boolean
-  /** The machine's count of kills for lack of memory, and when it was last seen to rise. */
+  /** The machine's count of OOM kills, and when it was last seen to rise. */
   readonly kills: { readonly count: number; readonly seenAt: number }
   readonly exit?: NonNullable<ContainerState['exit']>
 }
@@ -91,7 +91,7 @@ const killedCode = 128 + 9
 /** A killed process may need this long to give its memory back. */
 const dyingMs = 10_000
 
-/** Containers without a memory limit are in this control group. */
+/** Returns the control group of the containers without a memory limit. */
 export function sharedGroupOf(podman: Podman): string {
   return basename(podman.runningFolder)
 }
@@ -316,7 +316,7 @@ export class Pod {
     await kill(run!.process)
   }
 
-  /** The end of a program that was stopped is no exit, to which the next edge would apply a restart policy. */
+  /** Forgets a deliberate stop, so that the next edge process applies no restart policy to it. */
   async forgetRun(service: string): Promise<void> {
     const record = await this.#recordOf(service)
     if (record?.run !== undefined && !isRunning(record.run.process))

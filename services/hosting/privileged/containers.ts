@@ -41,7 +41,7 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
         .catch(err => context.log.warn({ err, pod: name }, 'an exited pod could not be removed'))
 
   const handlers = handle(containerOperations, {
-    // Imports measure the free space of the disk, so they take turns. No pod has this name.
+    // Imports measure the free disk space, so they run one at a time. No pod has this name.
     importImage: ({ format, bytesMax }, { input }) =>
       inTurn('', () => podman.importImage(format, input, bytesMax)),
     async prune() {

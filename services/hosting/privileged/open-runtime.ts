@@ -20,7 +20,7 @@ export interface OpenRuntime extends Runtime, AsyncDisposable {
 }
 
 const program = fileURLToPath(new URL('./main.ts', import.meta.url))
-/** A call waits this long for a service that restarts. */
+/** How long a call waits for the service to restart. */
 const restartMs = 30_000
 /** The child of an edge that was killed ends its containers first. */
 const childStartMs = 180_000

@@ -8,7 +8,7 @@ import type { Infer, Schema } from '../../../base/schema.ts'
 
 export interface OperationDefinition {
   readonly request: Schema
-  /** Without it, the operation returns nothing. */
+  /** Absent if the operation returns nothing. */
   readonly response?: Schema
 }
 
@@ -33,7 +33,7 @@ export interface Handler {
 
 /** What the parts of the runtime know of their process. */
 export interface RuntimeContext {
-  /** Only root can write to this folder. It has the images and the volumes. */
+  /** Folder with the images and volumes, writable only by root. */
   readonly folder: string
   /** Only root can write to this folder, and only root and the edge can enter it. It is empty after a reboot. */
   readonly socketsFolder: string

@@ -17,7 +17,7 @@ import { openParts } from './parts.ts'
 import { deleteImages, socketOf, socketsFolderOf } from './places.ts'
 import { serveOperations } from './server.ts'
 
-/** Running operations get this time to finish when the process stops. */
+/** Grace period for running operations at shutdown. */
 const finishMs = 20_000
 
 export class RuntimeProcess {
@@ -28,7 +28,7 @@ export class RuntimeProcess {
 
   /** The members of `group` may call it. */
   static async open(folder: string, group = 'root'): Promise<RuntimeProcess> {
-    // With the mask of an edge, the users of containers could not enter their control groups.
+    // With an edge's umask, the users of containers could not enter their control groups.
     process.umask(0o022)
     const socketsFolder = socketsFolderOf(folder)
     const edgeGroupId = Number(execFileSync('getent', ['group', group], { encoding: 'utf8' }).split(':')[2])

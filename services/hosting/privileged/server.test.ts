@@ -108,7 +108,7 @@ test('an operation learns that its caller has gone', async t => {
   assert.equal(await ended, 'aborted')
 })
 
-test('an operation that a stopping runtime ends is no success', async t => {
+test('an operation aborted by a stopping runtime fails', async t => {
   const { runtime, server } = await open(t)
   await assert.rejects(runtime.call(trial.wait, {}, { onOutput: () => void server.close() }), {
     code: 'net/unreachable',

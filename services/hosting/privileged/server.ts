@@ -76,7 +76,7 @@ async function answer(socket: Socket, find: FindHandler, signal: AbortSignal, lo
     const fault = isFault(error) ? error : new Fault('app/failed', what)
     reply = { fault: { code: fault.code, what: fault.message, meaning: fault.meaning, hint: fault.hint } }
   }
-  // An operation that was aborted may return early, which is no result.
+  // An aborted operation may return early, which must not count as success.
   if (signal.aborted) return void socket.destroy()
   // The caller closes the connection. Closing it here would fail its writes before it has read the answer.
   input.destroy()

@@ -55,7 +55,7 @@ export class VolumeDisk {
   readonly #startingSends = new Set<Promise<void>>()
   #isReceiving = false
   #watch: NodeJS.Timeout | undefined
-  /** btrfs made the copy with this id in the transaction with this number. */
+  /** A copy's id, and the btrfs transaction that created it. */
   #created: { readonly id: string; readonly generation: Promise<number> } | undefined
 
   constructor(folder: string) {

@@ -60,7 +60,7 @@ export const volumeOperations = defineOperations('volumes', {
   replace: { request: v.strictObject({ tenure, bytesMax, draft, about }), response: diskState },
   discard: { request: v.strictObject({ tenure, draft }) },
 
-  /** Release 0.2.0 kept these volumes in Podman. */
+  /** Lists the volumes that release 0.2.0 kept in Podman. */
   listEarlier: { request: v.strictObject({ tenure }), response: v.array(v.string()) },
   importEarlier: { request: v.strictObject({ tenure, draft, volume }) },
   deleteEarlier: { request: v.strictObject({ tenure }) },

@@ -65,6 +65,6 @@ async function* untilClosed(socket: Socket): AsyncGenerator<Uint8Array> {
   try {
     yield* socket.iterator({ destroyOnReturn: false })
   } catch {
-    // The missing last frame tells the reader.
+    // The reader detects the failure by the missing last frame.
   }
 }

@@ -23,7 +23,7 @@ export class Queries {
   readonly #copy: WorkingCopy
   readonly #prepared = new Map<string, Prepared>()
   #generation = 0
-  /** The answer may still grow by this. */
+  /** Bytes left for the response. */
   #roomBytes = 0
 
   constructor(copy: WorkingCopy) {

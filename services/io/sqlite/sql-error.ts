@@ -1,6 +1,6 @@
 // The errors of SQL, in the words of Cloudflare's D1, because programs look for them.
 
-/** The author of the SQL has caused it. */
+/** An error caused by the author of the SQL. */
 export class SqlError extends Error {}
 
 export class DamagedCopy extends SqlError {

@@ -69,7 +69,7 @@ export function parseCondition(
   return (before, at) => {
     if (nx) return before === undefined
     if (xx && before === undefined) return false
-    // A key that never expires does so later than all others.
+    // A key without an expiry counts as having an infinite TTL.
     return gt ? before !== undefined && at > before : !lt || before === undefined || at < before
   }
 }

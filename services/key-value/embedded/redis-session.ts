@@ -23,7 +23,7 @@ export class RedisSession {
   readonly #options: SessionOptions
   #clientName = ''
   #isInTransaction = false
-  /** HELLO sets the version of the protocol. */
+  /** Protocol version, set by HELLO. */
   version = 2
 
   constructor(options: SessionOptions) {
@@ -136,7 +136,7 @@ export class RedisSession {
   }
 }
 
-/** Sections without names, or with one of the names for all, are all sections. */
+/** Returns all sections if `names` is empty or has an alias for all. */
 function infoText(names: readonly string[]): string {
   const sections = {
     Server: [`server_name:${serverName}`, `redis_version:${serverVersion}`, 'redis_mode:standalone'],

@@ -10,7 +10,7 @@ export interface CommandContext {
   readonly values: Pick<ReplicatedValues, 'get' | 'change' | 'delete' | 'list'>
   readonly site: string
   readonly now: () => number
-  /** Returns a number from 0 to below 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
   /** Remembers where a SCAN continues, and returns its cursor. */
   readonly cursorOf: (after: string) => number

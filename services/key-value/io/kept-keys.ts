@@ -143,7 +143,7 @@ export class KeptKeys {
 
   /** Evicts keys that are not listed. Returns the bytes freed. */
   async evictOthers(databases: readonly string[], wantedBytes: number): Promise<number> {
-    // A database is left after two ends of its scan without a find, which enclose one whole pass.
+    // Gives up on a database once its scan has wrapped twice without a hit, which covers one full pass.
     const emptyEnds = new Map(databases.map(database => [database, 0]))
     let freedBytes = 0
     for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )

@@ -126,7 +126,7 @@ export class LogFile<Name extends string> {
   }
 
   async #verify(isSmall: boolean): Promise<void> {
-    // Cached pages would hide the disk.
+    // Cached pages would hide damage on the disk.
     this.#database.exec('PRAGMA shrink_memory')
     if (isSmall) checkStructure(this.#database)
     await verifyLogTables(this.#database, isSmall ? undefined : () => delay(verifyPauseMs))

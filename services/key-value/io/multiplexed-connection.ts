@@ -8,7 +8,7 @@ import { RedisScanner } from '../redis-scanner.ts'
 export interface Sharer {
   /** Takes the next bytes of its replies, in which `count` of them end. */
   receive(bytes: Buffer, count: number): void
-  /** The connection has ended before its replies. */
+  /** Called if the connection closes before the replies arrive. */
   close(): void
 }
 

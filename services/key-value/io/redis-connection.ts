@@ -54,7 +54,7 @@ export class RedisConnection {
   readonly #socket: Socket
   readonly #options: ConnectionOptions
   #site: Site | undefined
-  /** The client sent its last bytes at this time. */
+  /** Time of the client's last input. */
   idleSince = performance.now()
 
   /** With `site`, the client needs no password. */

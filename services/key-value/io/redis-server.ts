@@ -12,7 +12,7 @@ export interface RedisServerOptions extends ConnectionOptions {
   readonly certificateFor?: (serverName: string | undefined) => Promise<Certificate | undefined>
 }
 
-/** Connections whose password has ended are closed after this time at most. */
+/** Maximum delay before a connection with an expired or revoked password is closed. */
 export const passwordCheckMs = 1000
 const handshakeMs = 10_000
 /** A TLS handshake record begins with this byte (RFC 8446 §5.1), and no command does. */

@@ -13,7 +13,7 @@ const service = 'store-clients'
 const connectMs = 1500
 /** A connection to a leader that was cut off stays open, so the leader is asked this often whether it still is one. */
 const watchMs = 500
-/** The replies from shared connections that slow clients of all sites have not read may take this much memory. */
+/** Memory limit, across all sites, for replies from shared connections that slow clients have not read. */
 const unreadBytesMax = 256 * 1024 * 1024
 
 export class ClientRelay {

@@ -66,7 +66,7 @@ test('versions, expiry, lists, limits and a restart', async context => {
   await assert.rejects(async () => store.put('site', 'more', value('x'.repeat(70_000), 1)), {
     code: 'store/full',
   })
-  // What is replaced, deleted or over makes space.
+  // Replaced, deleted and expired values free their space.
   await store.put('site', 'same', value('x'.repeat(90_000), 100))
   await store.put('site', 'same', { ...value('', 101), value: undefined })
   await store.put('site', 'short', { ...value('x'.repeat(90_000), 1), expiresAt: Date.now() + 50 })

@@ -28,13 +28,13 @@ export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'byte
   readonly now: () => number
 }
 
-/** Reads at once. */
+/** A store with synchronous reads. */
 export interface SqliteStore extends ValueStore {
   get(site: string, key: string): StoredValue | undefined
   list(site: string, range: KeyRange): ListedKey[]
 }
 
-/** Written after this many values, expired ones are removed. */
+/** Number of writes between sweeps of expired values. */
 const cleaningInterval = 100
 /** At most this many expired values are removed at once, so that nothing waits long. */
 const removedMax = 1000

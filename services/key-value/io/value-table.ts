@@ -62,7 +62,7 @@ export function checkValueRow(row: Row): Row {
 
 /** Reads the rows one by one, except those of caches. Throws an error for which `isDamage` holds. */
 export async function verifyValueTable(database: DatabaseSync, isSmall: boolean): Promise<void> {
-  // Cached pages would hide the disk.
+  // Cached pages would hide damage on the disk.
   database.exec('PRAGMA shrink_memory')
   if (isSmall) checkStructure(database)
   const nextKey = database.prepare(

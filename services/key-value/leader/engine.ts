@@ -26,7 +26,7 @@ export interface EngineOptions {
   readonly content: Iterable<Uint8Array>
   /** Access for an engine that streams its changes into the log itself. Missing if the store is only read. */
   readonly leading?: Leading
-  /** Values may have changed without a reply, for example by expiry. */
+  /** Called when values may have changed without a reply, for example by expiry. */
   onChange(): void
   onEnd(why: string): void
 }

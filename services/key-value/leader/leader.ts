@@ -46,7 +46,7 @@ export class Leader implements Leading {
   readonly #unfitSince = new Map<string, number>()
   #opening: Promise<RunningEngine> | undefined
   #running: RunningEngine | undefined
-  /** All members have an engine, and the oldest of them writes this format. */
+  /** Format of the oldest engine among the members, once all of them have one. */
   #sharedFormat = embeddedFormat
   #isPrepared: boolean
   #announced = ''

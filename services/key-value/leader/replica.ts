@@ -52,10 +52,10 @@ export class Replica implements StateMachine<MemberMessage, never> {
   readonly #log: StoreLog
   readonly #followers = new Map<string, Progress>()
   #learners: readonly string[] = []
-  /** The leader began this epoch with the entry at this index. */
+  /** The leader's epoch, and the index of its first entry. */
   #start = { epoch: 0, index: 0 }
   #commit: number
-  /** The leader's own entries are on its disk up to here. */
+  /** Index up to which the leader's own entries are on its disk. */
   #flushed = 0
   /** Last entry that this member may have acknowledged before it started. It never votes for a shorter log. */
   #floor: Position | undefined
@@ -87,12 +87,12 @@ export class Replica implements StateMachine<MemberMessage, never> {
     return this.#commit
   }
 
-  /** Until then, the replica must receive no message. */
+  /** While false, the replica must not receive messages. */
   get isProven(): boolean {
     return this.#floor !== undefined
   }
 
-  /** The log certainly has all that this member confirmed before it started. */
+  /** Whether the log certainly has everything that this member acknowledged before it started. */
   get isCurrent(): boolean {
     return this.#floor !== undefined && isAtLeast(this.#log.last, this.#floor)
   }
@@ -114,7 +114,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
     return this.#replicate(now)
   }
 
-  /** The leader may change the members only now: its epoch has begun, and the last change is committed. */
+  /** Whether the leader may change the members: its epoch has begun, and the last change is committed. */
   get isSettled(): boolean {
     return this.lease.isElected && this.#commit >= this.#log.members!.index
   }

@@ -14,9 +14,9 @@ import type { KeyRequest, KeyResult } from './store-messages.ts'
 /** While clients are served, a snapshot is taken when the changes exceed both this size and the last snapshot. */
 const changesBytesMax = 16 * 1024 * 1024
 const idleChangesBytesMax = 64 * 1024
-/** Clients are not read while this much waits for its commit. */
+/** Uncommitted bytes at which reading from clients pauses. */
 const uncommittedBytesMax = 8 * 1024 * 1024
-/** An engine's connection is not read while this much waits for its commit. */
+/** Bytes of replies awaiting commit at which reading from the engine's connection pauses. */
 const repliesBytesMax = 1024 * 1024
 /** An entry costs far more than a command, so the next one waits for the commit of the last, but at most this long. */
 const gatherMs = 10

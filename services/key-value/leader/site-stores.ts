@@ -14,7 +14,7 @@ import { pause, type StoreContext, witnessesMax } from './store-context.ts'
 import type { KeyRequest, KeyResult, StoreReply, StoreRequest } from './store-messages.ts'
 import { type Location, Survey } from './survey.ts'
 
-/** A client waits this long for a leader, which covers an election. */
+/** How long a client waits for a leader. Covers an election. */
 const waitMs = 6000
 /** Longest wait for a store to be created or loaded. A function has 30 s to respond. */
 const waitMsMax = 25_000
@@ -28,9 +28,9 @@ const sitesMax = 10_000
 /** At most this many stores are woken in one round after edges have changed. */
 const wokenMax = 20
 const provenMax = 100
-/** The members have this long to say why a write failed. */
+/** Timeout for the members to explain a failed write. */
 const causeMs = 300
-/** Redis clients and the log get no hint, so this names the way too. */
+/** Includes the remedy, because Redis clients and the log get no hint. */
 const earlierEdge = 'an edge of the site runs a release before 0.3.0: upgrade all edges to 0.3.0 first'
 
 const salvaging = 'the file of stores is damaged, and its intact stores are being copied'

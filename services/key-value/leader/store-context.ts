@@ -10,7 +10,7 @@ import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.t
 export interface SiteEdges {
   /** Holds the registered edges that the owner admits, alive or not, in the order of their rank for the site. */
   readonly admitted: readonly string[]
-  /** Holds those of them that are alive. */
+  /** The admitted edges that are alive. */
   readonly live: readonly string[]
 }
 

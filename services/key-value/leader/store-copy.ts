@@ -13,11 +13,11 @@ import type { MemberMessage } from './store-messages.ts'
 
 /** A copy keeps this many messages until it has its proof, so that their senders need not repeat them. */
 const earlyMax = 8
-/** A proof that failed is tried again after this time at the earliest. */
+/** Minimum delay before a failed proof is retried. */
 const proofMs = 200
 
 export class StoreCopy {
-  /** The last attempt at a proof lacked the answers of these edges. */
+  /** Edges that did not answer the last attempt at a proof. */
   waitsFor: readonly string[] = []
   provingAt = Number.NEGATIVE_INFINITY
   readonly #context: StoreContext

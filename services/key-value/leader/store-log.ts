@@ -65,7 +65,7 @@ export interface StoreLog {
   /** Position of the last entry. In an empty log, its index is `first - 1`. */
   readonly last: Position
   readonly bytes: number
-  /** The disk refused the last write. */
+  /** Whether the last write to the disk failed. */
   readonly isFull: boolean
   /** Latest membership entry, committed or not. The same holds for `snapshot`. */
   readonly members: { readonly index: number; readonly list: readonly string[] } | undefined
@@ -91,7 +91,7 @@ export interface StoreLogs {
   of(space: string): StoreLog
   /** Resolves when all entries so far are on the disk. Calls end in their order. Fault net/unreachable. */
   flush(): Promise<void>
-  /** The file was created by this process, so it is no backup. */
+  /** Whether this process created the file, which then cannot be a restored backup. */
   readonly isNew: boolean
   /** Whether the file is being replaced after damage. Logs then throw Faults or are out of date. */
   isSalvaging(): boolean

@@ -18,7 +18,7 @@ const epoch = wholeNumber
 const append = v.object({
   kind: v.literal('append'),
   epoch,
-  /** The reply repeats it, so that the leader can ignore replies from before its last step back. */
+  /** Echoed in the reply, so that the leader can ignore replies from before it last backtracked. */
   round: wholeNumber,
   from: v.pipe(wholeNumber, v.minValue(1)),
   /** Epoch of the entry before `from`; absent at the start of the leader's log. */
@@ -34,7 +34,7 @@ const appended = v.object({
   epoch,
   round: wholeNumber,
   isAccepted: v.boolean(),
-  /** The copy equals the leader's log up to here. After a refusal, the leader continues behind it. */
+  /** Index up to which the copy matches the leader's log. After a rejection, the leader resumes after it. */
   index: wholeNumber,
   isVoter: v.boolean(),
 })
@@ -105,7 +105,7 @@ export type StoreRequest = Infer<typeof storeRequest>['request']
 export const storeReply = v.object({
   /** Absent if the edge is not the leader, and so did not run the request. */
   result: v.optional(keyResult),
-  /** The edge serves clients in this epoch. */
+  /** Epoch in which the edge serves clients as the leader. */
   leads: v.optional(epoch),
   pointer: v.optional(pointer),
   copy: v.optional(
@@ -121,9 +121,9 @@ export const storeReply = v.object({
   ),
   /** Edges that may know what this one forgot in a restart (prove-copy.ts). */
   waitsFor: v.optional(v.pipe(v.array(text), v.maxLength(20))),
-  /** The edge's disk has no room for the store. */
+  /** Whether the edge's disk has no room for the store. */
   isFull: v.optional(v.boolean()),
-  /** A damaged file may have cost the edge its copy. */
+  /** Whether the edge may have lost its copy to file damage. */
   hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
   /** Format that the edge's engine writes. */

@@ -24,7 +24,7 @@ export interface Reading {
 export interface Page {
   readonly start: number
   readonly prices: Readonly<Record<string, string>>
-  /** The edge served for this many seconds of the period. */
+  /** Seconds of the period in which the edge served. */
   readonly servedS: number
   readonly uses: readonly (SiteUse & Partial<Pick<Use, 'isAccepted'>>)[]
 }

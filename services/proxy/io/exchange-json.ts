@@ -9,7 +9,7 @@ import type { OpenExchange } from '../edge-exchange.ts'
 /** Room for the largest response, which has the counts of all purges. */
 const bytesMax = 4 * 1024 * 1024
 const timeoutMs = 10_000
-/** The limit applies to each edge that asks. */
+/** Rate limit per requesting edge. */
 const questions = { perS: 100, burst: 1000, clientsMax: 10_000 }
 
 export function exchangeJson({ peers, log, clock }: Host, name: string): OpenExchange {
