@@ -84,7 +84,7 @@ await run(
 const bedOptions = `--set domains.roots=${world.root} --set certificates.trustFile=/usr/local/pebble.crt`
 const founded = await run(
   first,
-  `${await guide('Found the network')} ${bedOptions} --authority ${world.directoryUrl}`,
+  `${await guide('Create the network')} ${bedOptions} --authority ${world.directoryUrl}`,
 )
 const [forEdges, , forAdministrator] = founded.match(/inxt1_\S+/g)!
 const joined = await run(

@@ -41,6 +41,6 @@ export function absentWitnesses(own: string, witnesses: readonly ChainPeer[]): O
       witnesses.length === 1
         ? `Start that edge. If its server is permanently lost, run \`inxt network remove ${list}\` on ${own}.`
         : `Check the connection of ${own}, and start one of these edges. If all their servers are ` +
-          'permanently lost, follow "A burned server" in the manual.',
+          'permanently lost, follow "A lost server" in the manual.',
   }
 }

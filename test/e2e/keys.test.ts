@@ -70,7 +70,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   test('two people and a build server publish one site, and its history names them', async t => {
     await publish('ada')
     await publish('bob')
-    const made = await succeed('bob', (await guide('Make a key'))[0]!)
+    const made = await succeed('bob', (await guide('Create a key'))[0]!)
     t.diagnostic(made)
     tokens.set('ci', /inxtk1_\S+/.exec(made)![0])
     const text = await readFile(join(projectRoot, 'docs', 'publishing', 'keys.md'), 'utf8')
@@ -212,7 +212,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.equal(await page('scripted'), 'by the library')
     tokens.set('saver', token)
     const manual = await readFile(join(projectRoot, 'docs', 'publishing', 'library.md'), 'utf8')
-    const [, example] = /^## Who signs.*?^```js\n(.*?)^```/ms.exec(manual)!
+    const [, example] = /^## Authentication.*?^```js\n(.*?)^```/ms.exec(manual)!
     await runProgram('saver', example!.replace('mysite', 'scripted'))
     assert.match(await readFile(join(folder, 'saver', 'shop.sql'), 'utf8'), /INSERT INTO .*'tea'/s)
     const withDomain = `import * as inxt from 'inxt'

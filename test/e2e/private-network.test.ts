@@ -77,7 +77,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
 
   test('six commands lead from empty hosts to a page over HTTPS', async t => {
     const [[create], [add], publishing] = await Promise.all([
-      guide('Found the network'),
+      guide('Create the network'),
       guide('Add servers'),
       guide('Publish'),
     ])
@@ -108,7 +108,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     const files =
       '/etc/inxt/* /etc/systemd/system/inxt* /var/lib/inxt/*.pem /var/lib/inxt/operator.json /var/lib/inxt/chain/blocks'
     for (const [server, section] of [
-      [first, 'Found the network'],
+      [first, 'Create the network'],
       [second, 'Add servers'],
     ] as const) {
       const state = () => run(server, `stat -c '%n %y' ${files}`)
@@ -120,7 +120,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
   })
 
   test('an empty server does not found a rival network', async () => {
-    const text = await run(laptop, (await guide('Found the network'))[0]!, { code: 1 })
+    const text = await run(laptop, (await guide('Create the network'))[0]!, { code: 1 })
     assert.match(text, /already exists.*inxt edge join INVITATION.*--found-anew/s)
     await run(laptop, 'test ! -e /var/lib/inxt -a ! -e /etc/inxt')
   })
@@ -223,7 +223,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     const refusal = await run(laptop, 'inxt name register other', { code: 2 })
     assert.match(refusal, /the sequencer 198\.18\.0\.1 does not answer[\s\S]*inxt network take-over/)
     let text = refusal
-    for (const command of await commandsIn('operating/running-it.md', 'A burned sequencer'))
+    for (const command of await commandsIn('operating/running-it.md', 'Sequencer failover'))
       text += await run(third, command)
     t.diagnostic(text)
     assert.equal(records.size, 4)

@@ -181,7 +181,7 @@ export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual:
     command(`take-over --without ${otherEdges.join(',')}`),
     ...otherEdges.map(address => command(`remove ${address}`)),
     'Then deploy each application with volumes again: inxt app deploy FILE NAME --drop-silent-machines',
-    'Data stored only on those servers is then lost. See "All servers are lost" in the manual.',
+    'Data stored only on those servers is then lost. See "Disaster recovery" in the manual.',
     '',
   ]
 }

@@ -85,7 +85,7 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
       hint: `Keep this side with ${accept}. Or take over there, and run \`inxt network repair\` here.`,
     })
   const own = copy.addressOf(self)
-  // The edges may have replaced the burned sequencer already. A removal then risks nothing.
+  // The edges may have replaced the lost sequencer already. A removal then risks nothing.
   const canChange = exchange.isInContact(sequencer) && exchange.obstacleAt(sequencer) === undefined
   const step = canChange
     ? `run \`inxt network remove ${missing[0]!.address}\` on ${copy.addressOf(sequencer)}, the working sequencer`
