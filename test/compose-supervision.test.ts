@@ -320,13 +320,35 @@ const rows: readonly Row[] = [
     steps: [60],
     expect: { db: 'running 1', web: 'running 2', state: 'running', paths: ['/up'], exits: ['web check'] },
   },
+  ...(
+    [
+      ['no volume', {}, 5],
+      ['a volume', { db: 'volumes: ["data:/data"]' }, 60],
+      ['a check that passes early', { web: check('start_period: 10m') }, 15],
+      ['the start period of another service', { db: check('start_period: 10m') }, 15],
+    ] as const
+  ).flatMap(([what, file, minutes]) =>
+    [false, true].map(
+      (isLate): Row => ({
+        clause: 'INXT',
+        what: `with ${what}, a closed port ${isLate ? 'fails after' : 'is awaited for'} ${minutes} minutes`,
+        file,
+        scripts: { web: { answers: () => 'closed' } },
+        steps: [60 * minutes + (isLate ? 10 : -10)],
+        expect: { hasStartFailed: isLate },
+      }),
+    ),
+  ),
 ]
 
 function definitionOf({ file, options = '', image }: Row): Definition {
   const lines = Object.entries({ web: '', ...file }).map(
     ([name, keys]) => `  ${name}: { image: x, ${name === 'web' ? 'ports: ["80"], ' : ''}${keys} }`,
   )
-  const { services, entrance } = readCompose(['services:', ...lines, `x-inxt: { ${options} }`].join('\n'), {})
+  const { services, entrance } = readCompose(
+    ['services:', ...lines, 'volumes: { data: {} }', `x-inxt: { ${options} }`].join('\n'),
+    {},
+  )
   return {
     healthPath: entrance.health,
     services: services.map(service => ({
@@ -374,6 +396,7 @@ async function factsAfter(row: Row): Promise<Record<string, unknown>> {
     isReady: supervisor.isReady,
     problem: supervisor.problem(),
     startFailure: supervisor.startFailure(),
+    hasStartFailed: supervisor.startFailure() !== '',
     exits,
     events: containers.events.join(', '),
     checks: containers.checks.map(({ ageS }) => ageS),

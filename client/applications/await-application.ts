@@ -56,7 +56,8 @@ export async function awaitApplication(
     throw new Fault('publish/timeout', shortage, {
       meaning:
         'The version is published, and the machines are still starting it. An update is rolled back if ' +
-        'its port stays closed.',
+        'its port stays closed for five minutes (with volumes, an hour) after its start_period. ' +
+        'A rollback does not undo changes to data.',
       hint: `Follow it with \`inxt app logs ${name}\`.${back}`,
     })
   })
@@ -80,7 +81,12 @@ async function failureOf(
       : root === ''
         ? 'There is no version to return to, so the other services keep running. Fix the cause, and deploy again.'
         : `The machines return to the previous version. To publish it again: inxt rollback ${name}`
-  return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), { hint })
+  return new Fault('app/failed', [`${name} did not start on ${edge}: ${why}`, ...lines].join('\n'), {
+    hint,
+    ...(!isFirst && {
+      meaning: 'The update failed. Any changes that it made to data, such as a migration, remain.',
+    }),
+  })
 }
 
 async function readLog(name: string, options: SessionOptions) {

@@ -3,6 +3,7 @@
 
 import type { ServiceExit, ServiceOrder, ServiceState } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
+import { type Service, volumesOf } from './application.ts'
 import { ContainerHealth } from './container-health.ts'
 import { EntranceHealth, type Probe } from './entrance-health.ts'
 import type { HealthCheck } from './sealed-services.ts'
@@ -31,7 +32,7 @@ export interface Containers {
 }
 
 export interface Definition {
-  readonly services: readonly Supervised[]
+  readonly services: readonly (Supervised & Pick<Service, 'volumes'>)[]
   /** This is `health` of `x-inxt`, or empty. */
   readonly healthPath: string
 }
@@ -51,8 +52,8 @@ const quickExitsMax = 5
 const awaitedExitsMax = 2
 /** The entrance is restarted when the owner's `health` path has failed for this long. */
 const silentMs = 30_000
-/** A start has failed if the port stays closed for this long. A program may migrate its database before it listens. */
-const closedMinutesMax = 5
+/** Time for the port to open. A fallback during a migration would leave half-converted data in the volumes. */
+const closedMinutesMax = { withVolumes: 60, otherwise: 5 }
 const updated: Ending = { cause: 'update', what: 'was stopped for an update' }
 
 export class Supervisor {
@@ -62,6 +63,7 @@ export class Supervisor {
   answerMs = 0
   #programs: ReadonlyMap<string, Program>
   #healthPath: string
+  #minutesToOpen: number
   readonly #containers: Containers
   readonly #now: () => number
   #owner: Owner | undefined
@@ -76,6 +78,7 @@ export class Supervisor {
   constructor({ services, healthPath }: Definition, containers: Containers, now: () => number) {
     this.#programs = new Map(services.map(service => [service.name, new Program(service)]))
     this.#healthPath = healthPath
+    this.#minutesToOpen = minutesToOpen(services)
     this.#containers = containers
     this.#now = now
   }
@@ -134,6 +137,7 @@ export class Supervisor {
         Object.assign(this.#programs.get(service.name) ?? new Program(service), { service })
       this.#programs = new Map(next.services.map(service => [service.name, programOf(service)]))
       this.#healthPath = next.healthPath
+      this.#minutesToOpen = minutesToOpen(next.services)
       // The version may name another port of a program that goes on.
       this.#entrance = Object.assign(new EntranceHealth(), { isAnswering: this.#entrance.isAnswering })
       this.#closedAt = undefined
@@ -192,8 +196,11 @@ export class Supervisor {
       one => !this.#isOptional(one) && (hasFailed(one) || one.quickExits > quickExitsMax),
     )
     if (failed !== undefined) return `the service ${failed.service.name} ${failureOf(failed)}`
-    if (this.#now() >= (this.#closedAt ?? Infinity) + 60_000 * closedMinutesMax)
-      return `its port for visitors did not open within ${closedMinutesMax} minutes; it must listen at 0.0.0.0`
+    if (this.#now() >= (this.#closedAt ?? Infinity) + 60_000 * this.#minutesToOpen)
+      return (
+        `its port for visitors did not open within ${this.#minutesToOpen} minutes; ` +
+        'it must listen on 0.0.0.0, and a slower start needs a healthcheck with a start_period'
+      )
     const isOver =
       this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
     return isOver ? this.problem() || 'the service for visitors has exited' : ''
@@ -426,6 +433,13 @@ export class Supervisor {
     for (const program of this.#all)
       if (program.mustEnd !== undefined) [program.mustEnd, program.phase] = [undefined, 'waiting']
   }
+}
+
+/** Any start period counts: the entrance may wait for another service, or pass its check before it listens. */
+function minutesToOpen(services: Definition['services']): number {
+  const startMs = Math.max(0, ...services.map(({ health }) => health?.startMs ?? 0))
+  const hasVolumes = volumesOf({ services }).length > 0
+  return closedMinutesMax[hasVolumes ? 'withVolumes' : 'otherwise'] + Math.ceil(startMs / 60_000)
 }
 
 function hasFailed({ phase, isCompleted, health }: Program): boolean {
