@@ -57,7 +57,7 @@ export async function tryFunctions(
   if (secrets.length > 0)
     printNote(terminal, `the functions need the secrets ${secrets.join(', ')}: see inxt secret --help\n`)
   const startedAt = performance.now()
-  const running = await startWithSecrets(program, secretFolders, terminal)
+  const running = await startWithSecrets(program, secretFolders, terminal, skipTrial ? Infinity : startCpuMs)
   if (isFault(running)) {
     if (!skipTrial && !(await isLive()))
       throw new Fault('function/failed', running.message, {
@@ -82,7 +82,7 @@ export async function tryFunctions(
     ['functions', 'here', 'limit at edges'],
     [
       ['start', durationText(startMs), ''],
-      ['CPU time at startup', durationText(usage?.cpuMs ?? 0), durationText(startCpuMs)],
+      ['CPU time at startup', durationText(usage?.cpuMs ?? 0), `${durationText(startCpuMs)} or more`],
       ['code', sizeText(codeBytes), sizeText(codeLimits.bytesMax)],
       [
         'CPU time per request',
@@ -101,6 +101,7 @@ async function startWithSecrets(
   program: Program,
   folders: readonly string[],
   terminal: Terminal,
+  cpuMs: number,
 ): Promise<FunctionProcess | Fault | undefined> {
   const ifSecretMayLack = (error: unknown): Fault => {
     if (!isFault(error, 'function/failed') || !thrownAtStart.test(error.message)) throw error
@@ -108,12 +109,12 @@ async function startWithSecrets(
       throw error
     return error
   }
-  const plain = await start(program).catch(ifSecretMayLack)
+  const plain = await start(program, cpuMs).catch(ifSecretMayLack)
   if (!isFault(plain)) return plain
   const secrets = await readLocalSecrets(folders)
   if (Object.keys(secrets.values).length === 0) return plain
   const optional = { ...program, options: { ...program.options, secrets: [] } }
-  const running = await start(withValues(optional, { label: '', secrets })).catch(ifSecretMayLack)
+  const running = await start(withValues(optional, { label: '', secrets }), cpuMs).catch(ifSecretMayLack)
   if (!isFault(running))
     printNote(
       terminal,
@@ -122,13 +123,13 @@ async function startWithSecrets(
   return running
 }
 
-async function start(program: Program): Promise<FunctionProcess | undefined> {
+async function start(program: Program, cpuMs: number): Promise<FunctionProcess | undefined> {
   const none = async () => textResponse(503)
   try {
     return await startProcess({
       program,
       sandbox: await openSandboxIfPossible(),
-      startCpuMs,
+      startCpuMs: cpuMs,
       heapMb: settingDefinitions['functions.memoryBytesMax'].default / mib,
       bindings: { kv: none, cache: none, assets: none, internet: none },
       onLog() {},

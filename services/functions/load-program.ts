@@ -32,7 +32,7 @@ export interface Program {
   readonly routing: Routing
 }
 
-/** CPU time limit for loading the code. */
+/** CPU time that every edge allows for loading the code. */
 export const startCpuMs = 2000
 export const codeLimits = { bytesMax: 32 * 1024 * 1024, filesMax: 500 }
 

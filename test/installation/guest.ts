@@ -4,10 +4,11 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { typedLine } from '../../base/io/shell.ts'
 import { type Ran, ran, until } from '../harness/processes.ts'
+import { bootMachine } from '../platforms/container.ts'
 import { onHost, runInSystem, shellVariables, timeoutMs } from './empty-system.ts'
 
 export const guestAddress = '198.51.100.2'
@@ -48,8 +49,48 @@ export async function prepareGuest(root: string): Promise<void> {
   }
   for (const [path, content] of Object.entries(files)) await writeFile(join(root, path), content)
   await onHost('mke2fs', ['-q', '-t', 'ext4', '-d', root, `${root}.img`, '40G'])
-  for (const line of ['tuntap add tap0 mode tap', `address add ${gateway}/24 dev tap0`, 'link set tap0 up'])
-    await onHost('ip', line.split(' '))
+  await ip(`link add br0 up type bridge; address add ${gateway}/24 dev br0`)
+  await ip('tuntap add tap0 mode tap; link set tap0 master br0 up')
+}
+
+async function ip(lines: string): Promise<void> {
+  for (const line of lines.split('; ')) await onHost('ip', line.split(' '))
+}
+
+const inShell = (command: string): string =>
+  typedLine(['env', '-i', ...shellVariables, 'sh', '-ec', `cd /srv; ${command}`])
+
+async function succeed(attempt: Guest['attempt'], command: string): Promise<string> {
+  const { code, stdout, stderr } = await attempt(command)
+  if (code === 0) return stdout.trim()
+  const journal = await attempt('journalctl -n 40 -o cat -u "inxt-*"')
+  assert.fail(`${command}\n${stdout}${stderr}\n${journal.stdout}`)
+}
+
+/** Boots a copy of the system on the kernel of this machine: at full speed, but without AppArmor. */
+export async function bootContainer(root: string): Promise<Guest> {
+  const copy = await mkdtemp(`${root}-`)
+  await onHost('cp', ['-aT', root, copy])
+  const forKernel = ['sysctl', 'udevd', 'udev-trigger', 'binfmt', 'modules-load'].map(name => `systemd-${name}`)
+  await onHost('systemctl', ['--root', copy, 'mask', 'apparmor', 'systemd-networkd', 'systemd-networkd-wait-online', ...forKernel])
+  await ip('netns add guest; link add veth0 up master br0 type veth peer name eth0 netns guest')
+  await ip(`-n guest address add ${guestAddress}/24 dev eth0; -n guest link set eth0 up`)
+  await ip(`-n guest route add default via ${gateway}; neighbour flush dev br0`)
+  const boot = () => bootMachine(copy, join(copy, 'srv'), { hasContainers: true, hasOwnUsr: true, network: 'guest' })
+  let machine = await boot()
+  const attempt: Guest['attempt'] = command => machine.attempt(inShell(command), { timeoutMs })
+  return {
+    attempt,
+    run: command => succeed(attempt, command),
+    async reboot() {
+      await machine.shutDown()
+      machine = await boot()
+    },
+    async [Symbol.asyncDispose]() {
+      await machine.shutDown()
+      await ip('link delete veth0; netns delete guest; neighbour flush dev br0')
+    },
+  }
 }
 
 /** Each guest starts with the prepared disk. One runs at a time. */
@@ -82,10 +123,7 @@ export async function bootGuest(root: string): Promise<Guest> {
     `UserKnownHostsFile=${root}.hosts`,
     `IdentityFile=${root}.key`,
   ].flatMap(option => ['-o', option])
-  const attempt: Guest['attempt'] = command => {
-    const line = typedLine(['env', '-i', ...shellVariables, 'sh', '-ec', `cd /srv; ${command}`])
-    return ran('ssh', ['-n', '-F', 'none', ...ssh, `root@${guestAddress}`, line], { timeoutMs })
-  }
+  const attempt: Guest['attempt'] = command => ran('ssh', ['-n', '-F', 'none', ...ssh, `root@${guestAddress}`, inShell(command)], { timeoutMs })
   let bootId = ''
   const awaitBoot = async (): Promise<void> => {
     bootId = await until('the guest has booted', 900_000, async () => {
@@ -99,12 +137,7 @@ export async function bootGuest(root: string): Promise<Guest> {
   await awaitBoot()
   return {
     attempt,
-    async run(command) {
-      const { code, stdout, stderr } = await attempt(command)
-      if (code === 0) return stdout.trim()
-      const journal = await attempt('journalctl -n 40 -o cat -u "inxt-*"')
-      assert.fail(`${command}\n${stdout}${stderr}\n${journal.stdout}`)
-    },
+    run: command => succeed(attempt, command),
     reboot: () => attempt('systemctl reboot').then(awaitBoot),
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')

@@ -14,7 +14,7 @@ import { commandsIn } from '../manual/commands-in.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { createSystem, onHost, runInSystem } from './empty-system.ts'
-import { bootGuest, type Guest, guestAddress, prepareGuest } from './guest.ts'
+import { bootContainer, bootGuest, type Guest, guestAddress, prepareGuest } from './guest.ts'
 
 enterPrivateNetwork()
 assert.ok(process.getuid?.() === 0 && isNetworkPrivate(), 'This suite needs root and network namespaces.')
@@ -80,7 +80,9 @@ const whileLocked = (command: string): string =>
 
 async function setUp(command = create): Promise<void> {
   const { invitations } = JSON.parse(await guest.run(command))
-  await guest.run(`${laptop} network join ${invitations.administrator}; ${laptop} publish site site`)
+  await guest.run(`${laptop} network join ${invitations.administrator}`)
+  // The option allows the slow start of an emulated function.
+  await guest.run(`${laptop} publish site site --skip-trial`)
   await guest.run(`${laptop} app deploy notes/compose.yaml notes`)
   notes = []
   await keepsNotes()
@@ -236,7 +238,8 @@ describe('a server', () => {
 
   describe(`with the archive of release ${earlier.version}`, () => {
     before(async () => {
-      guest = await bootGuest(server)
+      // Under emulation, that release ends every function for the CPU time of its start.
+      guest = await bootContainer(server)
       await follow('The release archive', /./, line =>
         guest.run(`cd earlier; ${line.replaceAll(version, earlier.version)}`),
       )

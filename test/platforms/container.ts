@@ -13,7 +13,7 @@ import { makeControlGroup } from './control-group.ts'
 
 export interface Machine extends AsyncDisposable {
   /** Runs a shell command as root in /shared. */
-  attempt(command: string): Promise<Ran>
+  attempt(command: string, options?: { timeoutMs: number }): Promise<Ran>
   /** Returns the output, and fails with the journal if the command does. */
   run(command: string): Promise<string>
   /** Stops all services in order. Disposing of the machine kills them. */
@@ -37,6 +37,7 @@ async function install(root: string): Promise<void> {
 const containerInit = `mknod /dev/loop-control c 10 237
 for i in $(seq 0 ${loopDevices - 1}); do mknod /dev/loop$i b 7 $i; done
 for group in /sys/fs/cgroup/*/; do mount -o remount,bind,rw $group; done
+for part in kernel vm fs; do mount -o bind,ro /proc/sys/$part /proc/sys/$part; done
 mkdir /run/whole-proc /run/whole-sys
 mount -t proc proc /run/whole-proc
 mount -t sysfs sysfs /run/whole-sys
@@ -46,15 +47,12 @@ exec /usr/lib/systemd/systemd --unit=multi-user.target`
 export async function bootMachine(
   root: string,
   shared: string,
-  { hasContainers = false, network = '' } = {},
+  { hasContainers = false, network = '', hasOwnUsr = false } = {},
 ): Promise<Machine> {
   if (!existsSync(root)) await install(root)
-  const mounts = [
-    '--bind-ro=/usr',
-    '--tmpfs=/usr/local',
-    '--tmpfs=/usr/local/bin',
-    `--bind=${shared}:/shared`,
-  ]
+  const mounts = [`--bind=${shared}:/shared`]
+  if (!hasOwnUsr) mounts.push('--bind-ro=/usr', '--tmpfs=/usr/local', '--tmpfs=/usr/local/bin')
+  if (!hasOwnUsr && hasContainers) mounts.push('--bind-ro=/etc/containers')
   const options = [
     '--register=no',
     '--keep-unit',
@@ -65,7 +63,7 @@ export async function bootMachine(
     ...(network ? [`--network-namespace-path=/run/netns/${network}`] : []),
   ]
   const start = hasContainers
-    ? ['--capability=all', '--bind-ro=/etc/containers', '--', 'sh', '-c', containerInit]
+    ? ['--capability=all', '--', 'sh', '-c', containerInit]
     : ['--boot', '--', 'systemd.unit=basic.target']
   const group = hasContainers ? makeControlGroup(`inxt-machine-${randomBytes(4).toString('hex')}`) : undefined
   const enter = (group?.folders ?? []).map(folder => `echo $$ >${folder}/cgroup.procs; `).join('')
@@ -93,10 +91,10 @@ export async function bootMachine(
     assert.equal((await readFile(`/proc/${init}/comm`, 'utf8')).trim(), 'systemd')
     return init
   }
-  const attempt: Machine['attempt'] = async command => {
+  const attempt: Machine['attempt'] = async (command, options) => {
     const init = await findInit()
     const environment = ['-i', 'HOME=/root', 'NO_COLOR=1', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin']
-    return ran('nsenter', ['--all', '-t', init, 'env', ...environment, 'sh', '-ec', `cd /shared; ${command}`])
+    return ran('nsenter', ['--all', '-t', init, 'env', ...environment, 'sh', '-ec', `cd /shared; ${command}`], options)
   }
   const machine: Machine = {
     attempt,

@@ -22,12 +22,12 @@ import { databaseBindings } from '../d1-binding.ts'
 import type { FunctionSite } from '../function-site.ts'
 import { openNamespaces } from '../key-namespaces.ts'
 import { keyValueBinding } from '../key-value-binding.ts'
-import { loadProgram, type Program, ProgramTable, startCpuMs, withValues } from '../load-program.ts'
+import { loadProgram, type Program, ProgramTable, withValues } from '../load-program.ts'
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
 import { bucketBinding } from '../objects/bucket-binding.ts'
 import { createOutbound, outboundRulesOf } from '../outbound-fetch.ts'
-import { poolLimits } from '../pool-limits.ts'
+import { poolLimits, startLimitMs } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { ProcessPool } from '../process-pool.ts'
 import type { PooledProcess, SupervisedLease } from '../process-supervisor.ts'
@@ -359,7 +359,7 @@ export class FunctionRunner {
       }),
       program: withValues(program, site),
       sandbox,
-      startCpuMs,
+      startCpuMs: startLimitMs(settings),
       heapMb: Math.round((runawayFactor * settings['functions.memoryBytesMax']) / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),

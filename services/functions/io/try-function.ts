@@ -6,6 +6,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { workerName } from '../../../edge/sites/function-routes.ts'
 import { textResponse } from '../binding-messages.ts'
 import { parseOptions } from '../options-file.ts'
+import { startLimitMs } from '../pool-limits.ts'
 import { routesOf } from '../route-table.ts'
 import { routeField } from '../runtime-fields.ts'
 import { startProcess } from './function-process.ts'
@@ -15,7 +16,6 @@ import { openSandbox, type Sandbox, systemsHint } from './sandbox.ts'
 const code = 'export default { fetch: (request, env) => env.ASSETS.fetch(request) }'
 /** A status that no error of the runtime has. */
 const passed = 202
-const trialMs = 30_000
 
 /** Fault function/unavailable. */
 export async function tryFunction(settings: Settings): Promise<void> {
@@ -42,7 +42,7 @@ async function callFunction(sandbox: Sandbox, settings: Settings): Promise<void>
   const running = await startProcess({
     program: { options, modules: new Map([[workerName, utf8(code)]]), routing, routes },
     sandbox,
-    startCpuMs: trialMs,
+    startCpuMs: startLimitMs(settings),
     heapMb: 64,
     bindings: { kv: none, cache: none, internet: none, assets: async () => textResponse(passed) },
     onLog() {},
