@@ -33,7 +33,7 @@ export interface Containers {
 
 export interface Definition {
   readonly services: readonly (Supervised & Pick<Service, 'volumes'>)[]
-  /** This is `health` of `x-inxt`, or empty. */
+  /** `health` of `x-inxt`, or empty. */
   readonly healthPath: string
 }
 
@@ -44,13 +44,13 @@ export interface Owner {
   onExit(exit: Omit<ServiceExit, 'at'>, isFound?: boolean): void
 }
 
-/** A program that ends within this time has not started. */
+/** Minimum uptime for a start to count as successful. */
 const settleMs = 2000
 /** With pauses of 1, 2, 4, 8 and 16 s, a program has half a minute until the database that it needs answers. */
 const quickExitsMax = 5
 /** Visitors wait for this many quick restarts of the entrance. */
 const awaitedExitsMax = 2
-/** The entrance is restarted when the owner's `health` path has failed for this long. */
+/** How long the `health` path may fail before the entrance is restarted. */
 const silentMs = 30_000
 /** Time for the port to open. A fallback during a migration would leave half-converted data in the volumes. */
 const closedMinutesMax = { withVolumes: 60, otherwise: 5 }
@@ -59,7 +59,7 @@ const updated: Ending = { cause: 'update', what: 'was stopped for an update' }
 export class Supervisor {
   /** Whether all services have been up at once, and the entrance has answered, since the last update. */
   isReady = false
-  /** The last request for the owner's `health` path took this long. */
+  /** Duration of the last request for the `health` path. */
   answerMs = 0
   #programs: ReadonlyMap<string, Program>
   #healthPath: string
@@ -71,7 +71,7 @@ export class Supervisor {
   #isProbing = false
   /** Time since which the port has been closed, also across crashes of its program. */
   #closedAt: number | undefined
-  /** No program starts, and no check. */
+  /** Whether starts and health checks are suspended. */
   #isPaused = false
   readonly #bugs: unknown[] = []
 
@@ -269,7 +269,7 @@ export class Supervisor {
     }
   }
 
-  /** It includes the services that ask for it by `restart: true` in `depends_on`. */
+  /** Also restarts the dependents that set `restart: true` in `depends_on`. */
   #restart(program: Program, ending: Ending): void {
     const all = new Set([program])
     for (const { service } of all)

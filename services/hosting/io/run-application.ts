@@ -24,7 +24,7 @@ import { containersOf, formatNote, type PodVersion } from './pod-version.ts'
 export interface InstanceOptions extends Reports, NetworkOptions {
   readonly ask: Ask
   readonly pod: string
-  /** The edge makes its own sockets in this folder. */
+  /** Folder for the edge's own sockets. */
   readonly stateFolder: string
   readonly volumeBytesMax: number
   /** Fault app/failed unless the volumes are open. */
@@ -38,7 +38,7 @@ export interface InstanceOptions extends Reports, NetworkOptions {
 const turnIntervalMs = 1000
 const checkIntervalMs = 10_000
 
-/** Its methods fail with Fault app/failed. */
+/** An application that runs in a pod. Methods throw Fault app/failed. */
 export class PodInstance implements Instance {
   readonly supervisor: Supervisor
   volumeUse: DiskUse | undefined
