@@ -19,3 +19,16 @@ test('a failed first deployment does not advise a rollback', async () => {
   })
   await assert.rejects(awaitApplication(session, 'shop'), { hint: /inxt rollback shop/ })
 })
+
+test('an edge that does not answer for a moment does not end the wait', async () => {
+  const machines = [{ peer: '1', edge: '192.0.2.1', state: 'running', root: 'new', rttMs: null, why: '' }]
+  const text = JSON.stringify({ name: 'shop', root: 'new', count: 1, machines })
+  let requests = 0
+  await using server = createServer((_, response) =>
+    ++requests <= 2 ? response.destroy() : response.setHeader('connection', 'close').end(text),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
+  const network = { edges, addressesFile: '', suffix: 'inxt' } as unknown as Network
+  assert.deepEqual((await awaitApplication({ network }, 'shop')).machines, ['192.0.2.1'])
+})

@@ -1,7 +1,7 @@
 // Waits until the machines of an application run its published version.
 
 import type { ApplicationResponse } from '../../base/api/hosting.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { poll } from '../../base/io/poll.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { refuses } from '../../services/hosting/placement.ts'
@@ -39,7 +39,14 @@ export async function awaitApplication(
   const machines = await createSteps(options.onProgress).step('its machines run it', async () => {
     let shortage = ''
     const running = await poll({ withinMs: deadlineMs + startMs, pauseMs: pollMs }, async () => {
-      const { count, root, machines } = await readApplication(network, name)
+      // A small server may answer late while it unpacks images.
+      const application = await readApplication(network, name).catch(error => {
+        if (!isFault(error, 'net/unreachable')) throw error
+        shortage = error.message
+        return undefined
+      })
+      if (application === undefined) return undefined
+      const { count, root, machines } = application
       const ready = machines.filter(one => one.state === 'running' && one.root === root)
       if (ready.length >= count) return ready.map(({ edge }) => edge)
       const failed = machines.find(({ failedRoot }) => failedRoot === root)
