@@ -22,10 +22,10 @@ function run(program, words, options) {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-// npm would report success, and leave a link to a clone that it has deleted (npm/cli#8440).
-const { npm_config_global: isGlobal, npm_config_install_links: copiesFolders } = process.env
-if (isGlobal === 'true' && copiesFolders !== 'true' && /_cacache.tmp.git-clone/.test(root))
-  fail('npm cannot install inxt globally from git in this way. Add --install-links to the command.')
+// npm would report success, and leave a link to a clone that it has deleted (npm/cli#8440). With --install-links, two
+// of its processes write to the same folder, and files are lost.
+if (process.env.npm_config_global === 'true' && /_cacache.tmp.git-clone/.test(root))
+  fail('npm cannot install inxt globally from git. Run `npm pack git+URL`, and install the file that it writes.')
 
 if (!['esbuild', 'typescript'].every(name => existsSync(join(modules, name)))) {
   // The npm 9.2 of Debian and Ubuntu fails at the overrides of package.json, and reports a missing lock file.

@@ -71,12 +71,23 @@ async function succeed(attempt: Guest['attempt'], command: string): Promise<stri
 export async function bootContainer(root: string): Promise<Guest> {
   const copy = await mkdtemp(`${root}-`)
   await onHost('cp', ['-aT', root, copy])
-  const forKernel = ['sysctl', 'udevd', 'udev-trigger', 'binfmt', 'modules-load'].map(name => `systemd-${name}`)
-  await onHost('systemctl', ['--root', copy, 'mask', 'apparmor', 'systemd-networkd', 'systemd-networkd-wait-online', ...forKernel])
+  const forKernel = ['sysctl', 'udevd', 'udev-trigger', 'binfmt', 'modules-load'].map(
+    name => `systemd-${name}`,
+  )
+  await onHost('systemctl', [
+    '--root',
+    copy,
+    'mask',
+    'apparmor',
+    'systemd-networkd',
+    'systemd-networkd-wait-online',
+    ...forKernel,
+  ])
   await ip('netns add guest; link add veth0 up master br0 type veth peer name eth0 netns guest')
   await ip(`-n guest address add ${guestAddress}/24 dev eth0; -n guest link set eth0 up`)
   await ip(`-n guest route add default via ${gateway}; neighbour flush dev br0`)
-  const boot = () => bootMachine(copy, join(copy, 'srv'), { hasContainers: true, hasOwnUsr: true, network: 'guest' })
+  const boot = () =>
+    bootMachine(copy, join(copy, 'srv'), { hasContainers: true, hasOwnUsr: true, network: 'guest' })
   let machine = await boot()
   const attempt: Guest['attempt'] = command => machine.attempt(inShell(command), { timeoutMs })
   return {
@@ -123,7 +134,8 @@ export async function bootGuest(root: string): Promise<Guest> {
     `UserKnownHostsFile=${root}.hosts`,
     `IdentityFile=${root}.key`,
   ].flatMap(option => ['-o', option])
-  const attempt: Guest['attempt'] = command => ran('ssh', ['-n', '-F', 'none', ...ssh, `root@${guestAddress}`, inShell(command)], { timeoutMs })
+  const attempt: Guest['attempt'] = command =>
+    ran('ssh', ['-n', '-F', 'none', ...ssh, `root@${guestAddress}`, inShell(command)], { timeoutMs })
   let bootId = ''
   const awaitBoot = async (): Promise<void> => {
     bootId = await until('the guest has booted', 900_000, async () => {

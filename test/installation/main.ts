@@ -141,12 +141,11 @@ describe('a fresh clone', { skip }, () => {
 
   test('is installed with npm, from its package and from git', async () => {
     const run = inClone('pack')
-    await follow('The npm package', /pack|tgz/, run)
+    await follow('The npm package', /pack$|tgz/, run)
     await isInstalled()
     await run('npm uninstall -g inxt; test ! -e /usr/local/bin/inxt')
-    await follow('The npm package', /git/, line =>
-      runInSystem(builder, line.replace('URL', 'file:///srv/pack')),
-    )
+    for (const step of [/git/, /tgz/])
+      await follow('The npm package', step, line => inClone('.')(line.replace('URL', 'file:///srv/pack')))
     await isInstalled()
     await run(`inxt edge upgrade ../release/release/inxt-${next}.tgz; inxt --version | grep ^${next}`)
   })

@@ -94,7 +94,11 @@ export async function bootMachine(
   const attempt: Machine['attempt'] = async (command, options) => {
     const init = await findInit()
     const environment = ['-i', 'HOME=/root', 'NO_COLOR=1', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin']
-    return ran('nsenter', ['--all', '-t', init, 'env', ...environment, 'sh', '-ec', `cd /shared; ${command}`], options)
+    return ran(
+      'nsenter',
+      ['--all', '-t', init, 'env', ...environment, 'sh', '-ec', `cd /shared; ${command}`],
+      options,
+    )
   }
   const machine: Machine = {
     attempt,
