@@ -13,9 +13,9 @@ import { type Infer, parseJson } from '../base/schema.ts'
 
 export const privateFolder = '_private'
 export const privateIndexFile = `${privateFolder}/index`
-/** This holds some 100,000 files. */
+/** Enough for about 100,000 files. */
 export const privateIndexBytesMax = 16 * 1024 * 1024
-/** The key of a version is sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
+/** Purpose under which a version's key is sealed for an edge (overlay/io/sealed-box.ts). */
 export const codeKeyPurpose = 'code key'
 export const codeKeyBytes = 32
 
@@ -31,7 +31,7 @@ const index = v.object({ version: v.literal(1), code: entries, guarded: entries 
 export type PrivateIndex = Infer<typeof index>
 export type PrivateEntry = PrivateIndex['code'][number]
 
-/** The id is public. It names the key of a version without revealing it. */
+/** Derives a public id that identifies a version's key without revealing it. */
 export const keyIdOf = (key: Uint8Array): string => hash('sha256', key).slice(0, 32)
 
 export function privatePathOf(key: Uint8Array): string {
@@ -39,7 +39,7 @@ export function privatePathOf(key: Uint8Array): string {
   return `${privateFolder}/${id.slice(0, 2)}/${id.slice(2)}`
 }
 
-/** Its `update` encrypts and decrypts the bytes of a file from `offset` on. */
+/** Returns a cipher whose `update` both encrypts and decrypts a file from `offset` on. */
 export function cipherAt(key: Uint8Array, offset = 0): Cipheriv {
   const counter = Buffer.alloc(16)
   counter.writeBigUInt64BE(BigInt(Math.floor(offset / 16)), 8)

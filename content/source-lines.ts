@@ -17,7 +17,7 @@ const start = '\n//# sourceLines='
 const width = 5
 const recordWidth = 4 * width
 const namesLengthMax = 256 * 1024
-/** Edges of release 0.3.0 load no more code than this, and a table is no reason to exceed it. */
+/** Code size limit of release 0.3.0 edges, which a line table must not push a bundle over. */
 const bytesMax = 10 * 1024 * 1024
 const base64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 const field = (value: number): string => value.toString(36).padStart(width, '0')

@@ -3,7 +3,7 @@
 
 import { type AnyNode, type CallExpression, parse } from 'acorn'
 
-/** Blanks take the positions of the calls, so that source maps still hold. */
+/** Replaces the calls with spaces, so that source maps stay valid. */
 export function withoutNameCalls(program: string): string {
   const parts: string[] = []
   let end = 0

@@ -25,8 +25,8 @@ const entryPoints = [
   'services/hosting/privileged/main.ts',
 ]
 /**
- * These libraries are not bundled. They have native code or threads, or few commands load them, or they are CommonJS
- * and imported on demand, in which case a bundle would lose their named exports.
+ * Libraries that are not bundled: they have native code or threads, few commands load them, or they are CommonJS and
+ * imported on demand, so that a bundle would lose their named exports.
  */
 const external = ['@chainsafe/blst', '@lodestar/*', 'esbuild', 'mmdb-lib', 'pino', 'solc']
 

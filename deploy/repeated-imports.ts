@@ -3,7 +3,7 @@
 
 import { dirname, join } from 'node:path'
 
-/** The first group is the path of an import without names, the second that of any other. */
+/** Group 1: path of a side-effect import. Group 2: path of any other import. */
 const importPattern = /^import "(\.[^"]+)";$|^(?:import .*|\}) from "(\.[^"]+)";$/gm
 
 /** The keys are paths. Every file is still loaded, in the same order. Lines keep their numbers, for the source maps. */

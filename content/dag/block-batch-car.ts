@@ -8,7 +8,7 @@ import type { Block } from './block.ts'
 import { writeCar } from './car.ts'
 import { joinSmall } from './export-car.ts'
 
-/** The last block may exceed it. */
+/** Soft limit: the last block may exceed it. */
 export const listBytesMax = 4 * 1024 * 1024
 
 /** Blocks that are loaded ahead while they are small, so that waits for the disk overlap. */

@@ -157,7 +157,7 @@ export function verifies(cid: CID, bytes: Uint8Array): boolean {
   return found !== undefined && equalBytes(expected, found)
 }
 
-/** `verifies` for the text of a CID, without the time that it takes to create one. Throws as `parseCid`. */
+/** `verifies` for a CID string, without the cost of creating a CID object. Throws as `parseCid`. */
 export function verifiesText(text: string, bytes: Uint8Array): boolean {
   if (decodeCanonical(text) === undefined) return verifies(parseCid(text), bytes)
   return equalBytes(decodedDigest, sha256(bytes))

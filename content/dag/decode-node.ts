@@ -146,7 +146,7 @@ function fileNode(unixfs: Unixfs, links: readonly Link[]): Node {
   return { kind: 'file', data, links, blockSizes, sizeBytes }
 }
 
-/** The UnixFS specification allows these. */
+/** Values allowed by the UnixFS specification. */
 const fanouts = [8, 16, 32, 64, 128, 256, 512, 1024]
 
 function shardNode({ fanout = 0, hashType }: Unixfs, links: readonly Link[]): Node {

@@ -191,7 +191,7 @@ type Below = {
   readonly budget: Budget
   readonly isAll: boolean
   readonly duplicates: boolean
-  /** These nodes were sent with everything below them, and are not sent again. */
+  /** Nodes already sent with their whole subtree, which are not sent again. */
   readonly whole: Set<string>
   /** Nodes that were sent with a part of what is below them: at most two a level, at the ends of a range. */
   readonly parted: Map<string, Node>

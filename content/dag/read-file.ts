@@ -43,7 +43,7 @@ type Part = {
   readonly cid: CID
   /** Offset of its bytes in the file. */
   readonly offset: number
-  /** Its parent states this size. The size of the root is unknown. */
+  /** Size as stated by the parent; unknown for the root. */
   readonly sizeBytes: number | undefined
   readonly depth: number
   /** Set while it is loading. */

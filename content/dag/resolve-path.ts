@@ -185,7 +185,7 @@ function* entry(decode: Decode, node: Node, name: string): PathWalk<Link | undef
 const searchedLinksMax = 32
 const indexes = new WeakMap<readonly Link[], ReadonlyMap<string, Link>>()
 
-/** Of two links with one name, the first counts. */
+/** Returns the first match if names are duplicated. */
 function linkNamed(links: readonly Link[], name: string): Link | undefined {
   if (links.length <= searchedLinksMax) return links.find(link => link.name === name)
   if (!indexes.has(links)) indexes.set(links, new Map(links.toReversed().map(link => [link.name, link])))

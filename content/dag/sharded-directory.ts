@@ -36,7 +36,7 @@ export function labelLength(fanout: number): number {
   return (fanout - 1).toString(16).length
 }
 
-/** The hash of a name has 64 bits, which suffice for this many levels. */
+/** Returns the number of levels that a name's 64-bit hash can address. */
 export function levelsOf(fanout: number): number {
   return Math.floor(64 / Math.log2(fanout))
 }

@@ -13,7 +13,7 @@ export type Tree = { readonly [name: string]: Tree | Uint8Array | string }
 
 export type Fixture = {
   readonly root: CID
-  /** The keys are canonical CIDs, in the order in which the blocks were built. */
+  /** By canonical CID, in build order. */
   readonly blocks: ReadonlyMap<string, Block>
   readonly get: (cid: CID) => Promise<Uint8Array>
 }

@@ -14,12 +14,12 @@ import { assert, Fault } from '../../base/fault.ts'
 import { type MapMemory, packMap, SharedMap } from '../../base/io/threads/packed-map.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 
-/** An edge reads this file of its data folder after all other lists. */
+/** File in the data folder, read after all other lists. */
 export const ownDenyFile = 'own.deny'
 
 const rulesMax = 2_000_000
 const ruleLengthMax = 2048
-/** The rules with "*" for one name or CID are compared one by one. */
+/** Wildcard rules per name or CID, which are searched linearly. */
 const prefixesMax = 1000
 const headerLengthMax = 1024 * 1024
 const errorsMax = 20

@@ -13,7 +13,7 @@ import type { DenyChecks } from './deny-checks.ts'
 export const deniedFault = (what: string): Fault =>
   new Fault('content/denied', `${what} is on the deny list of this edge`)
 
-/** A provider sends the blocks of a path together, also those that nobody has asked for yet. */
+/** Guards writes, because a provider sends all blocks of a path, including unrequested ones. */
 export function guardStore<Store extends BlockStore>(store: Store, denied: DeniedContent): Store {
   const put: BlockStore['put'] = (block, isCommon) =>
     denied.hasBlock(block.cid)
@@ -55,7 +55,7 @@ export function guardFiles(blocks: DiskReads, denied: DenyChecks): DiskReads {
 
 export interface Storage {
   readonly store: BlockStore & { pinnedBy(cid: CID): readonly CID[] }
-  /** These blocks must not be guarded, because the links of a denied block are read. */
+  /** Unguarded access, because the links of a denied block must be read. */
   readonly blocks: Pick<Blocks, 'local' | 'forget'>
   readonly pinnedSites: PinnedSites
 }

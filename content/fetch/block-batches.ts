@@ -25,13 +25,13 @@ type OpenBatch<Delivered> = (
 interface Waiter<Delivered> {
   readonly cid: CID
   settle(block: Delivered | undefined): void
-  /** A request is in the queue of its site, or in a running batch. */
+  /** The site's queue, or the running batch that holds the request. */
   group: Group<Delivered>
 }
 
 interface Group<Delivered> {
   readonly waiters: Map<string, Waiter<Delivered>>
-  /** The last caller has left. */
+  /** Called when the last caller has left. */
   abandoned(): void
 }
 
@@ -47,7 +47,7 @@ export function createBlockBatches<Delivered extends Pick<Block, 'cid'>>(
 ): BlockBatches<Delivered> {
   const queues = new Map<string, Queue<Delivered>>()
 
-  /** A signal searches all its listeners for each one that comes or goes, so the callers with one signal share one. */
+  /** Callers by signal. They share one listener, because adding or removing a listener takes linear time. */
   const callers = new WeakMap<AbortSignal, Set<() => void>>()
   const onAbort = ({ target }: Event): void => {
     for (const leave of callers.get(target as AbortSignal)!) leave()

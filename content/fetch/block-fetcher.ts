@@ -40,14 +40,14 @@ export type FetchOptions = Omit<ProviderFailoverOptions, 'hedgeMs'> & {
   readonly gateway: Gateway
   readonly clock: Clock
   readonly meter: Meter
-  /** A second provider is queried after this delay, while the latency of the first one is unknown. */
+  /** Delay before a second provider is queried, while the first one's latency is unknown. */
   readonly hedgeMs: number
   readonly requestsPerProviderMax: number
-  /** A list of providers is used for this long without a refresh. */
+  /** How long a provider list is cached. */
   readonly cacheTtlMs: number
   /** With fewer complete providers, the responsible edges are queried before the others. */
   readonly coldBelow: number
-  /** A provider that sent wrong bytes is banned for this long. */
+  /** How long a provider that sent wrong bytes is banned. */
   readonly banMs: number
   /** Receives each provider that could not be reached or failed: it may be dead. */
   readonly onFailing?: (id: string) => void
@@ -57,7 +57,7 @@ export type FetchOptions = Omit<ProviderFailoverOptions, 'hedgeMs'> & {
 
 export type FetchRequest = {
   readonly cid: CID
-  /** The providers of this site are asked for the block. */
+  /** Site whose providers are asked for the block. */
   readonly root: CID
   /** Whether responsible edges may be asked to fetch the block. False for a request of another edge. */
   readonly queriesResponsible: boolean
@@ -65,13 +65,13 @@ export type FetchRequest = {
   readonly isBulk?: boolean
 }
 
-/** At most this many requests wait for one provider. */
+/** Maximum queued requests per provider. */
 const waitingMax = 256
-/** Timeouts are this many times as long while this edge's own connection is the suspect. */
+/** Timeout multiplier while this edge's own connection is suspected. */
 const suspectFactor = 2
 /** A hedge transfers a block twice, and closes the connection of the loser. Copies of sites therefore hedge late. */
 const bulkHedgeMsMin = 1000
-/** A request that exceeds its timeout is aborted with this reason. */
+/** Abort reason for a request that timed out. */
 const timedOut = new Error('another provider takes the place of this one')
 
 export class BlockFetcher {

@@ -45,16 +45,16 @@ interface CarStreamsOptions {
   ) => Promise<{ readonly ordered: readonly Provider[]; readonly isCommon: boolean }>
 }
 
-/** This much of a file comes from one provider. The rest comes from several at once. */
+/** Leading bytes of a file that come from one provider. The rest comes from several in parallel. */
 export const headBytes = 1024 * 1024
 /**
  * The provider of a prefetch is chosen by the time for this many bytes, which TCP sends at once. Round trips are known
  * well, rates from a few answers only: they must not send the reader of a page across the world.
  */
 const flightBytes = 14 * 1024
-/** The limit has room for `headBytes`, the blocks of the path, and the whole last block. */
+/** Room for `headBytes`, the blocks of the path, and the whole last block. */
 const prefetchBytesMax = 4 * 1024 * 1024
-/** The limit has room for `listBytesMax`, the last block, and the CIDs. */
+/** Room for `listBytesMax`, the last block, and the CIDs. */
 const batchBytesMax = listBytesMax + blockBytesMax + 64 * 1024
 /** A batch that takes longer ends early: its provider may be slower than others. */
 const batchMsMax = 30_000

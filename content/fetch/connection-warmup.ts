@@ -10,9 +10,9 @@
 import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
-/** A reader requests as much at the beginning of a file. */
+/** The amount that a reader requests at the start of a file. */
 export const warmupBytes = 1024 * 1024
-/** The block consists of `warmupBytes` zeros. */
+/** CID of `warmupBytes` zeros. */
 export const warmupCid = 'bafkreibq4fevl27rgurgnxbp7adh42aqiyd6ouflxhj3gzmcxcxzbh6lla'
 
 /** Returns undefined for other CIDs. The block takes no memory, because its zero pages are never written to. */

@@ -5,7 +5,7 @@ import type { Provider } from './provider-lookup.ts'
 
 export type BlockRequest = {
   readonly cid: CID
-  /** The providers of this site are asked for the block. */
+  /** Site whose providers are asked for the block. */
   readonly root: CID
   readonly bytesMax: number
   readonly signal: AbortSignal
@@ -24,9 +24,9 @@ export type Gateway = {
 }
 
 export type CarRequest = {
-  /** The target consists of path and query. */
+  /** Path and query. */
   readonly target: string
-  /** A request with this JSON text is a POST. */
+  /** JSON body, which makes the request a POST. */
   readonly body?: string
   readonly accept: string
   readonly bytesMax: number

@@ -11,7 +11,7 @@ const windowMs = 10_000
 const peersMax = 1000
 
 export class LocalFaultDetector {
-  /** The map holds the time of each provider's last failure, the earliest first. */
+  /** Time of each provider's last failure, oldest first. */
   readonly #failures = new Map<string, number>()
 
   failed(id: string, now: number): void {

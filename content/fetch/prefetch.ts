@@ -36,22 +36,22 @@ export type PrefetcherOptions<Prefetched extends Block> = {
   readonly open: (start: PrefetchStart) => AsyncIterable<Prefetched>
   readonly clock: Clock
   readonly silenceMs: number
-  /** A stream brings this much of a file. Readers do not wait for later blocks. */
+  /** Leading bytes of a file that a stream delivers. Readers do not wait for later blocks. */
   readonly headBytes: number
 }
 
 type PrefetchStream<Prefetched> = {
   readonly blocks: Map<string, Prefetched>
-  /** The nodes of the file link to these blocks. */
+  /** Blocks that the file's nodes link to. */
   readonly expected: Set<string>
   isOver: boolean
   lastAt: number
   waiting: (() => void)[]
 }
 
-/** Each stream brings a few megabytes at most, which are released when it ends. */
+/** Bounds memory: a stream holds up to a few megabytes until it ends. */
 const streamsMax = 16
-/** A path gets no second stream within this time. Its missing blocks are fetched one by one instead. */
+/** Minimum interval between streams for one path. Meanwhile its missing blocks are fetched one by one. */
 const pauseMs = 10_000
 const endedMax = 1000
 

@@ -14,10 +14,10 @@ export type ProviderFailoverOptions = {
   readonly requestsMax: number
   /** Returns the delay after which an answer of this provider is late. */
   readonly hedgeMs: (id: string) => number
-  /** This timeout applies to a request while other providers are available. */
+  /** Request timeout while other providers are available. */
   readonly timeoutMs: number
   readonly roundsMax: number
-  /** The second list is requested after this pause. It grows by the same amount for each further list. */
+  /** Delay before the second provider lookup. Grows linearly with each further one. */
   readonly pauseMs: number
 }
 
@@ -39,7 +39,7 @@ export interface ProviderFailover {
   wakeAt(): number
 }
 
-/** Without other providers, the timeout is this many times as long: a block of 256 KiB may arrive at 1 kB/s. */
+/** Timeout multiplier if there is no other provider: a 256 KiB block may arrive at 1 kB/s. */
 const soleProviderFactor = 30
 const never = Number.POSITIVE_INFINITY
 
@@ -47,7 +47,7 @@ export function createProviderFailover(options: ProviderFailoverOptions): Provid
   const { requestsMax, timeoutMs, roundsMax, pauseMs } = options
   const banned = new Set<string>()
   let candidates: Provider[] = []
-  /** The map holds the start of each open request, the earliest first. */
+  /** Start time of each open request, oldest first. */
   const openRequests = new Map<string, number>()
   let rounds = 0
   let finding = true

@@ -11,17 +11,17 @@ import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
 export type Provider = {
-  /** The statistics of the peer are kept under this id. */
+  /** Key for the peer's statistics. */
   readonly id: string
   readonly host: string
   readonly port: number
-  /** The round trip may be measured or predicted. */
+  /** Measured or predicted. */
   readonly rttMs?: number
   /** False for a peer that is still fetching the site. It may lack a block, and is queried after the others. */
   readonly isComplete?: boolean
-  /** The expected time is divided by this factor, from 0 to 1. Load and a bad reputation lower it from 1. */
+  /** Divisor of the expected delivery time, from 0 to 1. Load and a bad reputation lower it. */
   readonly trust?: number
-  /** The peer is responsible for the site, so it is asked to fetch blocks that it lacks. */
+  /** Whether the peer is responsible for the site, and so is asked to fetch blocks that it lacks. */
   readonly fetches?: boolean
 }
 
@@ -37,9 +37,9 @@ export type ProviderCache = {
   find(root: CID, now: number, fresh: boolean): Promise<readonly Provider[]>
 }
 
-/** An older list is no longer returned. */
+/** Maximum age of a stale list that is still returned. */
 const oldMsMax = 600_000
-/** Membership and records are correct again within this time after failures. */
+/** Time for membership and records to converge after failures. */
 const listedMs = 60_000
 const providersMax = 32
 const rootsMax = 1000
@@ -48,7 +48,7 @@ type Known = {
   lookedUpAt: number
   readonly foundAt: number
   readonly answer: Promise<readonly Provider[]>
-  /** The map holds all recently listed providers, with the time of their last listing. */
+  /** Recently listed providers, with the time of their last listing. */
   readonly listed: Map<string, { readonly provider: Provider; readonly at: number }>
 }
 

@@ -13,26 +13,25 @@ import type { Provider } from './provider-lookup.ts'
 
 export type ProviderStatsOptions = {
   readonly banMs: number
-  /** This delay applies to providers without enough answers. */
+  /** Hedge delay for providers with too few samples. */
   readonly hedgeMs: number
 }
 
 const backOffMs = 1000
 /** The back-off grows from 1 s to 32 s. */
 const doublingsMax = 5
-/** Blocks are requested one by one for this long after a failed batch. */
+/** How long blocks are requested one by one after a failed batch. */
 const singleMs = 10_000
 const providersMax = 10_000
-/** An unknown provider counts as if 10 Mbit/s had been measured for `presumedMs`. */
+/** Initial estimate for an unknown provider: 10 Mbit/s, weighted as if measured for `presumedMs`. */
 const presumedBytesPerMs = 1250
 const presumedMs = 200
 /** The rate covers about the last two busy seconds. */
 const busyMsMax = 4000
-/** An older rate is ignored. */
 const rateLifeMs = 60_000
 const blockBytes = 256 * 1024
 const trustMin = 0.01
-/** This factor limits `hedgeMs` for peers that are always slow. */
+/** Maximum hedge delay for consistently slow peers, as a multiple of `hedgeMs`. */
 const hedgeFactorMax = 4
 const hedgeMsMin = 10
 
@@ -51,7 +50,7 @@ export class ProviderStats {
     return usable.sort((a, b) => costs.get(a)! - costs.get(b)!)
   }
 
-  /** A provider is usable while it is neither banned nor in back-off. */
+  /** Whether a provider is neither banned nor in back-off. */
   isUsable(id: string, now: number): boolean {
     const { outUntil, behindUntil } = this.#entries.get(id) ?? unknown
     return Math.max(outUntil, behindUntil) <= now
@@ -156,7 +155,7 @@ class Entry {
   isProven = false
   readonly times = new LatencyQuantiles()
   openRequests = 0
-  /** `busyMs` is counted up to this time. */
+  /** Time up to which `busyMs` is counted. */
   countedAt = 0
   busyMs = 0
   bytes = 0

@@ -12,7 +12,7 @@ export interface ReverseFrame {
   readonly bytes: Buffer
 }
 
-/** A frame holds the largest block, or the roots of 16,000 sites. */
+/** Room for the largest block, or the roots of 16,000 sites. */
 const frameBytesMax = blockBytesMax + 64
 const headBytes = 5
 

@@ -22,7 +22,7 @@ export interface ReverseConnections {
 
 const suppliersMax = 256
 const perClientMax = 4
-/** At most this many blocks are requested from one supplier at a time. */
+/** Maximum outstanding block requests per supplier. */
 const pendingMax = 32
 const rootsMax = 16_000
 
@@ -36,7 +36,7 @@ interface Supplier {
 
 const idPrefix = 'supplier '
 
-/** Whether a provider is one of these, and thus no registered edge. */
+/** Whether a provider supplies over a reverse connection, and thus is not a registered edge. */
 export function hasReverseConnection(id: string): boolean {
   return id.startsWith(idPrefix)
 }

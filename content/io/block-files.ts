@@ -44,7 +44,7 @@ export function readBlockFiles(
   }
 }
 
-/** This runs for each block, so it avoids `join`, which would double its time. */
+/** Avoids `join`, which would double the cost of this per-block call. */
 export function blockPathOf(folder: string, key: string): string {
   return `${folder}/shards/${shardOf(key)}/${key}`
 }

@@ -10,7 +10,7 @@ import { syncFolder, unwritten } from '../../base/io/file.ts'
 import { flushFiles } from '../../base/io/flush-files.ts'
 import type { Shell } from '../../base/io/shell.ts'
 
-/** A flush begins by itself at these amounts. They bound what a start after a crash must hash. */
+/** Thresholds for an automatic flush. They bound what must be hashed after a crash. */
 const [unflushedBytesMax, unflushedFilesMax] = [256 * 1024 * 1024, 20_000]
 
 export class BlockFlusher {

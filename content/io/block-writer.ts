@@ -8,13 +8,13 @@ import { Worker } from 'node:worker_threads'
 import { realClock } from '../../base/io/clock.ts'
 
 export interface BlockFile {
-  /** This file is written first, and then renamed to `path`. */
+  /** Temporary file, renamed to `path` once written. */
   readonly draft: string
   readonly path: string
   readonly bytes: Uint8Array
 }
 
-/** Each file of a message has an entry, which is the error of the file system if there was one. */
+/** One entry per file of a message: the file system's error, if any. */
 export type WriteResults = readonly ({ readonly message: string; readonly code: string } | undefined)[]
 
 interface Waiting extends BlockFile {

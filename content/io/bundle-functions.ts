@@ -14,14 +14,14 @@ import { type SourceMap, unescaped, withSourceLines } from '../source-lines.ts'
 import { confinedBuild, withoutNamespace } from './confined-build.ts'
 import type { SelectionOptions } from './excluded-files.ts'
 
-/** A site has functions if it has this file. */
+/** Marks a site as having functions. */
 const optionsFile = '_functions.json'
 const folder = 'functions/'
 const worker = '_worker.js'
 const workerFolder = `${worker}/`
 const code = /\.(m?[jt]s|[jt]sx)$/
 const declarations = /\.d\.m?ts$/
-/** Modules with other names are only imported by these. */
+/** Whether a module is an entry point. Other modules are only imported. */
 const isEntry = (path: string): boolean => !/\/_(?!middleware\.)/.test(path)
 const builtin = /^(node|cloudflare|workerd):/
 const shared = '_shared/[name]-[hash]'
@@ -35,7 +35,7 @@ type Esbuild = typeof import('esbuild')
 export interface Built extends Omit<FunctionBundle, 'replaces'> {
   /** Returns a source, and the sources that it imports directly or through others. */
   readonly importsOf: (source: string) => string[]
-  /** The runtime must have these modules, such as `node:fs`. */
+  /** Modules that the runtime must provide, such as `node:fs`. */
   readonly builtIns?: readonly string[]
 }
 
@@ -44,18 +44,18 @@ export type BundleOptions = Pick<
   'define' | 'alias' | 'loader' | 'tsconfig' | 'jsxFactory' | 'jsxFragment' | 'platform' | 'conditions'
 > &
   Pick<SelectionOptions, 'isConfined'> & {
-    /** An installed package such as `events` precedes the module of Node.js with that name. */
+    /** Whether an installed package such as `events` overrides the Node.js built-in of that name. */
     readonly prefersPackages?: boolean
   }
 
 export interface FunctionBundle {
-  /** The keys are paths within the site. */
+  /** By path within the site. */
   readonly files: ReadonlyMap<string, Uint8Array>
   /** Whether the bundle replaces a file. */
   readonly replaces: (path: string) => boolean
-  /** The bundle contains the files at these absolute paths. Packages are not listed. */
+  /** Absolute paths of the bundled files, excluding packages. */
   readonly sources: readonly string[]
-  /** These sources are outside the folder. */
+  /** Sources outside the folder. */
   readonly sourcesElsewhere: readonly string[]
 }
 
@@ -277,7 +277,7 @@ function errorText({ text, location }: Message): string {
     : `${withoutNamespace(location.file)}:${location.line}:${location.column + 1}: ${text}`
 }
 
-/** The runtime has these modules of Node.js. Packages in CommonJS require them, which ES modules cannot. */
+/** Resolves the runtime's Node.js built-ins. CommonJS packages `require` them, which ES modules cannot. */
 const nodeModules = (prefersPackages: boolean): Plugin => ({
   name: 'modules of Node.js',
   setup({ onResolve, onLoad, resolve }) {
@@ -298,7 +298,7 @@ const nodeModules = (prefersPackages: boolean): Plugin => ({
   },
 })
 
-/** Frameworks mark an import of WebAssembly with `?module`, which is no part of the file's name. */
+/** Handles `?module`, which frameworks append to the file name when they import WebAssembly. */
 const wasmSuffix: Plugin = {
   name: 'suffix of WebAssembly',
   setup({ onResolve, resolve }) {

@@ -14,7 +14,7 @@ import { blockBytesMax } from '../dag/block.ts'
 import { inlineBytes, verifies } from '../dag/cid.ts'
 
 export interface CarFiles {
-  /** The roots are in the order of their files. */
+  /** In file order. */
   readonly roots: readonly CID[]
   readonly blocks: number
   /** Returns a block of any codec; undefined if no file has it or its hash is wrong. */

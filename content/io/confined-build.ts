@@ -86,7 +86,7 @@ export function confinedBuild(top: string, options: BuildOptions): BuildOptions 
   }
 }
 
-/** It matches normalised code, unless the argument is a plain string or a variable. */
+/** Matches a call in normalised code whose argument is neither a plain string nor a variable. */
 const computedCall = /\b(import|require)(\?\.)?\((?!\\|("[^"\\]*"|'[^'\\]*'|`[^`\\$]*`|[\w$.]*)[,)]).{0,40}/
 
 /** For `import('../' + name)`, esbuild searches the disk and asks no plugin. So such code must not reach the build. */

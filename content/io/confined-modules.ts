@@ -12,7 +12,7 @@ import { parseJsonText } from '../../base/text/json-with-comments.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** It is false for a module that `browser` replaces by nothing, and undefined if the folder has none. */
+/** False for a module that `browser` disables; undefined if the folder lacks it. */
 type Found = string | false | undefined
 
 export interface ModuleRules {
@@ -26,7 +26,7 @@ const endings = ['.tsx', '.ts', '.jsx', '.js', '.css', '.json']
 const isRelative = (name: string): boolean => /^\.\.?(\/|$)/.test(name)
 const objectOf = (value: unknown): Json =>
   typeof value === 'object' && value !== null ? (value as Json) : {}
-/** Files may extend each other in a circle. */
+/** Guards against circular `extends`. */
 const extendedMax = 16
 
 export class ConfinedModules {

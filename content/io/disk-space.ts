@@ -5,7 +5,7 @@ import { statfsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 
 const reserveBytesMax = 256 * 1024 * 1024
-/** The reserve of a small disk is this share of its size. */
+/** Share of a small disk that is reserved. */
 const reserveShare = 0.1
 
 /** Returns the free bytes above the reserve. The result is negative if the reserve is in use. */

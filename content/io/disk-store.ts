@@ -38,7 +38,7 @@ export type DiskStoreOptions = {
   readonly folder: string
   readonly bytesMax: number
   readonly meter: Meter
-  /** It starts the program that flushes many blocks at once. */
+  /** Runs the program that flushes many blocks at once. */
   readonly shell?: Shell
   /** Returns the free bytes that the store may use. By default, the disk is measured. */
   readonly spareBytes?: () => Promise<number>
@@ -48,7 +48,7 @@ export type DiskStoreOptions = {
   readonly onLost?: (roots: readonly string[]) => void
 }
 
-/** Common file systems allocate space in units of this size. */
+/** Allocation unit of common file systems. */
 const grainBytes = 4096
 
 export interface DiskStore extends BlockStore {
@@ -181,7 +181,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   }
 }
 
-/** The writer thread starts at this many concurrent writes. */
+/** Number of concurrent writes at which the writer thread starts. */
 const threadWritesMin = 4
 
 /** Callers must serialise calls for one block. */
@@ -245,7 +245,7 @@ function noSpace(
   })
 }
 
-/** The disk is measured again after at most this many bytes were written. */
+/** Maximum bytes written between two checks of free disk space. */
 const measuredBytesMax = 64 * 1024 * 1024
 
 /** Lowers the limit of the store while the disk has less space than `bytesMax` allows. Call it before each write. */

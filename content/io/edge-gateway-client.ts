@@ -21,9 +21,9 @@ import type { Provider } from '../fetch/provider-lookup.ts'
 
 export type GatewayOptions = {
   readonly connectMs: number
-  /** This timeout applies until the first byte of the response, and between two parts of it. */
+  /** Timeout for the first byte of the response, and between two chunks. */
   readonly idleMs: number
-  /** The limit applies to each provider. */
+  /** Per provider. */
   readonly connectionsMax: number
   /** Opens the encrypted channel, over which the edges of a team get the blocks that strangers do not get. */
   readonly connect?: (provider: Provider) => Promise<Duplex>
@@ -31,7 +31,7 @@ export type GatewayOptions = {
   readonly isPrivate?: () => boolean
 }
 
-/** Edges keep an idle connection open for this long. */
+/** Keep-alive timeout of edges. */
 const idleConnectionMs = 15_000
 /** Gateways serve the empty identity CID as a health check. */
 const emptyPath = '/ipfs/bafkqaaa?format=raw'

@@ -14,29 +14,29 @@ import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
   readonly hidden?: boolean
-  /** These paths within the folder are included in any case. */
+  /** Paths within the folder that are always included. */
   readonly include?: readonly string[]
-  /** These patterns apply beside the ignore file, and have the syntax of .gitignore. */
+  /** Patterns in .gitignore syntax, in addition to the ignore file. */
   readonly ignore?: readonly string[]
-  /** The files that match these patterns are no part of the site, and are not reported: server code, for example. */
+  /** Patterns of files to exclude without a report, such as server code. */
   readonly omitted?: readonly string[]
-  /** The generated functions contain the files at these real paths, which stay only if a page refers to them. */
+  /** Real paths of files bundled into the functions. They are published only if a page refers to them. */
   readonly bundled?: readonly string[]
-  /** These files are added to the site, or replace those of the same path. */
+  /** Files to add to the site, replacing any with the same path. */
   readonly generated?: ReadonlyMap<string, Uint8Array>
-  /** Somebody else has sent the folder, so its functions can import only its own files. */
+  /** Whether the folder is untrusted, so that its functions may import only its own files. */
   readonly isConfined?: boolean
 }
 
 export type SkipReason = 'hidden' | 'secret' | 'ignored'
 
 export interface Candidate {
-  /** The path is relative to the folder, and separated by '/'. */
+  /** Relative to the folder, separated by '/'. */
   readonly path: string
-  /** A symbolic link leads to this path. For other files it equals `path`. */
+  /** Target of a symbolic link; otherwise equal to `path`. */
   readonly target: string
   readonly isFolder: boolean
-  /** The content is read from this file. */
+  /** File to read the content from. */
   readonly source: string
   readonly sizeBytes: number
 }
@@ -75,7 +75,7 @@ export const isSecretName = (name: string): boolean => secretNames.test(name)
 const mayBePrivateKey = /\.(pem|key|private|asc|json)$|(^|\/)[^./]+$/i
 /** Larger files are not keys. */
 const keyFileBytesMax = 64 * 1024
-/** The pattern matches PEM and OpenPGP keys, the keys of BIND, and Ethereum wallets. */
+/** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
 /** Checks the target too: a link with a harmless name would publish a secret otherwise. */

@@ -64,7 +64,7 @@ export async function importFile(
 
 type Encode = (bytes: Uint8Array) => Uint8Array
 
-/** The result takes the parts of the file in order. */
+/** Returns an encoder that must be given the file's chunks in order. */
 function encoderOf({ key }: ScannedFile): Encode {
   const cipher = key && cipherAt(key)
   return bytes => cipher?.update(bytes) ?? bytes

@@ -22,7 +22,7 @@ const flags = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)
 
 const results = new Float64Array(4)
 
-/** Stands in for the add-on. Node.js does not tell whether a thread has waited, so each read may have. */
+/** Fallback for the add-on. Node.js does not report whether a read blocked, so any read may have. */
 const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
   let file: number | undefined
   results[3] = 1

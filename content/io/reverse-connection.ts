@@ -16,7 +16,7 @@ export interface ReverseConnectionOptions {
 }
 
 const connectMs = 5_000
-/** The list is sent again, which also keeps the entry of the connection in the router's table. */
+/** Interval for resending the list, which also keeps the router's NAT mapping alive. */
 const listedEveryMs = 30_000
 
 /** Resolves when the connection has ended, for whatever reason. Never rejects. */

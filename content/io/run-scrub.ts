@@ -12,20 +12,20 @@ export type ScrubbingOptions = {
   readonly clock: Clock
   readonly meter: Meter
   readonly bytesPerS: number
-  /** This file keeps the position between runs. Without it, a new pass begins. */
+  /** Stores the position between runs. If the file is missing, a new pass begins. */
   readonly positionFile: string
 }
 
 const passMsMin = 3_600_000
-/** The position is written after this many blocks, and at the end. After a crash these are checked again. */
+/** Blocks between two saves of the position, which is also saved on exit. A crash repeats their check. */
 const blocksPerWrite = 256
 
-/** Resolves when it has started, to the function that ends it. */
+/** Resolves to a stop function once the scrub has started. */
 export async function startScrubbing(options: ScrubbingOptions): Promise<() => Promise<void>> {
   const { store, clock, meter, bytesPerS, positionFile } = options
   const position = await readFile(positionFile, 'utf8').catch(() => '')
   const scrub = createScrub({ keys: store.keys, bytesPerS, passMsMin, position }, clock.now())
-  /** An error is ignored: the position only saves work. */
+  /** Ignores errors: the position only saves work. */
   const writePosition = (): Promise<void> => writeFile(positionFile, scrub.position()).catch(() => {})
   let isEnded = false
   let cancel = (): void => {}

@@ -15,16 +15,16 @@ import { createSelection, type Selection, type SelectionOptions } from './exclud
 import { serverOnlyFiles } from './server-only-files.ts'
 
 export interface ScannedFile {
-  /** The path is relative to the folder, and separated by '/'. */
+  /** Relative to the folder, separated by '/'. */
   readonly path: string
-  /** The content is read from this file. It differs from `path` behind a symbolic link. */
+  /** File to read the content from. Differs from `path` behind a symbolic link. */
   readonly source: string
   readonly sizeBytes: number
-  /** The stamp consists of inode, size and times, so it changes whenever the file does. */
+  /** Inode, size and times, which change whenever the file does. */
   readonly stamp: string
-  /** These bytes are published instead of `source`. */
+  /** Bytes to publish instead of `source`. */
   readonly content?: Uint8Array
-  /** The file is published encrypted with this key (content/private-files.ts). */
+  /** Key that encrypts the published file (content/private-files.ts). */
   readonly key?: Uint8Array
 }
 
@@ -56,11 +56,11 @@ export interface FolderScan {
   readonly files: ReadonlyMap<string, ScannedFile>
   readonly bytes: number
   readonly skipped: readonly SkippedEntry[]
-  /** The functions were bundled from these files outside the folder. */
+  /** Files outside the folder that were bundled into the functions. */
   readonly sourcesElsewhere: readonly string[]
 }
 
-/** Bind mounts and links can make a folder without an end. */
+/** Bind mounts and links can nest folders infinitely. */
 const depthMax = 256
 const filesMax = 2_000_000
 
@@ -209,14 +209,14 @@ interface Scan {
 }
 
 interface Visit {
-  /** The path is empty, or ends with '/'. */
+  /** Empty, or with a trailing '/'. */
   readonly path: string
-  /** This is the path of `source`. It differs from `path` behind a symbolic link. */
+  /** Path of `source`. Differs from `path` behind a symbolic link. */
   readonly target: string
   readonly source: string
-  /** The real paths of the enclosing folders reveal a loop of links. */
+  /** Real paths of the enclosing folders, to detect symlink loops. */
   readonly above: readonly string[]
-  /** The folder itself is left out, but not the included paths in it. */
+  /** Whether the folder is excluded, apart from explicitly included paths. */
   readonly onlyIncluded: boolean
 }
 
@@ -281,7 +281,7 @@ function namesIn(folder: string): (string | Buffer)[] {
 
 interface Found {
   readonly source: string
-  /** This is the path of `source` within the scanned folder. */
+  /** Path of `source` within the scanned folder. */
   readonly target: string
   readonly stats: BigIntStats
 }

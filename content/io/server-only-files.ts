@@ -17,7 +17,7 @@ const page = /\.html?$/i
 const readByEdges = /^(index\.html|404\.html|_(functions|routes|proxy)\.json)$/
 const mayRefer = /\.(html?|m?js|css|svg|webmanifest)$/i
 const textBytesMax = 16 * 1024 * 1024
-/** The pattern matches attributes, string literals and `url()`, up to a query. */
+/** Matches attributes, string literals and `url()`, up to a query. */
 const reference = /["'`=(]([^\s"'`=()<>?#]{1,500})/g
 
 /** `bundled` holds the real paths of the sources of the functions. Fault config/unreadable. */
@@ -44,7 +44,7 @@ export async function serverOnlyFiles(
   return unused
 }
 
-/** `fetch` in a script starts at the page, for which the start page stands here. */
+/** Resolves a script's `fetch` URLs, which are relative to the page, against the start page. */
 function* targetsOf(text: string, path: string): Generator<string> {
   const bases = new Set([path, page.test(path) ? path : ''].map(one => `http://site/${encodeURI(one)}`))
   for (const written of new Set(Array.from(text.matchAll(reference), match => match[1]!)))

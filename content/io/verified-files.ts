@@ -17,13 +17,13 @@ import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/i
 
 /** Small blocks are hashed faster than they are remembered. */
 const sizeBytesMin = 32 * 1024
-/** This many full blocks have 16 GB. */
+/** Covers 16 GB of full blocks. */
 const filesMax = 65_536
 /** Size of a record in the cache, with its CID. */
 const entryBytes = 192
 /** Linux file systems have a tick of at most 10 ms. */
 const tickMs = 50
-/** The list begins with this line. Each other line has the CID, inode, size and change time of a file. */
+/** Header line. Every other line has the CID, inode, size and change time of a file. */
 const format = 'verified files, version 1'
 
 const numbers = new Float64Array(3)

@@ -18,7 +18,7 @@ export type ContentPath =
 
 const libp2pKeyCodec = 0x72
 const textMax = 4096
-/** NameRegistry.sol sets this limit. */
+/** Limit of NameRegistry.sol. */
 const contenthashBytesMax = 128
 /** The multicodec `ipns-ns` (0xe5) as a varint. */
 const ipnsNamespace = [0xe5, 0x01] as const
@@ -90,7 +90,7 @@ export function sourceContenthash(source: string): string {
   )
 }
 
-/** A grant names a source by this CID. */
+/** Returns the CID that identifies a source in a grant. */
 export function sourceRoot(source: string): string {
   return formatCid(cidOf(rawCodec, utf8(source)))
 }

@@ -5,7 +5,7 @@ import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../dag/cid.ts'
 import { type GetBlock, resolvePath } from '../dag/resolve-path.ts'
 
-/** The records of providers have keys of at most this length. Only an inlined root is longer. */
+/** Maximum key length of provider records. Only an inlined root is longer. */
 const rootLengthMax = 120
 
 /** Fault content/unsupported. */

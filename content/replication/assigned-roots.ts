@@ -12,13 +12,13 @@ import { rendezvousWeight } from '../../base/rendezvous-hash.ts'
 /** `heavierCount` is the number of live edges with a greater weight. */
 type Candidate = { readonly weight: string; heavierCount: number; generation: number }
 
-/** A root is a candidate if at most this many edges are expected to be heavier. */
+/** Maximum expected number of edges that outweigh this one for a candidate root. */
 const heavierMax = 40
 
 export interface AssignedRootsOptions {
   readonly self: string
   readonly replicas: number
-  /** All roots are read when the candidates are selected again. */
+  /** All roots, read whenever the candidates are reselected. */
   readonly all: Iterable<string>
 }
 
@@ -26,9 +26,9 @@ export class AssignedRoots {
   readonly #options: AssignedRootsOptions
   readonly #roots = new Set<string>()
   readonly #candidates = new Map<string, Candidate>()
-  /** The set holds the live edges without this one. */
+  /** Live edges other than this one. */
   #others: ReadonlySet<string> = new Set()
-  /** There were this many other edges when the candidates were selected. */
+  /** Number of other edges when the candidates were selected. */
   #selectedFor = 0
   #generation = 0
 
@@ -36,7 +36,7 @@ export class AssignedRoots {
     this.#options = options
   }
 
-  /** The set is updated in place. */
+  /** Updated in place. */
   get roots(): ReadonlySet<string> {
     return this.#roots
   }

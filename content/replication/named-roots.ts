@@ -29,7 +29,7 @@ export interface NamedRoots extends Iterable<string> {
   refresh(): void
 }
 
-/** All names are read once in this time. */
+/** Duration of one pass over all names. */
 const roundMs = 60_000
 
 export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOptions): NamedRoots {

@@ -16,14 +16,14 @@ import { createPinnedSites, type PinnedRootsFile, type PinnedSites } from './pin
 export interface OtherCopies {
   /** Returns verified bytes. Fault content/missing. */
   download(cid: CID, signal: AbortSignal): Promise<Uint8Array>
-  /** The disk has lost a block of a part. */
+  /** Called when the disk has lost a block of a part. */
   onLost(): void
 }
 
-/** Objects are refused while this share of the store is pinned. The rest is for the versions of sites. */
+/** Pinned share of the store at which objects are refused. The rest is for site versions. */
 export const pinnedShareMax = 0.75
 const windowBlocks = 4
-/** A part of 64 GiB has this many blocks. */
+/** Enough for a part of 64 GiB. */
 const blocksMax = 2 ** 18
 
 export class PinnedObjects {

@@ -22,7 +22,7 @@ import { StoredLinks } from './stored-links.ts'
 export type PinnedSize = {
   readonly blocks: number
   readonly bytes: number
-  /** Only blocks that no other root pins count here. */
+  /** Bytes of the blocks that no other root pins. */
   readonly addedBytes: number
 }
 
@@ -47,9 +47,9 @@ export type PinnedSitesOptions = {
   readonly blocks: Pick<Blocks, 'getOfSite'>
   readonly store: BlockStore
   readonly rootsFile: PinnedRootsFile
-  /** At most this many blocks are fetched at a time. */
+  /** Maximum concurrent block fetches. */
   readonly windowBlocks: number
-  /** Both limits apply to each root. */
+  /** Per root, like the size limit. */
   readonly blocksMax: number
   readonly bytesMax: number
   /** Whether a site is stored without this block and those below it. May throw to end the fetch. */
@@ -94,7 +94,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
   const serialise = createKeyedMutex()
   const stops = new Map<string, AbortController>()
   const damaged = new Set<string>()
-  /** The file may lack these roots. */
+  /** Roots that the file may lack. */
   const unlisted = new Set<string>()
   const writeRoots = batchRuns(() => options.rootsFile.write([...pinned.keys()]))
 
@@ -173,7 +173,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
 
 type FetchOptions = PinnedSitesOptions & {
   readonly storedLinks: StoredLinks
-  /** With it, the walk goes on after a missing block. */
+  /** If set, the walk continues after a missing block. */
   readonly onMissing?: () => void
 }
 
@@ -251,7 +251,7 @@ async function fetchAll(
     arrive(1, bytes.length, isAdded ? bytes.length : 0)
     return cid.code === dagPbCodec ? bytes : undefined
   }
-  /** Ends the visits that are running, which the walk waits for. */
+  /** Aborts the running visits, which the walk waits for. */
   const fail = (error: unknown): never => {
     stop.abort(error)
     throw error

@@ -8,9 +8,9 @@
 import { isFault, withoutFault } from '../../base/fault.ts'
 
 export interface InvitationOptions<Edge extends { readonly peer: string }> {
-  /** This edge has the upload. */
+  /** The edge that holds the upload. */
   readonly self: string
-  /** This many edges are responsible for a root. */
+  /** Number of edges responsible for a root. */
   readonly replicas: number
   readonly live: () => readonly Edge[]
   /** Returns the first `countMax` live edges in the order of their responsibility for a root. */
@@ -22,24 +22,24 @@ export interface InvitationOptions<Edge extends { readonly peer: string }> {
   /** Sends the request. Throws a Fault, `name/invalid` if the edge has not read the registration of the name yet. */
   readonly ask: (edge: Edge, authorization: string) => Promise<void>
   readonly pause: (ms: number) => Promise<void>
-  /** An edge did not accept the request. */
+  /** Called when an edge did not accept the request. */
   readonly onRefused: (edge: Edge, error: unknown) => void
 }
 
 export interface Upload {
-  /** The name is a label, without the suffix. */
+  /** Label without the suffix. */
   readonly name: string
   readonly root: string
 }
 
-/** The pause grows by this with each attempt. An edge of a private network lags by milliseconds, others by seconds. */
+/** Linear back-off step. An edge of a private network lags by milliseconds, others by seconds. */
 const registrationPauseMs = 30
 const registrationAttemptsMax = 20
-/** One edge has this long for its copy before the next one is asked. The copies are counted as often. */
+/** Time that an edge gets for its copy before the next is asked; also the interval for counting copies. */
 const intervalMs = 3000
 /** The requests end after half an hour. The responsible edges still fetch the root when a name points to it. */
 const intervalsMax = 600
-/** This many further edges may replace those that fail. */
+/** Extra edges that may replace failed ones. */
 const sparesMax = 5
 
 /** Returns when enough edges store the root, or none is left to ask. Never rejects with a Fault. */

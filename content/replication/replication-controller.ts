@@ -25,7 +25,7 @@ type Roots = { has(root: string): boolean }
 
 export type ReplicationOptions = UnreferencedOptions & {
   readonly store: Pick<BlockStore, 'pin' | 'unpin' | 'usage'>
-  /** This edge is responsible for these named roots. */
+  /** Named roots that this edge is responsible for. */
   readonly assigned: Roots & Iterable<string>
   /** Returns the earlier versions that are served in place of newer ones. */
   readonly fallbacks?: () => Roots
@@ -45,7 +45,7 @@ export type ReplicationOptions = UnreferencedOptions & {
   readonly hasOtherCopies: (root: string) => Promise<boolean>
   /** Nothing but denied sites is released while this is false, such as with a wrong clock or an old list of names. */
   readonly mayRelease?: () => boolean
-  /** A failed fetch is repeated after this pause, which doubles with each further failure. */
+  /** Delay before a failed fetch is retried. Doubles with each further failure. */
   readonly retryMs: number
   readonly meter: Meter
 }
@@ -66,14 +66,14 @@ export interface ReplicationController {
   idle(): Promise<void>
 }
 
-/** At most this many sites are fetched at a time. Fetches for readers do not count. */
+/** Maximum concurrent site fetches, excluding those for readers. */
 const fetchesMax = 2
 /** Sites are cached while less than this share of the store is pinned. Their size is known only after the fetch. */
 const cachedShareMax = 0.5
 const cachedMax = 10_000
 /** A first pause of 10 s grows to 80 s. */
 const pauseFactorMax = 8
-/** The copies of at most this many sites are counted at a time. */
+/** Maximum number of sites whose copies are counted concurrently. */
 const countsMax = 16
 
 export function createReplicationController(options: ReplicationOptions): ReplicationController {
@@ -185,7 +185,7 @@ function createSchedule({
   startDelayMs,
   named,
 }: Pick<ReplicationOptions, 'retryMs' | 'startDelayMs' | 'named'>) {
-  /** A root has no `pauseMs` before its first failure. */
+  /** By root. `pauseMs` is absent until the first failure. */
   const planned = new Map<string, { readonly pauseMs?: number; readonly dueAt: number }>()
   return {
     succeeded: (root: string): void => void planned.delete(root),

@@ -50,11 +50,11 @@ export interface ServedVersionsOptions {
 /** A provider on another continent delivers a block in a tenth of this time. */
 export const decisionMs = 3000
 const sitesMax = 20_000
-/** A rollback is recognised if it returns to one of this many versions. */
+/** Number of earlier versions remembered to detect a rollback. */
 const earlierMax = 8
 const unreachableMax = 256
 const retryMs = 1000
-/** The pause between two attempts grows to the first value while readers get an earlier version, else to the second. */
+/** Maximum retry delay: `stale` while readers get an earlier version, otherwise `other`. */
 const retryMsMax = { stale: 4000, other: 30_000 }
 
 export class ServedVersions {

@@ -11,9 +11,9 @@ import type { PinnedSites } from './pinned-sites.ts'
 export interface UnreferencedOptions {
   readonly pinnedSites: PinnedSites
   readonly store: Pick<BlockStore, 'usage'>
-  /** Names refer to these canonical roots now. */
+  /** Canonical roots that names currently refer to. */
   readonly named: { has(root: string): boolean }
-  /** A root is stored for this long after the last name stopped referring to it. */
+  /** How long a root is kept after the last name stopped referring to it. */
   readonly unreferencedTtlMs: number
   /** Returns the system time. */
   readonly date?: () => number
@@ -29,10 +29,10 @@ const pinnedShareMax = 0.75
 
 export class UnreferencedSites {
   readonly #options: UnreferencedOptions
-  /** Both maps have the end of each root on the monotonic clock. */
+  /** Expiry of each root on the monotonic clock, here and in `#doubtful`. */
   readonly #replaced = new Map<string, number>()
   readonly #doubtful = new Map<string, number>()
-  /** The set holds the named roots that are pinned or being fetched. */
+  /** Named roots that are pinned or being fetched. */
   readonly #watched = new Set<string>()
   readonly #restored: string[]
   #offsetMs: number | undefined
@@ -54,7 +54,7 @@ export class UnreferencedSites {
     this.#watched.add(root)
   }
 
-  /** Nothing ends unless `mayRelease`. */
+  /** Releases nothing unless `mayRelease`. */
   update(now: number, mayRelease: boolean): void {
     const { pinnedSites, named, unreferencedTtlMs, date } = this.#options
     const pinned = pinnedSites.roots().pinned.map(formatCid)
@@ -88,7 +88,7 @@ export class UnreferencedSites {
     }
   }
 
-  /** A site that must be stored did not fit. Only this ends doubtful sites on their first day. */
+  /** Makes room for a required site that did not fit. Nothing else releases doubtful sites on their first day. */
   giveWay(): void {
     this.#isSpaceNeeded = true
     if (this.#replaced.size === 0) endOldest(this.#doubtful)

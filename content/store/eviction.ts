@@ -11,7 +11,7 @@
 
 import type { PinnedBlocks, Usage } from './block-store.ts'
 
-/** A rare block is evicted before a common one if it has been idle for this many times as long. */
+/** How many times longer than a common block a rare one must be idle to be evicted first. */
 const rareFactor = 4
 
 export class EvictionPolicy {

@@ -218,7 +218,7 @@ function createSiteFetch(
   }
 }
 
-/** Returns false for a full store, which is no error for the reader. */
+/** Returns false if the store is full, which does not fail the read. */
 async function write(
   { store, meter }: BlocksOptions,
   { cid, bytes }: Block,

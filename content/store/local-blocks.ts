@@ -15,11 +15,11 @@ export type Found = { readonly bytes: Uint8Array; readonly source: Source }
 
 export type ReadableStore = Pick<BlockStore, 'get' | 'getNow' | 'file'>
 
-/** Uploads and copies leave larger blocks out of the memory, where they would replace those of readers. */
+/** Largest block that uploads and copies put in the memory cache. Larger ones would evict those of readers. */
 const bulkKeptBytesMax = 32 * 1024
-/** A full memory takes a block from the disk only if a thread reads it twice among this many others. */
+/** Admission window: a full cache admits a block only if a thread reads it twice within this many blocks. */
 const readOnceMax = 512
-/** Larger blocks are always taken, because the memory holds what readers of large files load ahead. */
+/** Larger blocks are always admitted, because the cache holds the read-ahead of large files. */
 const smallBytesMax = 128 * 1024
 
 const fromMemory: Source = { from: 'memory' }

@@ -12,7 +12,7 @@ export interface BeaconNetwork {
   readonly genesisAt: number
 }
 
-/** The schedule of @lodestar/config lacks these forks (ethereum/pm#2205). */
+/** Forks missing from the schedule of @lodestar/config (ethereum/pm#2205). */
 const laterForks: Partial<Record<NetworkName, string>> = { sepolia: 'gloas=353024' }
 
 /**

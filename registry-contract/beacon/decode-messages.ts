@@ -72,7 +72,7 @@ export interface Update {
   readonly finalityBranch: readonly Uint8Array[]
   readonly signatureSlot: number
   readonly aggregate: SyncAggregate
-  /** It is absent in a finality update, and in an update without a new committee. */
+  /** Absent in a finality update, and in an update without a new committee. */
   readonly next?: Sealed
   readonly gindices: (typeof gindicesOf)[Era]
 }

@@ -24,10 +24,10 @@ export interface BeaconEndpoint {
 
 export interface FinalityOptions {
   readonly network: BeaconNetwork
-  /** All trust starts from this root of a beacon block of the last two weeks. It is 0x and 64 digits. */
+  /** Trust anchor: root of a beacon block from the last two weeks, as 0x and 64 digits. */
   readonly checkpoint: string
   readonly endpoints: readonly BeaconEndpoint[]
-  /** Two requests of the same kind are at least this far apart. */
+  /** Minimum interval between requests of the same kind. */
   readonly refreshMs?: number
   readonly onWarning?: HeaderWarning
 }
@@ -45,11 +45,11 @@ export interface Finality {
 /** One slot; a new block is final every 32 slots. */
 const refreshMsDefault = 12_000
 /**
- * After this time validators may have left, and can sign another history without a loss (weak subjectivity). The fork
- * Glamsterdam halves the time (EIP-8061).
+ * Weak subjectivity period, after which validators may have exited and can sign another history without penalty. The
+ * Glamsterdam fork halves it (EIP-8061).
  */
 const trustedMs = 7 * 24 * 3_600_000
-/** An update is about 60 KB of JSON. */
+/** At about 60 KB of JSON each. */
 const updatesMax = 16
 
 const advice = 'set chain.checkpoint to a newer one from a source that you trust'

@@ -11,7 +11,7 @@ import { Fault } from '../../base/fault.ts'
 import type { SyncAggregate, SyncCommittee } from './decode-messages.ts'
 
 export interface Committee {
-  /** The root identifies the committee. */
+  /** Identifies the committee. */
   readonly root: Uint8Array
   /** Returns the number of members that signed the 32 bytes. Throws `proof/invalid` if the signature is invalid. */
   signers(aggregate: SyncAggregate, message: Uint8Array): number

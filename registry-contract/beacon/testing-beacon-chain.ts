@@ -44,7 +44,7 @@ function committeeOf(period: number): SyncCommittee {
   return made
 }
 
-/** This is as much of a node of an SSZ tree as a branch needs. */
+/** The part of an SSZ tree node that a Merkle branch needs. */
 interface Node {
   readonly root: Uint8Array
   readonly left: Node
@@ -61,7 +61,7 @@ function branchTo(node: Node, gindex: bigint): Uint8Array[] {
   return branch
 }
 
-/** A state has 100,000 leaves. The empty one is hashed once; after that only the paths of changed fields are. */
+/** Hashed once, because a state has 100,000 leaves. Clones rehash only the paths of changed fields. */
 const emptyStates = new Map<boolean, { clone(): unknown }>()
 function emptyState(gloas: boolean) {
   const type = (gloas ? ssz.gloas.BeaconState : ssz.electra.BeaconState) as typeof ssz.electra.BeaconState
@@ -85,9 +85,9 @@ export interface UpdateOptions {
   readonly finalizedSlot: number
   readonly attestedSlot: number
   readonly signatureSlot: number
-  /** The finalised beacon block commits to this hash, which is 0x and 64 digits. */
+  /** Hash that the finalised beacon block commits to, as 0x and 64 digits. */
   readonly executionHash: string
-  /** This many of the 512 members sign. By default all do. */
+  /** Number of the 512 members that sign; all by default. */
   readonly signers?: number
   /** By default the committee of the signature's slot signs. */
   readonly signedBy?: number

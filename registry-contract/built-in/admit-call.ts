@@ -18,7 +18,7 @@ import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
   readonly team: Team
-  /** This is the account of the sequencer. */
+  /** The sequencer's account. */
   readonly sequencer: string
   readonly now: number
 }

@@ -16,10 +16,10 @@ export type TermEnd = Infer<typeof termEndSchema>
 export const blockSchema = v.object({
   number: wholeNumber,
   term: termSchema,
-  /** The unit is seconds since the epoch, by the clock of the sequencer. It may be less than that of the parent. */
+  /** Seconds since the epoch, by the sequencer's clock. May be earlier than the parent's time. */
   time: wholeNumber,
   transactions: v.pipe(v.array(v.pipe(v.string(), v.regex(/^0x[0-9a-f]+$/))), v.maxLength(32)),
-  /** The one transaction is executed as if this account had sent it (admit-call.ts). */
+  /** Account on whose behalf the block's only transaction is executed (admit-call.ts). */
   actor: v.optional(hex(20)),
   /** The hash covers the resulting state, so a copy must execute the block to check it. */
   hash: hex(32),
@@ -44,7 +44,7 @@ export interface ChainEdge extends ChainPeer {
 export interface Tip {
   readonly number: number
   readonly hash: string
-  /** The list has all terms, the oldest first. */
+  /** All terms, oldest first. */
   readonly terms: readonly TermEnd[]
   readonly edges: readonly ChainEdge[]
 }

@@ -6,15 +6,15 @@
 
 import type { ChainPeer } from './blocks.ts'
 
-/** A message takes less time than this, and returning to a snapshot takes more. */
+/** Longer than any message delay, and shorter than restoring a snapshot. */
 const lostMsMax = 20_000
-/** The fastest of this many messages gives the difference between two clocks. */
+/** Messages sampled for the clock offset. The fastest one is used. */
 const offsetsKept = 8
 
 export interface Membership {
-  /** These are the registered edges without this one. */
+  /** Registered edges other than this one. */
   readonly others: readonly ChainPeer[]
-  /** This is the peer key of the sequencer, which may be this edge. */
+  /** Peer key of the sequencer, which may be this edge. */
   readonly sequencer: string
 }
 
@@ -73,8 +73,8 @@ export class CatchUp {
   }
 
   /**
-   * Notes by how much the steady clock of another edge is ahead of this one's. A machine that returns to a snapshot
-   * with its memory does not start, but finds that time has passed without it. Returns true in that case.
+   * Records how far another edge's monotonic clock is ahead of this one's. Returns true if this machine has lost time:
+   * one restored from a memory snapshot does not restart, so the jump is the sign.
    */
   noteClock(key: string, offsetMs: number): boolean {
     const earlier = this.#offsetsMs.get(key) ?? []

@@ -31,7 +31,7 @@ export function distinctPeers(peers: readonly ChainPeer[]): ChainPeer[] {
   return peers.filter((peer, i) => peers.findIndex(({ peerKey }) => peerKey === peer.peerKey) === i)
 }
 
-/** Invitations and the tokens of keys have this short form of an edge: IPv4:4 port:2 key:32. */
+/** Compact form of an edge in invitations and key tokens: IPv4:4 port:2 key:32. */
 export const peerBytes = 38
 
 export function encodePeer({ address, httpPort, peerKey }: ChainPeer): Uint8Array {

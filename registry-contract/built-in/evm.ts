@@ -40,7 +40,7 @@ export class Refusal extends Error {
   }
 }
 
-/** The fields are those of `eth_getBlockByNumber`. */
+/** Fields as in `eth_getBlockByNumber`. */
 export type Header = Readonly<Record<'hash' | 'stateRoot' | 'miner' | 'number' | 'timestamp', string>>
 
 export interface ExecutedTransaction {
@@ -57,7 +57,7 @@ export interface ExecutedTransaction {
 export interface ExecutedBlock {
   readonly header: Header
   readonly transactions: readonly ExecutedTransaction[]
-  /** These edges are registered after the block. */
+  /** Registered edges after the block. */
   readonly edges: readonly ChainEdge[]
 }
 
@@ -83,7 +83,7 @@ const word = (digits: string): string => digits.padStart(64, '0')
 
 /** The nodes of the state tries. New ones stay in memory until the caller saves them. */
 export class Nodes implements DB<string, Uint8Array> {
-  /** The keys are hexadecimal digits. */
+  /** By hexadecimal key. */
   readonly unsaved = new Map<string, Uint8Array>()
   readonly #read: (key: string) => Uint8Array | undefined
 
@@ -113,7 +113,7 @@ export class Nodes implements DB<string, Uint8Array> {
   async open(): Promise<void> {}
 }
 
-/** The addresses are those of the two contracts. */
+/** Chain id and the addresses of two contracts. */
 export interface ChainRules {
   readonly chainId: number
   readonly members: string

@@ -23,17 +23,17 @@ export interface Invitation {
   readonly chainId: number
   readonly secret: Uint8Array
   readonly edges: readonly ChainPeer[]
-  /** A new edge uses this certificate authority. It is empty for the usual one. */
+  /** Certificate authority for a new edge; empty for the default. */
   readonly authority: string
-  /** A new edge gives this contact to the authority. It may be empty. */
+  /** Contact that a new edge gives the certificate authority. May be empty. */
   readonly contact: string
-  /** A new edge allows origins in these networks. Release 0.3.0 neither writes nor reads them. */
+  /** Networks in which a new edge allows origins. Release 0.3.0 neither writes nor reads them. */
   readonly privateNetworks?: string | undefined
-  /** With these, a guest finds and verifies later edges. Release 0.3.0 neither writes nor reads them. */
+  /** Lets a guest find and verify later edges. Release 0.3.0 neither writes nor reads it. */
   readonly chain?: ChainMarks
 }
 
-/** The hashes are shortened. */
+/** Identifies a chain, using truncated hashes. */
 export interface ChainMarks {
   readonly suffix: string
   readonly genesis: string

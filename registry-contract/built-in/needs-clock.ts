@@ -19,7 +19,7 @@ export function needsClock({ method, params: [first] }: Omit<RpcRequest, 'id'>):
   return typeof data === 'string' && selectors.includes(data.slice(0, 10))
 }
 
-/** The data is the eighth field after the byte of the type (EIP-1559). */
+/** Returns the eighth field after the type byte (EIP-1559). */
 function dataOf(transaction: unknown): string | undefined {
   try {
     return `0x${toHex(RLP.decode(fromHex(`${transaction}`)!.subarray(1))[7] as Uint8Array)}`

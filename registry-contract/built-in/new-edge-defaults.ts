@@ -10,7 +10,7 @@ import type { Rpc } from '../io/rpc-endpoint.ts'
 import { signerOfText } from '../signed/signed-text.ts'
 
 const schema = v.object({
-  /** It is empty for the usual certificate authority. */
+  /** Empty for the default certificate authority. */
   authority: v.string(),
   contact: v.string(),
   /** The setting origin.privateNetworks, unless it is empty. */
@@ -19,7 +19,7 @@ const schema = v.object({
 export type EdgeDefaults = Infer<typeof schema>
 export const noEdgeDefaults: EdgeDefaults = { authority: '', contact: '' }
 
-/** Its parameters are the time in ms since the epoch, and the signature of an administrator. */
+/** Parameters: the time in ms since the epoch, and an administrator's signature. */
 export const edgeDefaultsMethod = 'inxt_edgeDefaults'
 const paramsSchema = v.tuple([v.number(), v.string()])
 

@@ -15,11 +15,11 @@ export const logBytesMax = 1024
 /** A transaction must have one of the senders, or a log with one of the subjects. Without both, all match. */
 export const newestFilterSchema = v.object({
   senders: v.pipe(v.array(hex(20)), v.maxLength(listMax)),
-  /** A subject is the second topic of a log: the node of a name, or the hash of a domain. */
+  /** Second topics of logs: the node of a name, or the hash of a domain. */
   subjects: v.pipe(v.array(hex(32)), v.maxLength(listMax)),
-  /** The transaction of a sender must have a log with this first topic, which is the last such log of its subject. */
+  /** First topic of a log that a sender's transaction must have, as the latest such log for its subject. */
   latestOf: v.optional(hex(32)),
-  /** Only the blocks before this one count. */
+  /** Exclusive upper bound for the block number. */
   before: wholeNumber,
   count: v.pipe(wholeNumber, v.maxValue(blocksMax)),
 })
@@ -27,11 +27,11 @@ export type NewestFilter = Infer<typeof newestFilterSchema>
 
 export interface PastTransaction {
   readonly block: number
-  /** This is the time of the block, in ms since the epoch. */
+  /** Block time in ms since the epoch. */
   readonly at: number
   readonly from: string
   readonly to: string | null
-  /** It ends after two words of arguments. */
+  /** Truncated after two argument words. */
   readonly input: string
   readonly logs: readonly Log[]
 }

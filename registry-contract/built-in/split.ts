@@ -10,13 +10,13 @@ export interface Obstacle {
 
 export interface OtherChain {
   readonly peer: ChainPeer
-  /** The list is not empty. */
+  /** Never empty. */
   readonly terms: readonly TermEnd[]
-  /** It is false if this edge is not registered on that chain. */
+  /** Whether this edge is registered on that chain. */
   readonly knowsThisEdge: boolean
   /**
-   * It is set if the own chain does not name that edge, whose word then counts for nothing. `forgottenIn` is the term
-   * of a block there that this edge has signed and no longer has.
+   * Set if that edge is not registered on the local chain, and so is not trusted. `forgottenIn` is the term of a block
+   * there that this edge has signed and no longer has.
    */
   readonly unknown?: { readonly forgottenIn?: Term }
 }

@@ -13,7 +13,7 @@ import { roles } from './invitation.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface MembersCall {
-  /** The number of its block. */
+  /** Block number. */
   readonly number: number
   readonly hash: string
   readonly from: string
@@ -27,9 +27,9 @@ const noSite = '0'.repeat(64)
 const join = selector('join(uint8,string,bytes)')
 const invite = selector('invite((address,uint8,uint40,uint32))')
 const remove = selector('remove(address)')
-/** It follows the arguments of `assign`. Without it, an assignment counts as a sale, as in release 0.3.0. */
+/** Appended to the arguments of `assign`. Without it, an assignment counts as a sale, as in release 0.3.0. */
 export const inheritanceMark = hashOf('INXT inheritance')
-/** It follows the arguments of `join`, and says that the new edge can verify the blocks of a team. */
+/** Appended to the arguments of `join` if the new edge can verify the blocks of a team. */
 export const teamEdgeMark = hashOf('INXT edge of a team')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
 export const ghostMark = hashOf('INXT replaces an edge')
@@ -73,7 +73,7 @@ export function expiryOfInvitation(result: string, key: string): number {
 
 const delegateLogs = ['ContentDelegateChanged', 'ZoneDelegateChanged']
 const logNames = ['NameRegistered', 'NameTransferred', 'DomainClaimed', 'DomainReleased', ...delegateLogs]
-/** Nobody can create a contract on this chain, so the first topic of a log tells its source. */
+/** Nobody can create a contract on this chain, so the first topic of a log identifies its source. */
 export const teamTopics = [...eventsOf.NameRegistry, ...eventsOf.DomainClaims].flatMap(([topic, { name }]) =>
   logNames.includes(name) ? topic : [],
 )

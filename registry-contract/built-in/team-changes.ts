@@ -8,7 +8,7 @@ import { toHex, utf8 } from '../../base/bytes.ts'
 import { parse } from '../../base/schema.ts'
 import { type TeamChange, teamChangeSchema } from '../names/team-change.ts'
 
-/** Its last four bytes are "team" in ASCII. */
+/** Ends with "team" in ASCII. */
 export const teamAddress = `0x${'7465616d'.padStart(40, '0')}`
 
 /** Fault input/invalid. */

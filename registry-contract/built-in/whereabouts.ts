@@ -14,7 +14,7 @@ export const isSamePlace = (a: Place, b: Place): boolean =>
 export class Whereabouts {
   readonly #messages = new Map<string, { readonly at: number; readonly place: Place | undefined }>()
   readonly #failingSince = new Map<string, number>()
-  /** It holds the key that last answered at the registered place of an edge, or null after silence there. */
+  /** Key that last answered at an edge's registered address; null if nothing answered. */
   readonly #answerers = new Map<string, string | null>()
 
   /** Returns the places to try, in their order. */

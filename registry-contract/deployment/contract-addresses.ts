@@ -8,7 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from './known-chains.ts'
 import type { Created } from './plan-deployment.ts'
 
-/** The contracts are created in this order. */
+/** In creation order. */
 export const contractNames = [
   'InxtToken',
   'TokenSale',
@@ -34,14 +34,14 @@ const paymentNames = ['PaymentAccounts', 'EdgePayments'] as const
 type PaymentName = (typeof paymentNames)[number]
 
 export interface Addresses {
-  /** The first deployment has format 1. */
+  /** 1 for the first deployment. */
   readonly format: 1 | 2
-  /** It is absent if EdgePayments is that of release 0.2.0. */
+  /** Absent if EdgePayments is that of release 0.2.0. */
   readonly paymentFormat?: 2
-  /** This is the address of that contract, in a network that has replaced it. It pays until its notice ends. */
+  /** Address of release 0.2.0's EdgePayments, if it was replaced. Pays until its notice period ends. */
   readonly voucherContract?: string
   readonly chainId: number
-  /** Every name lies under this domain, which is `inxt` or has several labels. */
+  /** Parent domain of all names: `inxt`, or a domain of several labels. */
   readonly suffix: string
   /** EIP-137 defines the node. */
   readonly suffixNode: string
@@ -49,14 +49,14 @@ export interface Addresses {
     Readonly<Partial<Record<OptionalName, Created>>>
   /** No earlier block has an event of the contracts. */
   readonly deployedAtBlock: number
-  /** Only a private network has this. */
+  /** Only in a private network. */
   readonly builtIn?: BuiltInChain
 }
 
 export interface BuiltInChain {
-  /** This is the hash of block 0. */
+  /** Hash of block 0. */
   readonly genesis: string
-  /** This is the address of the contract Members. */
+  /** Address of the Members contract. */
   readonly members: string
 }
 

@@ -53,7 +53,7 @@ export const firstRegistrarCalls = [
   transfer,
 ] as const
 
-/** These functions are equal in both deployments. */
+/** Identical in both deployments. */
 export const claimCalls = [
   'function claim(string name, bytes32 site) returns (bytes32 domain)',
   'function release(bytes32 domain)',
@@ -289,7 +289,7 @@ export const firstErrorTexts = [
 
 const invitation = '(address key, uint8 role, uint40 expiresAt, uint32 usesLeft)'
 
-/** These are the functions of Members, which only private networks have. */
+/** Functions of Members, which only private networks have. */
 export const memberCalls = [
   `function invite(${invitation} invitation)`,
   'function revoke(address key)',

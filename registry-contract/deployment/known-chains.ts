@@ -1,16 +1,16 @@
 // What differs between the chains that contracts are deployed to. Chain ids follow EIP-155.
 
 export interface KnownChain {
-  /** The option `--chain` takes this name. Only public chains have one. */
+  /** Name for `--chain`. Only public chains have one. */
   readonly name?: string
-  /** Anybody may use this endpoint without a key, within its rate limit. */
+  /** Rate-limited endpoint that needs no API key. */
   readonly publicRpc?: string
   readonly blockMs: number
   /** The tag `finalized` names a block that Ethereum's validators cannot revert. */
   readonly hasFinality: boolean
-  /** OP chains charge this fee beside the gas. Arbitrum includes it in the estimate of the gas. */
+  /** True for OP chains, which charge the fee on top of gas. Arbitrum includes it in the gas estimate. */
   readonly hasLayer1Fee: boolean
-  /** A rollup is final when its batch is final on Ethereum, so finality advances in large steps. */
+  /** Whether finality advances in large steps, as batches become final on Ethereum. */
   readonly isRollup: boolean
 }
 

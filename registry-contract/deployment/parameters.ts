@@ -12,22 +12,22 @@ export interface Policy {
     readonly commitmentAgeMinS: number
     readonly commitmentAgeMaxS: number
     readonly premiumStartInxt: bigint
-    /** These are the yearly rents for labels of 1, 2, 3, 4, and 5 or more characters, in INXT wei. */
+    /** Yearly rents for labels of 1, 2, 3, 4, and 5 or more characters, in INXT wei. */
     readonly rentsInxt: readonly [bigint, bigint, bigint, bigint, bigint]
   }
   readonly edges: {
-    /** The unit is INXT wei. */
+    /** In INXT wei. */
     readonly stakeMin: bigint
     readonly unbondingS: number
-    /** The reporter gets this share of a slashed stake, in ten thousandths. */
+    /** The reporter's share of a slashed stake, in basis points. */
     readonly rewardBips: number
   }
   readonly payments: {
-    /** A withdrawal is paid this long after its announcement. */
+    /** Delay between the announcement and the payout of a withdrawal. */
     readonly withdrawalS: number
-    /** This share of every payment is burned, in ten thousandths. */
+    /** Share of every payment that is burned, in basis points. */
     readonly burnedBips: number
-    /** Edges count use, and owners cap bills, for periods of this length. */
+    /** Length of a billing period, for which edges count usage and owners cap bills. */
     readonly periodS: number
   }
 }
@@ -44,9 +44,9 @@ export interface Parameters extends Policy {
 }
 
 export interface SaleTerms {
-  /** One ETH buys this many INXT. */
+  /** INXT per ETH. */
   readonly rate: number
-  /** It is in seconds since the epoch, like all times of contracts. */
+  /** In seconds since the epoch, like all contract times. */
   readonly opensAt: number
   readonly closesAt: number
   readonly minimumWei: bigint
@@ -69,9 +69,9 @@ export interface SaleTier {
 
 /** Accounts with a role; each is the deployer if it is not named. */
 export interface Receivers {
-  /** The governor announces changes of policy. */
+  /** Account that announces policy changes. */
   readonly governor: string
-  /** The treasury spends the rent of names. */
+  /** Account that spends the rent of names. */
   readonly treasury: string
   readonly team: string
   readonly company: string

@@ -10,9 +10,9 @@
 import { createHash } from 'node:crypto'
 
 export interface Created {
-  /** It is in lower case, with 0x. */
+  /** Lower case, with 0x. */
   readonly address: string
-  /** This is the keccak256 of the deployed code. */
+  /** keccak256 of the deployed code. */
   readonly codeHash: string
   /** The SHA-256 of the creation code with its arguments reveals edited contracts and other parameters. */
   readonly creationHash: string
@@ -22,19 +22,19 @@ export interface Created {
 export interface Step<Name extends string> {
   readonly name: Name
   readonly address: string
-  /** The creation code includes its arguments, as 0x and hexadecimal digits. */
+  /** Creation code with its arguments, in hexadecimal with 0x. */
   readonly creation: string
   readonly creationHash: string
-  /** This contract exists already. Steps without one are created in order, without a transaction in between. */
+  /** The existing contract, if any. The others are created in order, with no transaction in between. */
   readonly kept: Created | undefined
 }
 
 export interface PlanOptions<Name extends string> {
-  /** The contracts are created in this order. */
+  /** In creation order. */
   readonly names: readonly Name[]
   /** Returns the creation code of one contract, given the addresses of all. */
   readonly creationOf: (name: Name, addresses: Readonly<Record<Name, string>>) => string
-  /** The chain still has these contracts. */
+  /** Contracts that still exist on chain. */
   readonly kept: ReadonlyMap<Name, Created>
   /** Returns the address that the deployer's `k`-th next transaction creates. The next one is 0. */
   readonly addressOf: (k: number) => string

@@ -9,11 +9,11 @@ import { fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
 import { errorTexts, firstErrorTexts } from './contract-functions.ts'
 
 export interface Revert {
-  /** This is a name such as `NameTaken`, Solidity's own `Error` or `Panic`, or `unknown`. */
+  /** A name such as `NameTaken`, Solidity's own `Error` or `Panic`, or `unknown`. */
   readonly error: string
   /** Integers are decimal, and addresses and bytes are 0x and hexadecimal digits. */
   readonly values: Readonly<Record<string, string>>
-  /** People read this line: `NameTaken (node 0x…, owner 0x…, expiresAt 1795000000)`. */
+  /** Human-readable form: `NameTaken (node 0x…, owner 0x…, expiresAt 1795000000)`. */
   readonly words: string
 }
 

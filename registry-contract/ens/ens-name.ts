@@ -4,7 +4,7 @@ import { domainToUnicode } from 'node:url'
 import { ensNormalize } from 'ethers/hash'
 import { Fault } from '../../base/fault.ts'
 
-/** A host name has at most 253 characters. */
+/** Maximum length of a host name. */
 const lengthMax = 253
 
 /** Labels may be in Punycode. Throws Fault `name/invalid`. */

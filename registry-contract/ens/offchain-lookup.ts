@@ -45,7 +45,7 @@ export function decoded<Value>(what: string, decode: () => Value): Value {
 
 /** One object serves one call, with all its look-ups. */
 export class OffchainLookups {
-  /** These hosts have answered. */
+  /** Hosts that answered. */
   readonly hosts = new Set<string>()
   readonly #request: OffchainRequest
   #requests = 0

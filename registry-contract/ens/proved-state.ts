@@ -43,7 +43,7 @@ export class ProvedState extends SimpleStateManager {
   readonly #block: BlockHeader
   readonly #codes: Sieve<Uint8Array>
   readonly #reads = new Map<string, Promise<Uint8Array | undefined>>()
-  /** Contracts have read these accounts and slots. The keys have the form that `prefetch` takes. */
+  /** Accounts and slots that contracts have read, in the form that `prefetch` takes. */
   readonly used = new Set<string>()
 
   /** `codes` keeps code by its hash for later calls. */

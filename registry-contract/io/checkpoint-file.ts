@@ -29,11 +29,11 @@ export interface CheckpointFile {
 export interface CheckpointFileOptions {
   /** Nothing is stored without a file. */
   readonly file: string | undefined
-  /** Two successful writes are at least this far apart. */
+  /** Minimum interval between successful writes. */
   readonly checkpointMs: number
   readonly clock: Pick<Clock, 'now'>
   readonly onFault: (fault: Fault) => void
-  /** It is called at the first successful write after failures. */
+  /** Called on the first successful write after failures. */
   readonly onRecovered?: () => void
 }
 

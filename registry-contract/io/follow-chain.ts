@@ -28,75 +28,71 @@ import { openSavedRegistry, type SavedRegistry } from './saved-registry.ts'
 /** Decides when the chain is read again, in place of `pollMs`. */
 export interface PollSchedule {
   readonly pauseMsMax: number
-  /** It is called when the registry has the newest block, whose number is `height`. It never rejects with a Fault. */
+  /** Called when the registry has reached the newest block, `height`. Never rejects with a Fault. */
   wait(height: number, signal: AbortSignal): Promise<void>
 }
 
 export interface FollowOptions {
   /** Several endpoints must agree. */
   readonly rpc: Rpc | readonly Rpc[]
-  /** This many endpoints must agree. The default is a majority. */
+  /** Number of endpoints that must agree; a majority by default. */
   readonly quorum?: number
   readonly addresses: Addresses
   readonly checkpointFile?: string
-  /** A first start may take over the registry of the edges at these URLs. */
+  /** URLs of edges whose registry may be copied on the first start. */
   readonly edges?: readonly string[]
   readonly pollMs?: number
   readonly schedule?: PollSchedule | undefined
-  /** The pause between two tries after failures grows up to this. */
   readonly backoffMaxMs?: number
-  /** Two writes of the checkpoint are at least this far apart. It is also written at the end. */
+  /** Minimum interval between checkpoint writes. The checkpoint is also written on shutdown. */
   readonly checkpointMs?: number
   readonly depthMax?: number
   readonly rangeMax?: number
-  /**
-   * A block's timestamp may be this far in the future. A development chain has no limit, because tests change its
-   * clock.
-   */
+  /** How far in the future a block's timestamp may be. Unlimited on a development chain, whose clock tests change. */
   readonly futureMsMax?: number
   readonly clock?: Clock
   readonly meter?: Meter
   readonly claimsAt?: RegistryOptions['claimsAt']
   readonly onChanges?: (changes: Changes) => void
-  /** It is called for each block with events, even before readers see the block. */
+  /** Called for each block with events, even before readers see the block. */
   readonly onBlock?: (changes: Changes) => void
-  /** It is awaited when the registry has the newest block. Its Fault fails the round. */
+  /** Awaited when the registry has reached the newest block. A Fault fails the round. */
   readonly afterRound?: ((head: BlockRef) => Promise<void>) | undefined
-  /** It is called while a long history is read. */
+  /** Called while a long history is read. */
   readonly onProgress?: (progress: SyncProgress) => void
-  /** It is called for a failed round, for missing logs, and for a checkpoint that could not be read or written. */
+  /** Called for a failed round, missing logs, or a checkpoint that could not be read or written. */
   readonly onFault?: (fault: Fault) => void
-  /** It is called at the first successful write of the checkpoint after failures. */
+  /** Called on the first successful checkpoint write after failures. */
   readonly onRecovered?: () => void
-  /** It is called for an endpoint that lies, lags or does not answer while the others do. */
+  /** Called for an endpoint that lies, lags or does not answer while the others do. */
   readonly onWarning?: (host: string, what: string) => void
 }
 
 export interface FollowStatus {
-  /** It is -1 before the first block. */
+  /** -1 before the first block. */
   readonly height: number
-  /** The registry last had the newest block this long ago. It is Infinity before the first time. */
+  /** Time since the registry was last up to date; Infinity if it never was. */
   readonly behindMs: number
   /** Timestamp of the newest block at that time. */
   readonly minedAt?: number | undefined
-  /** The text lists the hosts of all endpoints. */
+  /** Hosts of all endpoints. */
   readonly endpoint: string
   readonly endpoints: readonly EndpointStatus[]
-  /** It is true if the registry had the newest block recently and the last round succeeded. */
+  /** Whether the registry was recently up to date and the last round succeeded. */
   readonly healthy: boolean
-  /** The last round failed with this. */
+  /** Why the last round failed. */
   readonly fault: Fault | undefined
 }
 
 export interface CatchUpOptions {
-  /** The deadline starts again with each range of old blocks that was read. */
+  /** Restarts the deadline after each range of old blocks. */
   readonly whileReading?: boolean
-  /** The promise rejects at the first failed round. */
+  /** Rejects at the first failed round. */
   readonly untilFault?: boolean
 }
 
 const defaults = { pollMs: 300, backoffMaxMs: 5_000, checkpointMs: 5_000, depthMax: 64 }
-/** The registry counts as behind after this many missed rounds. */
+/** Missed rounds after which the registry counts as stale. */
 const missedMax = 10
 /** The chain id of anvil and other development chains. */
 const developmentChainId = 31_337
@@ -183,7 +179,7 @@ function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapsh
 }
 
 export class Follower {
-  /** The registry is available at once. It has the data of the checkpoint until the chain is read. */
+  /** Available immediately, with the checkpoint's data until the chain is read. */
   readonly registry: Registry
   readonly #options: Settled
   readonly #chain: EndpointQuorum
@@ -192,7 +188,7 @@ export class Follower {
   readonly #blockTimes = createBlockTimes()
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
-  /** These are called after each round that reached the newest block or failed. */
+  /** Called after each round that reached the newest block or failed. */
   readonly #waiting = new Set<(fault?: Fault) => void>()
   #caughtUpAt = Number.NEGATIVE_INFINITY
   #progressAt = Number.NEGATIVE_INFINITY

@@ -20,14 +20,13 @@ export type { Rpc, RpcAnswer, RpcRefusal }
 
 export interface RpcOptions {
   readonly url: string
-  /** This limits a whole request, including the connection. */
+  /** Timeout for a whole request, including connecting. */
   readonly timeoutMs?: number
   readonly bytesMax?: number
-  /** A request waits at most this long for the endpoint's rate limit. */
+  /** Maximum wait for the endpoint's rate limit. */
   readonly rateWaitMsMax?: number
-  /** A read that gets no answer is sent again after each of these pauses. */
+  /** Delays before each retry of an unanswered read. */
   readonly retryPausesMs?: readonly number[]
-  /** It is called for every request that is sent. */
   readonly onRequest?: (method: string) => void
 }
 
@@ -74,7 +73,7 @@ function keyHider(url: string): (text: string) => string {
     keys.reduce((rest, key) => rest.replaceAll(key, '...'), text.replaceAll(url, hostWithoutKey(url)))
 }
 
-/** Whether the endpoint was too slow, and not away. */
+/** Whether the endpoint was too slow, rather than down. */
 export function isTimeout(error: unknown): boolean {
   if (!isFault(error, 'chain/unreachable')) return false
   return error.cause instanceof DeadlineError

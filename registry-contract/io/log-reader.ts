@@ -9,12 +9,12 @@ import { blocksIn, limitOf } from './endpoint-limits.ts'
 import { isTimeout, type Rpc } from './json-rpc.ts'
 
 export interface LogRange {
-  /** The filter has `address` and `topics` of eth_getLogs. */
+  /** `address` and `topics` of eth_getLogs. */
   readonly filter: object
   readonly from: number
   readonly to: number
   readonly logsMax: number
-  /** The read throws `chain/unreachable` if it would need more requests. */
+  /** Request budget. Exceeding it throws `chain/unreachable`. */
   readonly requestsMax?: number
 }
 
@@ -25,12 +25,12 @@ export interface LogReader {
 
 /** Ranges that are requested at the same time. */
 const together = 4
-/** A range that takes too long is reduced to this part. */
+/** Factor by which a range shrinks after a timeout. */
 const timeoutDivisor = 8
 
 interface Rejection {
   readonly fault: Fault
-  /** The next request uses this width. It is undefined if a smaller range does not help. */
+  /** Width for the next request; undefined if a smaller range does not help. */
   readonly width: number | undefined
   /** The endpoint accepts no wider range, however few logs are in it. */
   readonly isFixed: boolean

@@ -12,7 +12,7 @@ import { createLogReader, quantity } from './log-reader.ts'
 
 export type NameChange = (NameEvent | LabelEvent) & {
   readonly blockNumber: number
-  /** It is 0 if the endpoint does not return the timestamp of the block. */
+  /** 0 if the endpoint does not return the block's timestamp. */
   readonly blockAt: number
 }
 
@@ -21,7 +21,7 @@ const changesMax = 200_000
 /** A command should not take more than about a minute. */
 const requestsMax = 1000
 
-/** Each sender takes two requests. */
+/** Low, because looking up a sender takes two requests. */
 const sendersMax = 4
 
 function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
@@ -72,11 +72,10 @@ export async function nameHistory(
 }
 
 export interface ContentChange {
-  /** It follows EIP-1577, and is `0x` if the name had no content from then on. */
+  /** EIP-1577 format; `0x` if the change left the name without content. */
   readonly contenthash: string
   readonly blockNumber: number
   readonly blockAt: number
-  /** This account sent the transaction. */
   readonly sender: string
 }
 
@@ -149,7 +148,7 @@ export async function blockHash(rpc: Rpc, number: number): Promise<string | unde
   return hash === undefined ? undefined : parseData(hash, 'block hash', { bytes: 32 })
 }
 
-/** Returns ms since the epoch, or 0 if the endpoint does not tell. */
+/** Returns ms since the epoch, or 0 if the endpoint does not report the time. */
 export async function blockTime(rpc: Rpc, number: number): Promise<number> {
   const block = await rpc.call('eth_getBlockByNumber', [quantity(number), false])
   const { timestamp } = (block ?? {}) as { timestamp?: unknown }

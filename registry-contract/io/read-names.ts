@@ -13,7 +13,7 @@ import { readName } from './read-name.ts'
 import type { Rpc } from './rpc-endpoint.ts'
 import { type Reader, zeroAddress } from './wallet/contract-reader.ts'
 
-/** Its parameters are a contract and a list of subjects, which are the second topics of logs. */
+/** Parameters: a contract and a list of subjects (second topics of logs). */
 export const latestLogsMethod = 'inxt_latestLogs'
 export const subjectsMax = 500
 
@@ -32,7 +32,7 @@ export interface LabelledName extends NameRecord {
 }
 
 interface DatedName extends LabelledName {
-  /** The content last changed at this time, in ms since the epoch. It is undefined if the name never had any. */
+  /** Last content change, in ms since the epoch; undefined if the name never had content. */
   readonly contentAt?: number | undefined
 }
 
@@ -42,7 +42,7 @@ interface Source {
   readonly addresses: Addresses
 }
 
-/** This many calls of the contract are made at a time. */
+/** Maximum concurrent contract calls. */
 const callsMax = 20
 
 const unregistered = {

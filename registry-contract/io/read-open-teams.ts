@@ -11,11 +11,11 @@ import type { Rpc } from './rpc-endpoint.ts'
 
 export interface TeamSource {
   readonly rpc: Pick<Rpc, 'call'>
-  /** This is the address of the TeamRegistry. */
+  /** Address of the TeamRegistry. */
   readonly contract: string
 }
 
-/** A reader has this many changes of all teams, and the digest after them. */
+/** Number of changes read across all teams, and the digest after them. */
 export interface Position {
   readonly count: number
   readonly digest: string

@@ -6,11 +6,11 @@ import { Team, type TeamEvent } from '../names/team.ts'
 import { readOpenTeams } from './read-open-teams.ts'
 import type { Rpc, RpcAnswer } from './rpc-endpoint.ts'
 
-/** Its parameters are a tag for the last block to read, and the `hash` of an earlier answer. */
+/** Parameters: a tag for the last block to read, and the `hash` of an earlier answer. */
 export const teamMethod = 'inxt_teamEvents'
 
 export interface TeamEvents {
-  /** The events are those from this block on. It is 0 if the earlier answer is of blocks that were replaced. */
+  /** First block that the events cover; 0 if the blocks of the earlier answer were replaced. */
   readonly from: number
   readonly hash: string | undefined
   readonly events: readonly TeamEvent[]

@@ -48,9 +48,9 @@ const namesPerProof = 50
 /** Names, edges or claims that are checked at the same time. */
 const together = 4
 
-/** A registry that could not be checked this often in a row is dropped. */
+/** Consecutive failed attempts to check a registry before it is dropped. */
 const failuresMax = 3
-/** After all edges were tried, they are asked again after this pause. */
+/** Delay before the next pass over all edges. */
 const passPauseMs = 60_000
 
 export class EdgeSnapshots implements Snapshots {

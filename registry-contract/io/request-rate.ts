@@ -10,7 +10,7 @@ const spacingMsMax = 500
 /** The spacing halves in about 140 requests. */
 const decay = 0.995
 const pauseMsMin = 1000
-/** An endpoint whose daily allowance is used up is tried again this often. */
+/** Retry interval for an endpoint whose daily quota is used up. */
 const pauseMsMax = 10 * 60_000
 
 export interface RequestRate {

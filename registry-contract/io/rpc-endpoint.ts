@@ -12,7 +12,7 @@ export type RpcAnswer = { readonly result: unknown } | { readonly refusal: RpcRe
 export interface Rpc {
   /** The URL may contain a key, so show `host` to people. */
   readonly url: string
-  /** The host includes the port. */
+  /** Including the port. */
   readonly host: string
   /** Throws `chain/unreachable` if there is no answer in JSON-RPC, or `bytes/too-large`. */
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer>

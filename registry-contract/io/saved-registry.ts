@@ -6,7 +6,7 @@ import type { Draft, Registry } from '../names/registry.ts'
 import { type CheckpointFileOptions, createCheckpointFile } from './checkpoint-file.ts'
 
 export interface SavedRegistry {
-  /** An earlier run left this registry unfinished. */
+  /** Unfinished registry from an earlier run. */
   readonly draft: Draft | undefined
   /** Writes what changed: the registry, or `draft` while there is one. With `isDue`, only if it is time to. */
   save(draft: Draft | undefined, isDue?: boolean): Promise<void>

@@ -35,7 +35,7 @@ export interface Form {
   readonly type: string
   readonly kind: 'hex' | 'number' | 'bigint' | 'bytes' | 'string'
   readonly bytes: number
-  /** The digits start at this position of the word. The next field is the start of the padding. */
+  /** Position of the digits in the word. The next field is the start of the padding. */
   readonly from: number
   readonly paddingFrom: number
   readonly padding: string

@@ -32,9 +32,9 @@ export type Refusal =
   | 'domain'
 
 export interface Outcome {
-  /** It is absent if the event was applied as it is. */
+  /** Absent if the event was applied unchanged. */
   readonly refused?: Refusal
-  /** This explains the refusal to people. */
+  /** Human-readable reason for the refusal. */
   readonly why?: string
   /** Logs before this one are missing. */
   readonly gap?: boolean

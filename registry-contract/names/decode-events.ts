@@ -48,13 +48,13 @@ export interface LabelEvent {
   owner: string
   expiresAt: number
   sequence: number
-  /** Only the first deployment has this. There the event follows NameAssigned, whose sequence it repeats. */
+  /** Only in the first deployment, where the event follows NameAssigned and repeats its sequence number. */
   cost?: bigint
 }
 
 interface Endpoint {
   operatorKey: string
-  /** It has four bytes, as in `0x7f000101`. */
+  /** Four bytes, as in `0x7f000101`. */
   ipv4: string
   ipv6: string
   dnsPort: number
@@ -64,7 +64,7 @@ interface Endpoint {
   stake: bigint
 }
 
-/** Each has the number of the change, except those of the first deployment. */
+/** Events of the EdgeRegistry. All carry a sequence number, except those of the first deployment. */
 export type EdgeEvent =
   | {
       event: 'EdgeOwnerSigned'
@@ -130,7 +130,7 @@ interface Plan {
   readonly indexed: readonly { readonly name: string; readonly form: Form }[]
   readonly names: readonly string[]
   readonly forms: readonly Form[]
-  /** This object has all fields without values. Copying it is faster than adding fields one by one. */
+  /** Template with all fields unset. Copying it is faster than adding fields one by one. */
   readonly blank: Readonly<Record<string, Value>>
 }
 

@@ -12,16 +12,16 @@ import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { isLabel } from './label.ts'
 
 export interface ClaimEntry {
-  /** This is the keccak256 of the domain in wire format. */
+  /** keccak256 of the domain in wire format. */
   readonly domain: string
-  /** This is the domain as text, without a dot at the end. */
+  /** The domain as text, without a trailing dot. */
   readonly name: string
   readonly owner: string
-  /** The domain shows the site with this node. */
+  /** Node of the site that the domain serves. */
   readonly site: string
-  /** These 32 hexadecimal digits are a label in the host names of the owner's name servers. */
+  /** 32 hexadecimal digits, used as a label in the host names of the owner's name servers. */
   readonly token: string
-  /** Only an inherited claim has this list (team.ts). `owner` stays the account that made the claim. */
+  /** Only for an inherited claim (team.ts). `owner` remains the account that made the claim. */
   readonly holders?: readonly string[] | undefined
 }
 

@@ -6,7 +6,7 @@ import { holderOf, holdersOf, type Team } from './team.ts'
 
 export interface ClaimedDomain {
   readonly claim: Pick<ClaimEntry, 'name' | 'owner' | 'holders'>
-  /** This is the site of the claim. */
+  /** The claim's site. */
   readonly label?: string | undefined
 }
 

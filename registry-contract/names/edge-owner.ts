@@ -10,10 +10,10 @@ import { concatBytes, fromHex, utf8 } from '../../base/bytes.ts'
 
 export interface OwnerClaim {
   readonly chainId: number
-  /** This is the address of the EdgeRegistry. */
+  /** Address of the EdgeRegistry. */
   readonly registry: string
   readonly owner: string
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly signedAt: number
 }
 

@@ -76,7 +76,7 @@ export function followedContracts({ chainId, suffixNode, contracts }: Addresses)
   return { chainId, suffixNode, contracts: followed, teamRegistry: contracts.TeamRegistry?.address }
 }
 
-/** The inner keys are topics. */
+/** By source, then by topic. */
 export const eventsOf: Readonly<Record<Source, ReadonlyMap<string, Signature>>> = {
   NameRegistry: byTopic('NameRegistry'),
   NameRegistrar: byTopic('NameRegistrar'),
@@ -87,7 +87,7 @@ export const eventsOf: Readonly<Record<Source, ReadonlyMap<string, Signature>>> 
 /** The first topics of all events that the registry decodes. */
 export const topics: readonly string[] = Object.values(eventsOf).flatMap(events => [...events.keys()])
 
-/** The registry does not decode this event of TeamRegistry.sol. It only shows that teams must be read again. */
+/** Event of TeamRegistry.sol that is not decoded. It only signals that teams must be reread. */
 export const teamTopic = signature(
   'event TeamChanged(address indexed team, address indexed account, bytes change, uint64 sequence)',
 ).hash

@@ -9,7 +9,7 @@ const countMax = 4
 const dnsPort = 53
 
 export interface NameServer {
-  /** The host lies below the domain, so that the parent zone accepts addresses for it. */
+  /** Below the domain, so that the parent zone accepts glue for it. */
   readonly host: string
   readonly addresses: readonly string[]
 }

@@ -21,10 +21,10 @@ import { hashNode } from './seeded-hash.ts'
 /** The changes of a row by one event; hexadecimal text with 0x, in lower case. */
 export interface RowChange {
   readonly owner?: string
-  /** This delegate may change the content. */
+  /** Account that may change the content. */
   readonly delegate?: string
   readonly zoneDelegate?: string
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly expiresAt?: number
   readonly sequence: number
   readonly contenthash?: string
@@ -64,7 +64,7 @@ export class Rows {
   readonly #seed: number
   readonly #blocks: Int32Array[] = []
   readonly #tails = new Tails()
-  /** The key is 4 * row + the position in `Overflow`. */
+  /** Keyed by 4 * row + the position in `Overflow`. */
   readonly #overflow = new Map<number, string>()
   readonly #wanted = new Int32Array(8)
   readonly #packed = new LabelWords()

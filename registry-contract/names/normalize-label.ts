@@ -12,9 +12,9 @@ import { Fault } from '../../base/fault.ts'
 import { isLabel } from './label.ts'
 
 export interface NormalizedLabel {
-  /** The contract and DNS use this form. */
+  /** Form used by the contract and DNS. */
   readonly label: string
-  /** People see this form: `bücher` for `xn--bcher-kva`. */
+  /** Display form: `bücher` for `xn--bcher-kva`. */
   readonly shown: string
 }
 

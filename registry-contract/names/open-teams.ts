@@ -9,11 +9,11 @@ import { Roster, type RosterEvent } from './roster.ts'
 import { Team } from './team.ts'
 import { type KeyScope, keyScopes, type Sites, type TeamRole } from './team-change.ts'
 
-/** The positions are the values of the contract's enums. */
+/** In the order of the contract's enums. */
 export const changeKinds = ['founded', 'joined', 'role', 'removed', 'key', 'revoked', 'adopted'] as const
 export const storedRoles = [undefined, 'administrator', 'publisher', 'viewer'] as const
 
-/** They are stored on chain, so a bit never changes its meaning. The contract knows the first two. */
+/** Stored on chain, so a bit never changes its meaning. The contract interprets the first two. */
 export const scopeBits: Readonly<Record<KeyScope, number>> = {
   publish: 0,
   dns: 1,
@@ -33,7 +33,7 @@ export interface StoredChange {
   readonly team: string
   readonly kind: (typeof changeKinds)[number]
   readonly role: TeamRole
-  /** Both times are in ms since the epoch. A key that never expires has 0. */
+  /** In ms since the epoch, like the expiry, which is 0 for a key that never expires. */
   readonly at: number
   readonly untilAt: number
   readonly block: number
@@ -113,7 +113,7 @@ export class OpenTeams extends Team {
     for (const change of changes) this.add(change)
   }
 
-  /** The network as a whole is no team, so it returns undefined without an owner. */
+  /** Returns undefined without an owner, because the network as a whole is not a team. */
   override rosterOf(owner = ''): Roster | undefined {
     return this.#rosters.get(owner)
   }

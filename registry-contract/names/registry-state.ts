@@ -12,11 +12,11 @@ export interface EdgeEntry {
   /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   readonly owner: string
-  /** This key signs statements of the edge (EIP-712). */
+  /** Key that signs the edge's statements (EIP-712). */
   readonly operatorKey: string
-  /** This is a dotted IPv4 address, or empty. */
+  /** Dotted IPv4 address, or empty. */
   readonly address: string
-  /** It follows RFC 5952, or is empty. */
+  /** RFC 5952 format, or empty. */
   readonly ipv6: string
   readonly dnsPort: number
   readonly httpPort: number
@@ -24,25 +24,25 @@ export interface EdgeEntry {
   readonly httpsPort: number
   readonly overlayPort: number
   readonly stakeWei: bigint
-  /** The stake may be withdrawn from this time on. It is 0 for an edge that has not left. */
+  /** When the stake may be withdrawn; 0 if the edge has not left. */
   readonly withdrawableAt: number
 }
 
 /** An entry of one key and one owner. */
 export interface EdgeRow extends EdgeEntry {
-  /** The edge signed this owner at this second. It is 0 without a valid signature. */
+  /** When the edge signed this owner, in seconds; 0 without a valid signature. */
   readonly ownerSignedAt: number
 }
 
 /** Restores the state before one block. */
 export interface Undo {
-  /** The table had this many rows before the block. The next field is the end of its labels. */
+  /** Row count before the block. The next field is the end of the table's labels. */
   readonly rows: number
   readonly labelEnd: number
   readonly images: readonly (readonly [row: number, image: RowImage])[]
   readonly edges: readonly (readonly [key: string, before: EdgeRow | null])[]
   readonly claims: readonly (readonly [key: string, before: Claim | null])[]
-  /** These are the last sequence numbers of events before the block. */
+  /** Last event sequence numbers before the block. */
   readonly sequences: readonly [edges: number, claims: number]
 }
 
@@ -139,7 +139,7 @@ export class RegistryState {
   readonly claimEvents = new EventOrder()
   readonly #namesMax: number
   readonly #images = new Map<number, RowImage>()
-  /** These sites were claimed at some time. Most names never are, so most transfers end no claim. */
+  /** Sites that have ever had a claim. Most never do, so most transfers have no claim to cancel. */
   readonly #claimedRows = new Set<number>()
   #rows = 0
   #labelEnd = 0

@@ -33,15 +33,15 @@ import { type BlockRef, createUndoLog, type UndoLog } from './undo-log.ts'
 
 export interface RegistryOptions {
   readonly chainId: number
-  /** The names lie under this node, such as `nodeOf('inxt')`. */
+  /** Parent node of all names, such as `nodeOf('inxt')`. */
   readonly suffixNode: string
-  /** The values are addresses. */
+  /** Contract addresses. */
   readonly contracts: Readonly<Record<Source, string>>
-  /** A network with teams has this address. Its logs are only reported, in `Changes`. */
+  /** Contract address, in a network with teams. Its logs are only reported, in `Changes`. */
   readonly teamRegistry?: string | undefined
-  /** The seed is 32 secret bits, so that nobody can choose labels that collide in the hash table. */
+  /** 32 secret bits, so that nobody can choose labels that collide in the hash table. */
   readonly seed?: number
-  /** This many blocks can be undone. */
+  /** Number of blocks that can be undone. */
   readonly depthMax?: number
   /** Further entries are skipped and counted. A name takes about 230 bytes of memory. */
   readonly namesMax?: number
@@ -59,24 +59,24 @@ export interface Block extends BlockRef {
 
 /** Tells readers that derive data from the registry what a call changed. */
 export interface Changes {
-  /** This block was applied. It is absent if blocks were undone or a table was replaced. */
+  /** The applied block; absent if blocks were undone or a table was replaced. */
   readonly block?: number
   readonly labels: readonly string[]
   readonly edges: boolean
   readonly claims: boolean
   /** Whether a team may have changed. */
   readonly teams?: true
-  /** Logs are missing at this many points. */
+  /** Number of points at which logs are missing. */
   readonly gaps: number
 }
 
 /** The reason why a name shows no content is listed here, for people. */
 export interface RefusedEvent {
   readonly block: number
-  /** This is a name such as `ContenthashChanged`, or `unknown`. */
+  /** A name such as `ContenthashChanged`, or `unknown`. */
   readonly event: string
   readonly refusal: Refusal
-  /** The subject is a label if that is known, and otherwise a node, a peer key or a domain's hash. */
+  /** The label if known; otherwise a node, a peer key or a domain's hash. */
   readonly of: string
   readonly why: string
 }

@@ -28,11 +28,11 @@ export const actions = Object.keys(actionTexts) as readonly Action[]
 
 /** A site, or a domain with its site. Addresses are in lower case. */
 export interface Target {
-  /** This is the owner of the name, or the holder of the claim. In a team it only tells which team. */
+  /** Owner of the name, or holder of the claim. In a team, it only identifies the team. */
   readonly owner: string
   readonly label?: string | undefined
   readonly domain?: string | undefined
-  /** This is the deploy key of the name. */
+  /** The name's deploy key. */
   readonly delegate?: string | undefined
   /** Without them, the deploy key has no scopes (signed/access-rules.ts). */
   readonly delegateScopes?: readonly Scope[] | undefined
@@ -42,7 +42,7 @@ type Site = Target & { readonly label: string }
 
 export type Rights = Pick<Team, 'isRemoved' | 'rosterOf'>
 
-/** No signature has this signer. */
+/** Address that no signature recovers to. */
 const nobody = `0x${'00'.repeat(20)}`
 const viewerActions: readonly Action[] = ['previews', 'logs', 'statistics']
 const deployKeyActions: readonly Action[] = ['publish', 'publish-previews', 'previews', 'pin', 'services']

@@ -24,7 +24,7 @@ export type RosterEvent = { readonly block: number; readonly at?: number } & (
 
 export interface Reach {
   readonly sites: Sites
-  /** These domains are covered beside those of the sites. */
+  /** Domains covered in addition to those of the sites. */
   readonly domains: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export interface TeamMember extends Reach {
   /** Chosen by the member, so possibly empty or unprintable. `nameOf` tells namesakes apart. */
   readonly name: string
   readonly role: TeamRole
-  /** An edge is always an administrator, because it holds all secrets and can take over the chain. */
+  /** Implies the administrator role, because an edge holds all secrets and can take over the chain. */
   readonly isEdge: boolean
   readonly isRemoved: boolean
 }
@@ -45,7 +45,7 @@ export interface TeamKey extends Reach {
   readonly untilAt?: number | undefined
   readonly madeBy: string
   readonly madeAt: number | undefined
-  /** The key has at most the present rights of this member, and is revoked when the member is removed. */
+  /** Member whose current rights cap those of the key. Removing the member revokes the key. */
   readonly sponsor: string
   readonly isRevoked: boolean
 }
@@ -58,14 +58,14 @@ export interface TeamInvitation {
   readonly role: TeamRole
   readonly sites: Sites
   readonly by: string
-  /** It ends for good when its maker is removed or gets a lower role. */
+  /** Set permanently when the inviter is removed or demoted. */
   readonly isEnded?: boolean
 }
 
 export class Roster {
   readonly #members = new Map<string, TeamMember>()
   readonly #keys = new Map<string, TeamKey>()
-  /** The keys are a label and an account. */
+  /** By label and account. */
   readonly #deployKeys = new Map<string, DeployKey>()
   readonly #invitations = new Map<string, TeamInvitation>()
   /** Accounts that have ever had a name, by its folded form. */
@@ -78,7 +78,7 @@ export class Roster {
     for (const event of events) this.apply(event)
   }
 
-  /** It is undefined in a private network of release 0.3.0 until that converts. */
+  /** Undefined in a private network of release 0.3.0 until it is converted. */
   get founding(): Extract<TeamChange, { kind: 'founded' }> | undefined {
     return this.#founding
   }

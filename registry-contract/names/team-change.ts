@@ -30,7 +30,7 @@ export const listMax = 100
 const account = hex(20)
 const labels = v.pipe(v.array(v.pipe(v.string(), v.check(isLabel))), v.maxLength(listMax))
 const sites = v.union([v.literal('all'), labels])
-/** A list has labels. They need not be registered yet. */
+/** A list holds labels, which need not be registered yet. */
 export type Sites = Infer<typeof sites>
 const role = v.picklist(teamRoles)
 const domain = v.pipe(
@@ -51,7 +51,7 @@ export const teamChangeSchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('keysRequired') }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
-  /** A publisher with named sites gets these too. */
+  /** Adds sites for a publisher who is limited to named sites. */
   v.strictObject({
     kind: v.literal('granted'),
     account,
@@ -63,11 +63,11 @@ export const teamChangeSchema = v.variant('kind', [
     kind: v.literal('key'),
     account,
     name: v.pipe(v.string(), v.check(isKeyName)),
-    /** The key covers these sites with their domains, and the other domains in `domains`. */
+    /** Sites that the key covers, with their domains. `domains` lists further domains. */
     sites,
     domains: v.pipe(v.array(domain), v.maxLength(listMax)),
     scopes: v.pipe(v.array(v.picklist(keyScopes)), v.minLength(1), v.maxLength(keyScopes.length)),
-    /** The key is void from this time on, in ms since the epoch. */
+    /** Expiry of the key, in ms since the epoch. */
     untilAt: v.optional(v.pipe(wholeNumber, v.maxValue(8e15))),
   }),
   v.strictObject({ kind: v.literal('revoked'), account }),

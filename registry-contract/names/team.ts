@@ -32,7 +32,7 @@ interface ClaimChange {
 
 /** How a name came to its present owner. */
 export interface Succession {
-  /** These accounts owned the name one after the other, with no sale in between. The present owner is the last. */
+  /** Successive owners since the last sale, ending with the current one. */
   readonly owners: readonly string[]
   /** Maps an account to the one under which its data is stored, if they differ. */
   readonly dataOwners: ReadonlyMap<string, string>
@@ -59,7 +59,7 @@ export class Team {
     return this.#roster.founding && this.#roster
   }
 
-  /** It has the names of the members, also before a conversion. */
+  /** Roster with the members' names, available even before a conversion. */
   get people(): Roster {
     return this.#roster
   }
@@ -85,7 +85,7 @@ export class Team {
     return this.#removed.has(account)
   }
 
-  /** It stays true if the account joins again. */
+  /** Stays true if the account rejoins. */
   wasEverRemoved(account: string): boolean {
     return this.#everRemoved.has(account)
   }

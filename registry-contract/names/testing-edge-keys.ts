@@ -3,7 +3,7 @@
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 
 export interface EdgeKey {
-  /** It is 0x and 64 hexadecimal digits. */
+  /** 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   /** Returns 0x and hexadecimal digits. */
   sign(bytes: Uint8Array): string

@@ -6,12 +6,12 @@
 
 import { costOf, type Prices, priceOf } from './prices.ts'
 
-/** EdgePayments.sol accepts bills for this many periods: 90 days with periods of 6 hours. */
+/** Periods for which EdgePayments.sol accepts bills: 90 days at 6 hours each. */
 export const periodsMax = 360
-/** Availability, credit and outliers are judged over this many periods: a week with periods of 6 hours. */
+/** Window for judging availability, credit and outliers: a week at 6 hours per period. */
 export const weekPeriods = 28
 
-/** The bonuses are ten thousandths of the price. */
+/** Bonuses in basis points of the price. */
 const availabilityBips = 1000n
 const furtherServiceBips = 250n
 
@@ -21,7 +21,7 @@ export interface Use {
   /** base/usage.ts defines the units. */
   readonly unit: string
   readonly amount: number
-  /** The edge has seen that the owner accepted the name. This stays true if the name changes hands later. */
+  /** Whether the edge has seen the owner accept the name. Stays true after a later transfer. */
   readonly isAccepted: boolean
 }
 
@@ -30,7 +30,7 @@ export interface PeriodUse {
   readonly payer: string
   readonly start: number
   readonly prices: Prices
-  /** The edge served in this many of the last `weekPeriods`. */
+  /** Number of the last `weekPeriods` in which the edge served. */
   readonly availablePeriods: number
   readonly uses: readonly Use[]
 }
@@ -45,17 +45,17 @@ export interface Offer {
 /** What the chain says about one edge and one account. */
 export interface Standing {
   readonly paidUntil: number
-  /** The account has not paid this part of earlier bills. */
+  /** Unpaid part of earlier bills. */
   readonly owed: bigint
-  /** Edges could take this much now. */
+  /** Amount that edges could collect now. */
   readonly available: bigint
   readonly balance: bigint
-  /** This amount is announced for withdrawal at `withdrawableAt`. */
+  /** Amount announced for withdrawal at `withdrawableAt`. */
   readonly leaving: bigint
   readonly withdrawableAt: number
-  /** The newest offer is first. */
+  /** Newest first. */
   readonly offers: readonly Offer[]
-  /** The owner pays for each of these sites from this time on. */
+  /** Time from which the owner pays, by site. */
   readonly acceptedFrom: ReadonlyMap<string, number>
 }
 
@@ -68,7 +68,7 @@ export interface Charge {
   readonly payer: string
   readonly start: number
   readonly amount: bigint
-  /** The terms leave this much of the edge's own prices unpaid. */
+  /** Amount at the edge's own prices that the terms do not cover. */
   readonly uncovered: bigint
   /** Bonuses are uses of their own, and all costs add up to `amount`. */
   readonly uses: readonly PaidUse[]
@@ -177,11 +177,10 @@ export interface Due {
   readonly payer: string
   readonly standing: Standing
   readonly charges: readonly Charge[]
-  /** The list is empty if nothing is due. */
   readonly bills: readonly Bill[]
-  /** This is the sum of the bills and of what is owed from earlier ones. */
+  /** Sum of the bills and of any arrears. */
   readonly amount: bigint
-  /** The account can pay this part now. */
+  /** Part that the account can pay now. */
   readonly payable: bigint
 }
 
@@ -218,7 +217,7 @@ export function dueOf(
   return { payer, standing, charges, bills, amount, payable: least(amount, available) }
 }
 
-/** A transaction has about this many bills at most, which take less than half the gas of a block. */
+/** Approximate limit per transaction, which keeps it below half of a block's gas. */
 const billsMax = 100
 
 /** Groups what accounts can pay now into transactions. */

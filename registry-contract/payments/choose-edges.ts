@@ -9,9 +9,9 @@ export interface Candidate {
   readonly entry: number
   readonly owner: string
   readonly address: string
-  /** A free edge has no prices, and neither has one that does not answer. */
+  /** Empty for an edge that is free or does not answer. */
   readonly prices: Prices
-  /** Other edges give this score from 0 to 1. It is 0 for an edge that fails their audits. */
+  /** Score from other edges, 0 to 1; 0 for an edge that fails their audits. */
   readonly score: number
 }
 
@@ -52,7 +52,7 @@ export function chooseEdges<Edge extends Candidate>(
   return chosen
 }
 
-/** A production network has four periods a day. A devnet has more of them, and the same caps. */
+/** As in production. A devnet has more periods, but the same caps. */
 export const periodsPerDay = 4n
 
 /** The caps of all edges add up to the daily maximum, so no edge can take what another one has earned. */

@@ -17,7 +17,7 @@ import {
 } from './bills.ts'
 
 export interface Funds extends Pick<Standing, 'balance' | 'available' | 'leaving' | 'withdrawableAt'> {
-  /** All edges together may take this much a day. */
+  /** Total for all edges. */
   readonly dailyMax: bigint
 }
 
@@ -49,22 +49,22 @@ function stayingUntil({ balance, leaving, withdrawableAt }: Standing, time: numb
   return withdrawableAt <= time ? beyond(balance, leaving) : balance
 }
 
-/** These bound the figures in docs/reference/contracts.md: the gas of a transaction, and that of each bill in it. */
+/** Gas per transaction and per bill: upper bounds of the figures in docs/reference/contracts.md. */
 export const claimGas = 70_000n
 export const billGas = 80_000n
-/** Without a reason to hurry, gas takes at most this part of a payment. */
+/** Minimum ratio of a payment to its gas cost, unless collection is urgent. */
 const gasPart = 100n
 /** Accounts keep the allowance of 30 days, so an edge waits no longer than 28. */
 const waitedPeriods = 4 * weekPeriods
-/** An edge that is down for a day still collects before a withdrawal. */
+/** Long enough that an edge that is down for a day still collects before a withdrawal. */
 const noticePeriods = 8
 /** So many edges may have similar claims to the same balance. */
 const rivals = 20n
 
 export interface Collection extends BillingTime {
-  /** One unit of gas costs this many INXT wei. */
+  /** In INXT wei. */
   readonly gasPrice: bigint
-  /** The edge has left the registry. */
+  /** Whether the edge has left the registry. */
   readonly hasLeft: boolean
 }
 

@@ -15,7 +15,7 @@ export interface ReportedCharge extends Charge {
 }
 
 export interface Reports {
-  /** These are the starts of the periods that have reports. */
+  /** Start times of the periods that have reports. */
   readonly starts: readonly number[]
   /** Returns one report for each edge. */
   readonly of: (start: number) => readonly UsageReport[]
@@ -23,7 +23,7 @@ export interface Reports {
 
 export interface VoucherRules {
   readonly periodS: number
-  /** An account pays an edge this many INXT wei for a period on the edge's own word. */
+  /** INXT wei per period that an account pays on an edge's unconfirmed report. */
   readonly unconfirmedMax: bigint
 }
 
@@ -42,7 +42,7 @@ type Reporter = ReturnType<typeof reporterOf>
 
 const prefixesOf = (edges: readonly Reporter[]): number => new Set(edges.map(({ prefix }) => prefix)).size
 
-/** Each IP prefix has one vote, the mean of its edges. Missing votes are 0. It returns the lower median. */
+/** Returns the lower median. Each IP prefix has one vote, the mean of its edges. Missing votes are 0. */
 function medianVote(edges: readonly Reporter[], read: (edge: Reporter) => bigint, countMin: number): bigint {
   const groups = [...Map.groupBy(edges, ({ prefix }) => prefix).values()]
   const votes = groups.map(group => total(group, read) / BigInt(group.length))

@@ -25,13 +25,13 @@ const usageReport = v.object({
   peerKey: hex(32),
   owner: hex(20),
   address: text(/^[0-9a-f.:]{2,45}$/),
-  /** The period begins at this time, in seconds since the epoch. */
+  /** Start of the period, in seconds since the epoch. */
   start: wholeNumber,
-  /** The prices are INXT wei in decimal digits. */
+  /** INXT wei as decimal strings. */
   prices: recordOf(v.picklist(priceNames), text(/^\d{1,30}$/)),
-  /** These are the keys of the nearest edges that were alive in the period. */
+  /** Keys of the nearest edges that were alive in the period. */
   near: keys(nearMax),
-  /** These edges have sent data that matched its hash. */
+  /** Edges that sent data matching its hash. */
   verified: keys(verifiedMax),
   uses: v.pipe(
     v.array(use),

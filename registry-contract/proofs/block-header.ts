@@ -13,7 +13,7 @@ import { Fault } from '../../base/fault.ts'
 import { parseData } from '../sync/parse-answers.ts'
 
 export interface BlockHeader {
-  /** The hash is the keccak256 of the bytes. All hashes here are 0x and 64 hexadecimal digits in lower case. */
+  /** keccak256 of the bytes. All hashes here are 0x and 64 lower-case hexadecimal digits. */
   readonly hash: string
   readonly parentHash: string
   readonly stateRoot: string
@@ -47,7 +47,7 @@ const fields: readonly (readonly [name: string, kind: Kind])[] = [
   ['nonce', 8],
 ]
 
-/** Forks added these fields in this order. A header has the first n of them. */
+/** Fields added by forks, in order. A header has the first n of them. */
 const laterFields: typeof fields = [
   ['baseFeePerGas', 'integer'],
   ['withdrawalsRoot', 32],

@@ -7,12 +7,12 @@ import { type Statement, servedRoot, statementSigner } from './served-block-stat
 
 export interface Evidence {
   readonly chainId: number
-  /** This is the address of the SlashPolicy. */
+  /** Address of the SlashPolicy. */
   readonly policy: string
-  /** This account owns the edge's entry. */
+  /** Account that owns the edge's entry. */
   readonly owner: string
   readonly statement: Statement
-  /** It is 0x and 130 hexadecimal digits. */
+  /** 0x and 130 hexadecimal digits. */
   readonly signature: string
   readonly bytes: Uint8Array
 }

@@ -22,7 +22,7 @@ export interface ProofTarget {
   readonly registry: string
   /** The keccak256 of the contract's code is checked only if it is given. */
   readonly codeHash?: string
-  /** The node is `childNode(suffixNode, label)`. */
+  /** `childNode(suffixNode, label)`. */
   readonly node: string
 }
 

@@ -13,7 +13,7 @@ import { nodeBytesMax } from './merkle-trie.ts'
 
 /** The proof of a record. Each part is checked against the one before it, the header against a trusted hash. */
 export interface NameProof {
-  /** The header is in RLP (block-header.ts). */
+  /** RLP-encoded (block-header.ts). */
   readonly header: Uint8Array
   /** The path in the state trie starts at the root. */
   readonly account: readonly Uint8Array[]

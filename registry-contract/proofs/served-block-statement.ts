@@ -14,21 +14,21 @@ import { signerOfHash } from '../signed/signed-text.ts'
 export interface Statement {
   /** The edge's key is 0x and 64 hexadecimal digits, like all words here. */
   readonly peerKey: string
-  /** This numbers its entry in the EdgeRegistry. */
+  /** Number of the edge's entry in the EdgeRegistry. */
   readonly entry: number
-  /** This is the SHA-256 of the requested block. */
+  /** SHA-256 of the requested block. */
   readonly digest: string
-  /** The edge served this many bytes. */
+  /** Bytes served. */
   readonly length: number
   readonly root: string
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly servedAt: number
 }
 
-/** A statement is valid only on this chain and for this contract. */
+/** The chain and contract that a statement is bound to. */
 export interface StatementDomain {
   readonly chainId: number
-  /** This is the address of the SlashPolicy. */
+  /** Address of the SlashPolicy. */
   readonly policy: string
 }
 

@@ -19,14 +19,14 @@ export interface NameRecord {
   readonly owner: string
   /** The delegate may change the content, and in the first deployment also the zone. The zero address means none. */
   readonly delegate: string
-  /** This delegate may change the zone. The zero address means none. */
+  /** Account that may change the zone; the zero address if none. */
   readonly zoneDelegate: string
-  /** It is in milliseconds since the epoch, and 0 for a name that was never registered. */
+  /** In ms since the epoch; 0 if the name was never registered. */
   readonly expiresAt: number
   readonly sequence: number
-  /** It follows EIP-1577, and is `0x` without content. */
+  /** EIP-1577 format; `0x` without content. */
   readonly contenthash: string
-  /** It names the owner's signed zone by EIP-1577, and is `0x` without a zone. */
+  /** The owner's signed zone in EIP-1577 format; `0x` without a zone. */
   readonly zonehash: string
 }
 
@@ -53,7 +53,7 @@ interface Facts {
   readonly sequence: number
   readonly hasDelegate: boolean
   readonly hasZoneDelegate: boolean
-  /** The first kind is that of the contenthash, and the second that of the zonehash. */
+  /** Kinds of the contenthash and the zonehash. */
   readonly kinds: readonly [Kind, Kind]
 }
 

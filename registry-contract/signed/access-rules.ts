@@ -15,7 +15,7 @@ export const scopeTexts = {
 export type Scope = keyof typeof scopeTexts
 export const allScopes = Object.keys(scopeTexts) as readonly Scope[]
 
-/** Each deploy key has a record of its own, so that replacing a key never widens the old one. */
+/** Names one record per deploy key, so that replacing a key never widens the old one's scopes. */
 export const scopesKey = (address: string): string => `inxt.scopes.${address.toLowerCase()}`
 
 export const formatScopes = (scopes: readonly Scope[]): string => ['publish', ...scopes].join(' ')
@@ -25,10 +25,10 @@ export function parseScopes(text: string): readonly Scope[] {
   return text === '' ? allScopes : allScopes.filter(scope => text.split(' ').includes(scope))
 }
 
-/** The record counts how often the owner has revoked the passwords. */
+/** Record that counts how often the owner has revoked the passwords. */
 export const generationKey = 'inxt.passwords'
 
-/** A record that is no number revokes every password. */
+/** Treats a non-numeric record as revoking every password. */
 export function parseGeneration(text: string): number {
   return /^\d{0,9}$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY
 }

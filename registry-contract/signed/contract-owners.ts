@@ -11,7 +11,7 @@ import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { type CallView, isSignedBy } from './contract-signature.ts'
 
-/** A signer who was removed from a contract loses access after this time. */
+/** How long a signer keeps access after being removed from a contract. */
 const acceptedMs = 5000
 const withoutCodeMs = 300_000
 const checksPerS = { client: 1 / 600, edge: 1 / 120 }

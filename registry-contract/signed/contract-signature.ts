@@ -3,7 +3,7 @@
 import { toHex } from '../../base/bytes.ts'
 import { hashOfText, signerOfText } from './signed-text.ts'
 
-/** This is the selector of `isValidSignature(bytes32,bytes)`, which a contract also returns for a valid signature. */
+/** Selector of `isValidSignature(bytes32,bytes)`, and also its return value for a valid signature. */
 const selector = '0x1626ba7e'
 const word = (value: number): string => value.toString(16).padStart(64, '0')
 

@@ -15,11 +15,11 @@ import { decodePeers, encodePeer } from '../built-in/edge-urls.ts'
 export const keyTokenPrefix = 'inxtk1_'
 
 export interface KeyToken {
-  /** Both are 0x and lower-case hexadecimal digits. */
+  /** Lower-case hexadecimal with 0x, like `privateKey`. */
   readonly account: string
   readonly privateKey: string
   readonly suffix: string
-  /** A private network had these edges when the key was made. */
+  /** Edges of a private network when the key was created. */
   readonly edges: readonly ChainPeer[]
 }
 

@@ -20,7 +20,7 @@ export interface PinnedSite {
 
 /** No DNS server answers for `.invalid` (RFC 6761), so nobody else can publish under such a name. */
 const pinsDomain = '.pins.invalid'
-/** PKCS #8 puts these bytes before the seed of an Ed25519 key (RFC 8410). */
+/** PKCS #8 prefix for the seed of an Ed25519 key (RFC 8410). */
 const seedPrefix = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 export const pinSource = (key: string): string => key + pinsDomain
@@ -38,7 +38,7 @@ export function signerOfPermit(
 }
 
 export class PinningKey {
-  /** This is the public key in base32. */
+  /** Public key in base32. */
   readonly key: string
   readonly #seed: Buffer
   readonly #privateKey: KeyObject

@@ -26,7 +26,7 @@ export function encodeLinkToken(generation: number, signature: string): string {
 
 export interface LinkToken {
   readonly generation: number
-  /** For a token of another host or network, this is an account that nobody has. */
+  /** Recovered address; a meaningless one if the token is for another host or network. */
   readonly signer: string
 }
 

@@ -10,12 +10,12 @@ import { signerOfText } from './signed-text.ts'
 export interface PurgeTerms {
   readonly network: string
   readonly name: string
-  /** The key is void from this time on, in whole seconds since the epoch. */
+  /** Expiry of the key, in whole seconds since the epoch. */
   readonly untilS: number
   readonly generation: number
 }
 
-/** The record counts how often the owner has revoked the purge keys. */
+/** Record that counts how often the owner has revoked the purge keys. */
 export const purgeGenerationKey = 'inxt.purge-keys'
 
 export function purgeKeyText({ network, name, untilS, generation }: PurgeTerms): string {
@@ -28,7 +28,7 @@ export function encodePurgeKey({ untilS, generation }: PurgeTerms, signature: st
 }
 
 export interface PurgeKey extends Pick<PurgeTerms, 'untilS' | 'generation'> {
-  /** For a key of another name or network, this is an account that nobody has. */
+  /** Recovered address; a meaningless one if the key is for another name or network. */
   readonly signer: string
 }
 

@@ -12,7 +12,7 @@ import { signerOfText } from './signed-text.ts'
 
 export interface PasswordTerms {
   readonly name: string
-  /** The end is a whole second, in ms since the epoch. */
+  /** Expiry in ms since the epoch; always a whole second. */
   readonly untilAt: number
   /** Edges of the earlier version accept only passwords without a binding. */
   readonly binding?: PasswordBinding | undefined
@@ -20,14 +20,14 @@ export interface PasswordTerms {
 
 export interface PasswordBinding {
   readonly network: string
-  /** The password is valid only at the edge with this peer id. Without it, every admitted edge accepts it. */
+  /** Peer id of the only edge that accepts the password. If undefined, every admitted edge does. */
   readonly edge: string | undefined
   /** The owner revokes all passwords by raising the generation on chain. */
   readonly generation: number
 }
 
 export interface ValuePassword {
-  /** The address is in lower case. */
+  /** Address in lower case. */
   readonly signer: string
   readonly untilAt: number
   readonly generation: number

@@ -10,22 +10,21 @@ import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
 export const secretBytesMax = 8192
-/** Secrets are sealed for an edge with this purpose (overlay/io/sealed-box.ts). */
+/** Purpose under which secrets are sealed for an edge (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
 /** The name of a secret for previews begins with it. Edges of release 0.2.0 drop such a secret. */
 export const previewMark = 'preview:'
 const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 
 const siteSecret = v.object({
-  /** Functions read the secret under this name in `env`. */
+  /** Name of the secret in a function's `env`. */
   key: v.pipe(v.string(), v.regex(keyPattern)),
-  /** It is null for a removed secret. */
+  /** Null for a removed secret. */
   value: v.nullable(v.pipe(v.string(), v.maxBytes(secretBytesMax))),
-  /** The time is in ms since the epoch, within the range of a Date. */
+  /** In ms since the epoch, within the range of a Date. */
   at: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(8.64e15)),
   /** Secrets for edges of release 0.2.0 name no network. */
   network: v.optional(v.pipe(v.string(), v.maxLength(100))),
-  /** Its 65 bytes are written as 0x and hexadecimal digits. */
   signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
 })
 
@@ -37,7 +36,7 @@ export function secretText(name: string, { key, value, at, network }: Omit<SiteS
   return textToSign('INXT secret', { name, secret: key, value: hash, at: new Date(at), network })
 }
 
-/** An edge refuses a secret with this text if it has a later one. */
+/** Returns an edge's reason for refusing a secret when it has a newer one. */
 export const changedLater = ({ key, at }: SiteSecret): string =>
   `${key} ${protocolPhrases.changedLater} ${new Date(at).toISOString()}`
 
@@ -58,7 +57,7 @@ export function signerOfSecret(name: string, secret: SiteSecret): string | undef
   return signerOfText(secretText(name, secret), secret.signature)
 }
 
-/** Every function has these in `env`. */
+/** Present in every function's `env`. */
 export const reservedEnvNames = ['KV', 'ASSETS']
 
 /** Whether functions can have a text under this name in `env`. */

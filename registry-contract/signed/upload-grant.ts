@@ -11,24 +11,24 @@ import { signerOfText } from './signed-text.ts'
 /** Binds a grant to one run of a command. Nobody who sees the grant can use it, because nobody else has the key. */
 export interface GrantHolder {
   readonly network: string
-  /** The grant is valid only on a channel that this peer id has opened. */
+  /** Peer id that must have opened the channel on which the grant is used. */
   readonly key: string
 }
 
 export interface Grant {
-  /** The name is a label without the suffix. */
+  /** Label without the suffix. */
   readonly name: string
-  /** The root is a CID as text, or one of the words below. */
+  /** A CID as text, or one of the keywords below. */
   readonly root: string
-  /** The grant is void from this time on. */
+  /** Expiry of the grant. */
   readonly untilAt: number
   /** Grants for uploads have no holder, because edges pass them on. Those of release 0.2.0 have none either. */
   readonly holder?: GrantHolder | undefined
-  /** It is 0x and hexadecimal digits: 65 bytes of a key, or what an owner that is a contract accepts (ERC-1271). */
+  /** Hexadecimal with 0x: 65 bytes from a key, or whatever an owning contract accepts (ERC-1271). */
   readonly signature: string
 }
 
-/** With this instead of a CID, the signer may read the statistics of the name, and upload nothing. */
+/** Replaces the CID in a grant that allows reading the name's statistics, but no upload. */
 export const statisticsRoot = 'statistics'
 /** The signer may read what the functions of the name print. */
 export const logsRoot = 'functionlogs'
@@ -46,12 +46,12 @@ export const versionsRoot = 'readversions'
 export const notificationsRoot = 'notifications'
 /** The signer may replace the TLS keys of a private network. The name is `allSites`. */
 export const tlsKeysRoot = 'replacetlskeys'
-/** A grant for statistics with this name is valid for all sites of its signer, so that a wallet is asked once. */
+/** Name for a statistics grant that covers all of the signer's sites, so that a wallet is asked only once. */
 export const allSites = '*'
-/** This precedes the hexadecimal SHA-256 of a request to run a command in a container of the name. */
+/** Prefix for the hexadecimal SHA-256 of a request to run a command in one of the name's containers. */
 export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
-/** This precedes a CID. That version may answer a request with the secrets of the live site. */
+/** Prefix for the CID of a version that may answer a request with the live site's secrets. */
 export const trialRoot = 'trial'
 /** An hour, so that a stolen grant soon expires. */
 export const grantLifeMsMax = 60 * 60 * 1000

@@ -11,7 +11,7 @@ import type { Header } from './parse-answers.ts'
 const samples = 8
 /** Shorter slots are polled. */
 const slotMsMin = 4_000
-/** Endpoints have a block this long after its slot starts, because validators vote for it after a third of the slot. */
+/** Delay from the start of a slot until endpoints have its block. Validators vote after a third of the slot. */
 const propagationMs = 4_500
 /** Polls for a block that is late. */
 const latePolls = 2

@@ -7,9 +7,9 @@
 import type { HeaderSource, TrustedHeader } from './header-sources.ts'
 
 export interface CitedHeadersOptions {
-  /** Two look-ups of the newest final block are at least this far apart. */
+  /** Minimum interval between lookups of the newest final block. */
   readonly slotMs: number
-  /** An honest peer can know this many more blocks to be final than this edge does. */
+  /** How many blocks an honest peer's finality may be ahead of this edge's. */
   readonly aheadMax: number
 }
 

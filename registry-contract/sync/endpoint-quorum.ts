@@ -34,11 +34,11 @@ export interface FollowedChain extends Chain {
 }
 
 export interface QuorumOptions extends VotingOptions<Chain> {
-  /** The chain has a block at this interval. The default is that of Ethereum. */
+  /** Block interval; Ethereum's by default. */
   readonly blockMs?: number
-  /** Timestamps of blocks are compared with this wall clock. The default is `now`, which times pauses. */
+  /** Wall clock for checking block timestamps. Defaults to `now`, which times pauses. */
   readonly date?: (() => number) | undefined
-  /** A block's timestamp may be this far in the future. */
+  /** How far in the future a block's timestamp may be. */
   readonly futureMsMax?: number | undefined
 }
 
@@ -48,13 +48,13 @@ export interface EndpointQuorum extends FollowedChain {
 
 /** 15 minutes: more than clocks usually differ. */
 const futureMsMaxDefault = 15 * 60_000
-/** An honest endpoint may be this far behind or ahead of the others. */
+/** How far an honest endpoint may lag or lead the others. */
 const apartMsMax = 36_000
-/** A common ancestor of forks is searched in this many steps. */
+/** Steps in the search for a common ancestor of forks. */
 const forkSteps = 3
-/** Ten slots of Ethereum: an endpoint whose newest block is this much older than that of another one has stopped. */
+/** Lag behind another endpoint at which an endpoint counts as stalled: ten Ethereum slots. */
 const staleMs = 120_000
-/** An endpoint that has just named a block as its newest one need not show it again for this long. */
+/** How long a block that an endpoint reported as its head needs no second check there. */
 const shownMs = 1000
 
 const apartMaxOf = ({ blockMs = 12_000 }: QuorumOptions): number => Math.ceil(apartMsMax / blockMs)
@@ -97,7 +97,7 @@ export async function logsUpTo(
 interface Reached {
   readonly height: number
   readonly heads: readonly Header[]
-  /** This many endpoints had to agree. */
+  /** Number of endpoints that had to agree. */
   readonly agreeing: number
 }
 

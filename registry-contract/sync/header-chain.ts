@@ -18,9 +18,9 @@ import {
 export interface AncestryOptions {
   /** Returns the hash of a final block, the newer the better. Throws a Fault if there is none. */
   readonly finalHash: (now: number) => Promise<string>
-  /** The endpoints are asked one after the other until one has the header. */
+  /** Tried in order until one has the header. */
   readonly endpoints: readonly HeaderEndpoint[]
-  /** A header may be at most this far from the newest final block. */
+  /** Maximum distance of a header from the newest final block. */
   readonly stepsMax?: number
   readonly onWarning?: HeaderWarning
 }

@@ -13,7 +13,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type BlockHeader, encodeHeader, readHeader } from '../proofs/block-header.ts'
 
 export interface TrustedHeader extends BlockHeader {
-  /** A proof contains the header in this encoding. */
+  /** The header as encoded in a proof. */
   readonly bytes: Uint8Array
 }
 
@@ -40,18 +40,16 @@ type BlockTag = 'latest' | 'finalized'
 
 export interface QuorumOptions {
   readonly endpoints: readonly HeaderEndpoint[]
-  /** This many endpoints must agree. The default is a majority. */
+  /** Number of endpoints that must agree; a majority by default. */
   readonly quorum?: number
-  /** A block counts as final after this many later blocks. */
+  /** Confirmations after which a block counts as final. */
   readonly depth?: number
-  /** The depth counts from the block with this tag. The default is `latest`. */
+  /** Block that the depth counts from; `latest` by default. */
   readonly tag?: BlockTag
   readonly onWarning?: HeaderWarning
 }
 
-/**
- * A block is final after two epochs of 32 slots, counted from the end of its own (Gasper, section 4): up to 95 blocks.
- */
+/** Finality takes up to 95 blocks: the rest of a block's epoch, and two more of 32 slots (Gasper, section 4). */
 const depthDefault = 96
 /** Clocks may differ by a slot; a block further ahead is of the future. */
 const aheadMsMax = 12_000
@@ -102,7 +100,7 @@ const groupsOf = (answers: readonly Answer[]): Answer[][] => [
   ...Map.groupBy(answers, ({ header }) => header?.hash).values(),
 ]
 
-/** Each request goes to every endpoint at once. */
+/** Sends each request to all endpoints in parallel. */
 export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
   const { endpoints, depth = depthDefault, tag = 'latest', onWarning: warn = () => {} } = options
   const { quorum = Math.floor(endpoints.length / 2) + 1 } = options

@@ -8,9 +8,9 @@ const changeEveryMs = 864_000
 
 interface Run {
   readonly edges: number
-  /** Another edge sends this report every second. */
+  /** Report that another edge sends every second. */
   readonly lie?: (height: number) => TurnReport
-  /** From the second hour on, only this many edges are alive. */
+  /** Number of edges alive from the second hour on. */
   readonly survivors?: number
 }
 

@@ -8,7 +8,7 @@ import type { Random } from '../../base/random.ts'
 
 /** The newest change of the contracts that an edge knows. */
 export interface ChainMark {
-  /** This block changed a name, an edge or a claim. */
+  /** Block that changed a name, an edge or a claim. */
   readonly block: number
   /** The contract of the text records counts their changes. */
   readonly records: number
@@ -20,22 +20,22 @@ export interface TurnReport extends ChainMark {
 }
 
 export interface TurnOptions {
-  /** One of the edges reads the chain at about this interval. */
+  /** Approximate interval at which one of the edges reads the chain. */
   readonly turnMs: number
-  /** Two reads of this edge are at least this far apart. */
+  /** Minimum interval between reads by this edge. */
   readonly pollMs: number
   readonly random: Random
   readonly send: (report: TurnReport) => void
 }
 
-/** Whatever others report, an edge reads the chain once in this many turns. */
+/** Turns after which an edge reads the chain itself, whatever others report. */
 export const turnsMax = 12
 /** The edge whose last turn is oldest comes first. The others wait up to this share of a turn longer. */
 const orderShare = 0.25
 const jitterShare = 0.02
 /** The endpoint of this edge may be some blocks behind that of the reporter. */
 const attemptsMax = 3
-/** A report without a change has cost requests, so its sender is ignored for this long. */
+/** How long a sender is ignored after a false report, which wastes requests. */
 const ignoreMs = 3_600_000
 
 export class PollTurns {
@@ -45,7 +45,7 @@ export class PollTurns {
   #readAt = Number.NEGATIVE_INFINITY
   #ownTurnAt = Number.NEGATIVE_INFINITY
   #nextTurnAt = 0
-  /** These reports name changes that this edge has not read. */
+  /** Reported changes that this edge has not read yet. */
   readonly #unread = new Map<string, { readonly mark: ChainMark; attempts: number }>()
   readonly #ignoredUntil = new Map<string, number>()
 

@@ -14,14 +14,14 @@ import type { Header, MinedLog } from './parse-answers.ts'
 export interface RecentOptions {
   readonly chain: FollowedChain
   readonly addresses: readonly string[]
-  /** The registry can undo this many blocks. */
+  /** Number of blocks that the registry can undo. */
   readonly depthMax: number
 }
 
 type Notify = (changes: readonly Changes[]) => void
 
 const byHashMax = 2
-/** A range is read again in this many rounds. */
+/** Number of rounds in which a range is read again. */
 const rereads = 5
 /** Blocks that are requested at the same time. */
 const together = 8
@@ -51,9 +51,9 @@ export function applyRange(target: Registry, last: Header, logs: readonly MinedL
 
 export class RecentBlocks {
   readonly #options: RecentOptions
-  /** Each of the last rounds has the first block of its range here, or Infinity if it read none. */
+  /** First block read in each recent round; Infinity if it read none. */
   #starts: number[] = []
-  /** These logs were applied from the blocks that will be read again. */
+  /** Logs already applied from the blocks that will be read again. */
   readonly #applied = new Map<string, BlockRef>()
 
   constructor(options: RecentOptions) {

@@ -300,7 +300,7 @@ describe('sync', () => {
     assert.equal(await sync.round(), 'level')
     assert.deepEqual(facts(registry), before)
     assert.equal(changed.length, changes)
-    // Blocks that stay away are gone.
+    // Blocks that stay missing are undone.
     for (let round = 0; round < 40; round++) await sync.round()
     assert.equal(registry.head()?.number, 18)
   })

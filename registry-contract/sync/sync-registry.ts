@@ -18,35 +18,35 @@ import { applyRange, holds, RecentBlocks } from './recent-blocks.ts'
 
 export interface SyncOptions {
   readonly chain: FollowedChain
-  /** The chain has a block at this interval. */
+  /** Block interval. */
   readonly blockMs?: number
-  /** Readers use this registry. */
+  /** The registry that readers use. */
   readonly registry: Registry
-  /** It is called before everything is read again, and throws a Fault for another chain. */
+  /** Called before a full resync. Throws a Fault if the chain is a different one. */
   readonly confirm: () => Promise<void>
-  /** It throws a Fault if the endpoints lack the logs since the deployment. */
+  /** Throws a Fault if the endpoints lack the logs since the deployment. */
   readonly confirmHistory?: () => Promise<void>
   readonly addresses: readonly string[]
   readonly deployedAtBlock: number
-  /** The registry's journal has this many blocks. */
+  /** Number of blocks in the registry's journal. */
   readonly depthMax?: number
-  /** A range of old blocks is at most this wide. */
+  /** Maximum width of a range of old blocks. */
   readonly rangeMax?: number
-  /** An endpoint may be behind the registry for this many rounds. Then the blocks that it lacks are undone. */
+  /** Rounds that an endpoint may lag behind the registry before the blocks that it lacks are undone. */
   readonly behindMax?: number
-  /** An earlier run left this registry unfinished. */
+  /** Unfinished registry from an earlier run. */
   readonly draft?: Draft | undefined
   /** The registry of another edge replaces the history at the first start, and when the endpoints have deleted it. */
   readonly snapshots?: Snapshots | undefined
-  /** The clock sets the width of ranges, each of which should take some seconds. */
+  /** Clock for sizing ranges so that each takes a few seconds. */
   readonly now?: () => number
-  /** It is awaited after each range of old blocks. */
+  /** Awaited after each range of old blocks. */
   readonly onRange?: (progress: SyncProgress) => Promise<void>
   readonly onLatest?: (latest: Header) => void
   readonly onChanges?: (changes: Changes) => void
-  /** It is called for each block, even before readers see the block. */
+  /** Called for each block, even before readers see it. */
   readonly onBlock?: (changes: Changes) => void
-  /** It is called if logs are missing and reading them again did not help. */
+  /** Called when logs are still missing after a reread. */
   readonly onGap?: (fault: Fault) => void
 }
 
@@ -61,7 +61,7 @@ export interface Snapshots {
 }
 
 export interface SyncProgress {
-  /** This is the newest block that was read. */
+  /** Newest block read. */
   readonly block: number
   readonly latest: number
 }
@@ -93,11 +93,11 @@ export class RegistrySync {
   readonly #options: SyncOptions & Required<Pick<SyncOptions, keyof typeof defaults>>
   readonly #repair: Repair
   readonly #recent: RecentBlocks
-  /** A range has this many blocks, so that it takes some seconds. */
+  /** Blocks per range, chosen so that a range takes a few seconds. */
   #rangeWidth: number
   #behindRounds = 0
   #draft: Draft | undefined
-  /** This draft came from another edge, and is checked before it is used. */
+  /** Draft from another edge, to be verified before use. */
   #unchecked: Draft | undefined
 
   constructor(options: SyncOptions) {

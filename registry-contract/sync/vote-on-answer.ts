@@ -15,22 +15,22 @@ export type EndpointState = 'good' | 'lagging' | 'lying' | 'silent' | 'unknown'
 export interface EndpointStatus {
   readonly host: string
   readonly state: EndpointState
-  /** This is the newest block that the endpoint returned, or -1 before the first. */
+  /** Newest block returned by the endpoint; -1 before the first. */
   readonly height: number
-  /** This says why the endpoint is not healthy. */
+  /** Why the endpoint is unhealthy. */
   readonly what: string | undefined
-  /** It is -Infinity before the first answer. */
+  /** -Infinity before the first answer. */
   readonly answeredAt: number
 }
 
 export interface VotingOptions<Endpoint> {
   readonly endpoints: readonly Endpoint[]
-  /** This many endpoints must agree. The default is a majority, with the special case of two. */
+  /** Number of endpoints that must agree. A majority by default, with a special case for two endpoints. */
   readonly need?: number | undefined
   readonly now: () => number
-  /** It is called when an endpoint starts to lie, lag or be silent, and once a minute while that lasts. */
+  /** Called when an endpoint starts to lie, lag or stay silent, and once a minute while that lasts. */
   readonly onWarning?: ((host: string, what: string) => void) | undefined
-  /** An endpoint that does not answer is paused for at most this long. */
+  /** Maximum back-off for an unresponsive endpoint. */
   readonly pauseMsMax?: number | undefined
 }
 
@@ -52,7 +52,7 @@ class Member<Endpoint> {
   /** The endpoint answers with an old state of the chain. */
   isStale = false
   markedAt = Number.NEGATIVE_INFINITY
-  /** The last warning was about this state. */
+  /** State reported by the last warning. */
   warned: EndpointState | undefined
   warnedAt = Number.NEGATIVE_INFINITY
 
@@ -76,7 +76,7 @@ export type Vote<Endpoint, Answer> =
 export interface Count<Endpoint, Answer, Result> {
   /** Returns undefined while the votes do not suffice. `open` votes are still to come, and `need` must agree. */
   enough(votes: readonly Vote<Endpoint, Answer>[], open: number, need: number): Result | undefined
-  /** It is called for a vote that arrives after the result. */
+  /** Called for a vote that arrives after the result. */
   late(vote: Vote<Endpoint, Answer>, result: Result): void
   readonly what: string
 }

@@ -9,7 +9,7 @@ export interface EdgeContracts {
   readonly edges: Contract
   readonly policy: Contract
   readonly token: Contract
-  /** These accounts may stake. */
+  /** Accounts that may stake. */
   readonly people: readonly string[]
 }
 

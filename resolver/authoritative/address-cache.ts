@@ -11,17 +11,17 @@ import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { addressData } from '../zone/suffix-zone.ts'
 
 export interface AddressCacheOptions {
-  /** The edges offer these protocols over TLS. Without any, sites have no HTTPS record. */
+  /** Protocols that the edges offer over TLS. If empty, sites have no HTTPS record. */
   readonly alpn: readonly string[]
-  /** The cache is emptied when it has this many combinations. */
+  /** Number of combinations at which the cache is cleared. */
   readonly cacheMax: number
   readonly cacheHits: Counter
 }
 
-/** A combination is a node of a trie in which each step adds one edge. */
+/** Node of a trie in which each level adds one edge. */
 class Combination {
   longer: Map<EdgeAddress, Combination> | undefined
-  /** The order is A, AAAA, HTTPS. */
+  /** A, AAAA and HTTPS, in that order. */
   readonly data: (readonly RecordData[] | undefined)[] = [undefined, undefined, undefined]
 }
 

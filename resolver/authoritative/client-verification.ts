@@ -7,11 +7,11 @@ import type { ServerCookies } from './cookie.ts'
 import type { ClientAddress, Query } from './read-query.ts'
 
 export interface ClientVerification {
-  /** The address has 4 or 16 octets. */
+  /** 4 or 16 octets. */
   readonly address: Uint8Array
-  /** A verified client has received a packet from this server at its address. */
+  /** Whether the client has proved that it receives this server's packets at its address. */
   readonly isVerified: boolean
-  /** The answer carries this cookie. */
+  /** Cookie for the answer. */
   readonly cookie: Uint8Array | undefined
 }
 

@@ -12,21 +12,21 @@ import { assert } from '../../base/fault.ts'
 import { sipHash24 } from './siphash.ts'
 
 const clientCookieBytes = 8
-/** A reply has the client cookie, followed by a server cookie of this program. */
+/** The client cookie, followed by this program's server cookie. */
 const cookieReplyBytes = clientCookieBytes + 16
 /** A client cookie stands alone, or is followed by a server cookie of 8 to 32 octets (RFC 7873 §4). */
 const cookieBytesMin = clientCookieBytes + 8
 const cookieBytesMax = clientCookieBytes + 32
 
 const version = 1
-/** These three times are those of RFC 9018 §4.3. */
+/** Three time limits from RFC 9018 §4.3. */
 const ageMaxS = 3600
 const aheadMaxS = 300
 const renewAfterS = 1800
 const dayS = 86_400
 
 export interface CookieOptions {
-  /** The secret has at least 16 octets, and is the same at every server of one address. */
+  /** At least 16 octets, shared by all servers at one address. */
   readonly secret: Uint8Array
   /** Returns milliseconds since 1970. */
   now(): number
@@ -121,5 +121,5 @@ export function putServerCookie(
   sipHash24(secret, input, cookie, 16)
 }
 
-/** The hash has one input buffer for each address family. */
+/** One hash input buffer per address family. */
 const inputs = [4, 16].map(addressBytes => new Uint8Array(16 + addressBytes))

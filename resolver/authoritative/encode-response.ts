@@ -12,7 +12,7 @@ import { isPadded, optBytes, putOpt, wholeBytes } from './opt.ts'
 import type { Query } from './read-query.ts'
 
 export const defaultUdpBytesMax = 1280 - 40 - 8
-/** This is the size without EDNS (RFC 1035 §4.2.1), and the minimum with it (RFC 6891 §6.2.5). */
+/** Size limit without EDNS (RFC 1035 §4.2.1), and the lowest limit with it (RFC 6891 §6.2.5). */
 const plainBytesMax = 512
 
 /** One buffer for all responses, because encoding is synchronous. */

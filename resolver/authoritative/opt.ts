@@ -11,18 +11,18 @@ import type { ZoneResult } from '../zone/lookup-result.ts'
 import { acceptsCompact, type Query } from './read-query.ts'
 
 export interface OptOptions {
-  /** This server accepts UDP messages up to this size. */
+  /** Largest UDP message that this server accepts. */
   readonly udpBytesMax: number
-  /** The server has a name (RFC 5001) only if the operator sets it. */
+  /** Name server identifier (RFC 5001), if the operator sets one. */
   readonly nsid?: Uint8Array | undefined
   /** The idle timeout of connections (RFC 7828) is announced if it is given. */
   readonly idleTimeoutMs?: number | undefined
 }
 
-/** These values depend on the query. */
+/** Values that depend on the query. */
 export interface OptValues {
   readonly cookie: Uint8Array | undefined
-  /** The answer depends on this many bits of the client subnet. It is undefined if subnets are ignored. */
+  /** Bits of the client subnet that the answer depends on; undefined if subnets are ignored. */
   readonly scopeBits: number | undefined
   /** The zone uses compact denial, so the answer may set CO. */
   readonly isCompact: boolean
@@ -30,7 +30,7 @@ export interface OptValues {
 
 const emptyOptBytes = 11
 const noOptions: readonly EdnsOption[] = []
-/** Answers are padded to a multiple of this size (RFC 8467 §4.1). */
+/** Padding block size for answers (RFC 8467 §4.1). */
 const blockBytes = 468
 /** An option begins with its code and its length. */
 const optionHeadBytes = 4

@@ -8,7 +8,7 @@ import { rcodeText, typeText } from '../wire/codes.ts'
 import { type Name, nameText } from '../wire/name.ts'
 import type { Transport } from './read-query.ts'
 
-/** This many zones have a counter of their own. */
+/** Maximum number of zones with their own counter. */
 const zonesMax = 32
 
 export class QueryCounters {

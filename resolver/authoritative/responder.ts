@@ -30,7 +30,7 @@ import { amplificationMax, type LimitOptions, limitKeyFor, ResponseRateLimit } f
 import { type EdgeSelection, SiteAddresses } from './site-addresses.ts'
 
 export interface ResponderOptions {
-  /** The server has a zone with every registered name for each of these suffixes, such as `inxt`. */
+  /** Suffixes such as `inxt`, each served as a zone of all registered names. */
   readonly suffixes: readonly string[]
   /** Returns further zones. A new array replaces all of them from the next query on; an array must not change. */
   readonly zones?: () => readonly Zone[]
@@ -38,23 +38,23 @@ export interface ResponderOptions {
   readonly edges: EdgeSelection & Servers
   readonly meter: Meter
   readonly ttls?: Partial<Ttls>
-  /** An answer has at most this many addresses. The default of four allows a client to try others. */
+  /** Addresses per answer. The default of four lets a client fail over. */
   readonly addressesMax?: number
-  /** An answer over UDP has at most this size. The client's own limit applies too. */
+  /** Maximum size of a UDP answer. The client's own limit applies too. */
   readonly udpBytesMax?: number
-  /** The encoded addresses of this many combinations of edges are kept. */
+  /** Number of edge combinations whose encoded addresses are cached. */
   readonly cacheMax?: number
-  /** The edges offer these protocols over TLS (`h2`). Without any, sites have no HTTPS record. */
+  /** Protocols that the edges offer over TLS (`h2`). If empty, sites have no HTTPS record. */
   readonly alpn?: readonly string[]
-  /** Client subnets (RFC 7871) are used and answered unless this is false. */
+  /** Whether client subnets (RFC 7871) are used and echoed; true by default. */
   readonly usesSubnets?: boolean
-  /** Cookies (RFC 7873) are ignored if this is absent. */
+  /** Enables DNS cookies (RFC 7873). */
   readonly cookies?: CookieOptions
-  /** There is no rate limit if this is absent. */
+  /** Enables response rate limiting. */
   readonly limit?: LimitOptions
   /** Requests for the name of this server (RFC 5001) are ignored if it is absent. */
   readonly nsid?: Uint8Array
-  /** The server announces this idle timeout of connections (RFC 7828). */
+  /** Idle timeout announced to clients (RFC 7828). */
   readonly idleTimeoutMs?: number
   /** Returns a precise time in ms, with which a sample of the answers is measured (`dns.long.…us`). */
   readonly now?: () => number

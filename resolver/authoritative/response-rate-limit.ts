@@ -18,35 +18,35 @@ import type { ZoneResult } from '../zone/lookup-result.ts'
 
 /** The rates and `slip` may change while the limiter is in use. */
 export interface LimitOptions {
-  /** This is the rate for one prefix and name, and the size of a burst. 0 disables the limit. */
+  /** Rate and burst size for one prefix and name. 0 disables the limit. */
   readonly answersPerS: number
-  /** This is the rate for all names of a prefix together. 0 disables the limit. */
+  /** Rate for one prefix across all names. 0 disables the limit. */
   readonly prefixAnswersPerS: number
   /** Queries per second from one prefix above which large answers are truncated; 2000 by default. */
   readonly floodQueriesPerS?: number
   /** Answers above the rate are sent truncated: all of them for 1, every second one for 2, none for 0. */
   readonly slip: number
-  /** Each table has this many buckets of 16 octets. The number must be a power of two. */
+  /** Buckets per table, 16 octets each. Must be a power of two. */
   readonly buckets: number
   /** Tables from `allocateLimitTables`. Limiters that share them need the same seed and monotonic clock. */
   readonly tables?: SharedArrayBuffer
-  /** The random seed hides which prefixes share a bucket. */
+  /** Random seed that hides which prefixes share a bucket. */
   readonly seed: number
   /** Returns milliseconds from any origin. The limiter ignores steps backwards. */
   now(): number
-  /** It is called for each answer that was not sent in full. */
+  /** Called for each answer that was truncated or dropped. */
   onLimited?(address: Uint8Array, result: 'slip' | 'drop'): void
 }
 
 /** `small`: the answer may be sent if it hardly exceeds the query (`amplificationMax`). */
 export type LimitResult = 'send' | 'small' | 'slip' | 'drop'
 
-/** An answer that is more than this many times as large as its query amplifies a flood. */
+/** Ratio of answer size to query size above which an answer amplifies a flood. */
 export const amplificationMax = 1.5
 
 /** A /24 or a /56 usually belongs to one network. */
 const prefixBytes = { ipv4: 3, ipv6: 7 }
-/** A bucket can lie in one of this many adjacent slots. */
+/** Adjacent slots probed for a bucket. */
 const slotsPerKey = 4
 const slotBytes = 16
 
@@ -58,7 +58,7 @@ interface BucketShape {
 
 /** A client may use a second's worth of answers at once, as in BIND. */
 const usual: BucketShape = { burstS: 1, debtS: 0 }
-/** A flood is noticed after a quarter of a second's worth of queries, and over a second after it ended. */
+/** Detects a flood after a quarter of a second's worth of queries, and resets a second after it ends. */
 const flood: BucketShape = { burstS: 0.25, debtS: 1 }
 
 /** Threads use the tables without a lock: a lost update costs one token. */
@@ -68,13 +68,13 @@ export function allocateLimitTables(buckets: number): SharedArrayBuffer {
 
 export class ResponseRateLimit {
   readonly #options: LimitOptions
-  /** The tables are separate, so that random names do not evict the bucket of their own prefix. */
+  /** A separate table, so that random names do not evict the bucket of their own prefix. */
   readonly #names: Buckets
   readonly #prefixes: Buckets
   readonly #floods: Buckets
   #slipped = 0
   #clockMs: number
-  /** Slots are evicted by age, so this time never runs ahead and then back. */
+  /** Never decreases, because slots are evicted by age. */
   #nowMs = 1
 
   constructor(options: LimitOptions) {

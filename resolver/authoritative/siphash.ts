@@ -6,10 +6,10 @@
 
 import { assert } from '../../base/fault.ts'
 
-/** Eight blocks hold this much beside the length octet. */
+/** Eight blocks, minus the length octet. */
 const messageBytesMax = 63
 
-/** Each block has its lower half first. One shared buffer is enough, because the function is synchronous. */
+/** Blocks with the low half first. One shared buffer is enough, because the function is synchronous. */
 const words = new Int32Array(16)
 
 /**

@@ -6,7 +6,7 @@ import type { Draft } from './draft.ts'
 /** A short time lets a new record, such as an ACME challenge, appear soon after somebody has asked for it. */
 const negativeTtlS = 60
 
-/** Gives a zone its SOA record if it has none. Its serial goes on from that of the previous provider. */
+/** Adds an SOA record if the zone has none. Its serial continues from the previous provider's. */
 export function beginZone(draft: Draft, serial = 0): void {
   if (draft.entriesOf('@', 'SOA').length > 0) return
   const { domain } = draft.log.id

@@ -26,9 +26,9 @@ export interface BuildOptions {
 
 export interface BuiltZone {
   readonly zone: Zone
-  /** These hosts show a site. The map stays the same object while they do. */
+  /** Hosts that serve a site. The same object for as long as they are unchanged. */
   readonly sites: ReadonlyMap<Name, string>
-  /** These servers have a health check. */
+  /** Servers with a health check. */
   readonly checked: readonly Server[]
   readonly problems: readonly string[]
   /** A presigned or unavailable zone has none. */

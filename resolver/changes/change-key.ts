@@ -11,7 +11,7 @@ import type { Grant } from './change.ts'
 
 /** Signs changes, as the owner or as a key. */
 export interface Author {
-  /** It is `owner`, or the id of a key. */
+  /** `owner`, or the id of a key. */
   readonly by: string
   readonly certificate?: string | undefined
   /** A key signs at this place. */
@@ -19,7 +19,7 @@ export interface Author {
   sign(text: string): Promise<string>
 }
 
-/** This DER precedes the seed of an Ed25519 key (RFC 8410 §7). */
+/** DER prefix for the seed of an Ed25519 key (RFC 8410 §7). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 export function keyAuthor(secret: Uint8Array, certificate?: string, via = 'client'): Author {

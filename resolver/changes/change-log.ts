@@ -50,13 +50,13 @@ export type LogContent = Pick<ChangeLog, 'apex' | 'names' | 'settings' | 'count'
 export class ChangeLog {
   readonly id: LogId
   readonly apex: Name
-  /** The oldest change comes first. */
+  /** Oldest first. */
   readonly changes: readonly Change[]
   readonly names: NameIndex
   readonly settings: ZoneSettings
-  /** These keys are not revoked. */
+  /** Keys that are not revoked. */
   readonly keys: readonly Grant[]
-  /** It grows with every change, also with a concurrent one. The next change has a higher sequence. */
+  /** Grows with every change, including concurrent ones. The next change has a higher sequence number. */
   readonly count: number
   readonly bytes: number
   readonly #state: LogState

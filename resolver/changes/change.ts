@@ -12,7 +12,7 @@ import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 
-/** A write lists this many of the writes to its record set that its author knew. */
+/** Maximum number of earlier writes to its record set that a write lists as seen. */
 export const seenMax = 16
 
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
@@ -23,35 +23,35 @@ const address = v.pipe(v.string(), v.check(isIpAddress))
 /** RFC 2181 §8 gives a TTL 31 bits. */
 const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
 
-/** A health check is `tcp:PORT` or `http:PORT/PATH`. */
+/** Health check: `tcp:PORT` or `http:PORT/PATH`. */
 export const checkPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
 
 const entry = v.object({
   ttlS,
-  /** The data is written as in a zone file, with absolute names. */
+  /** In zone file syntax, with absolute names. */
   data: v.string(),
   weight: v.optional(v.pipe(wholeNumber, v.maxValue(65_535))),
   check: v.optional(v.pipe(v.string(), v.regex(checkPattern))),
   isBackup: v.optional(v.literal(true)),
-  /** The server is near the edge with this address. */
+  /** Address of an edge near the server. */
   near: v.optional(address),
 })
 
 const write = v.object({
-  /** The name is relative to the domain and in lower case. The domain itself is `@`. */
+  /** Relative to the domain, in lower case; `@` for the apex. */
   name: text(1024),
   type: text(16),
-  /** It is absent if it equals `after`. */
+  /** Absent if equal to `after`. */
   before: v.optional(v.array(entry)),
   after: v.array(entry),
-  /** The write replaces the set. Without this, a concurrent write keeps the records that it added. */
+  /** Whether the write replaces the set. Otherwise a concurrent write keeps the records that it added. */
   isWhole: v.optional(v.literal(true)),
   seen: list(v.pipe(v.string(), v.regex(/^\d{1,16}\.[0-9a-f]{12}$/)), seenMax),
-  /** These other series wrote to the set before, each up to this sequence. */
+  /** Other series that wrote to the set before, each with its last sequence number. */
   over: v.optional(list(v.tuple([text(81), wholeNumber]), seenMax)),
 })
 
-/** Each box contains the secret, sealed for one edge. */
+/** The secret, sealed separately for each edge. */
 const boxes = list(v.object({ peer: text(64), box: text(4096) }), 64)
 
 const server = v.object({
@@ -62,21 +62,21 @@ const server = v.object({
 
 const signing = v.object({
   ttlS,
-  /** These DNSKEY records are the owner's. */
+  /** The owner's DNSKEY records. */
   keys: list(text(1024), 16),
-  /** These DNSKEY records belong to another provider that signs the zone too (RFC 8901). */
+  /** DNSKEY records of another provider that also signs the zone (RFC 8901). */
   otherKeys: list(text(1024), 16),
-  /** The key-signing keys made these RRSIG records over all DNSKEY records. */
+  /** RRSIG records of the key-signing keys over the DNSKEY set. */
   signatures: list(text(2048), 8),
-  /** Edges sign with these keys. The id is the DNSKEY record. */
+  /** Keys that edges sign with. The id is the DNSKEY record. */
   secrets: list(v.object({ id: text(1024), boxes }), 4),
 })
 
-/** With this signature of `certificateText`, an account lets a key change the records of all its domains. */
+/** Signature of `certificateText`, by which an account lets a key change the records of all its domains. */
 const certificate = v.optional(text(132))
 
 const grant = v.object({
-  /** The id is the public key. */
+  /** The public key. */
   id: digest,
   name: v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/)),
   /** A `*` in a name or type stands for any text. */
@@ -90,10 +90,10 @@ const grant = v.object({
 })
 
 const settings = {
-  /** These edges get secrets, and only they are named for the sites of the domain. */
+  /** Edges that receive secrets; the only ones that DNS lists for the domain's sites. */
   edges: v.optional(v.union([v.literal('all'), list(address, 256)])),
   signing: v.optional(v.nullable(signing)),
-  /** The zone with this CID (`inxt domain zone publish`) is served in place of the records. */
+  /** CID of a zone (`inxt domain zone publish`) that is served in place of the records. */
   published: v.optional(v.nullable(text(200))),
   primary: v.optional(v.nullable(server)),
   secondaries: v.optional(list(server, 16)),
@@ -101,11 +101,11 @@ const settings = {
 
 const body = v.object({
   version: v.literal(1),
-  /** It is higher than that of every change that the author knew. */
+  /** Higher than that of every change that the author had seen. */
   sequence: v.pipe(wholeNumber, v.minValue(1)),
   /** The author's clock is shown in the history and decides nothing. */
   at: v.pipe(wholeNumber, v.maxValue(8.64e15)),
-  /** The owner is the claimant, or an account of its team. */
+  /** `owner` means the claimant, or an account of its team. */
   by: v.union([v.literal('owner'), digest]),
   /** A key with a certificate needs no grant. */
   certificate,
@@ -137,12 +137,12 @@ export const settingNames = Object.keys(settings) as (keyof typeof settings)[]
 export type ZoneSettings = Pick<ChangeBody, (typeof settingNames)[number]>
 
 export interface Change extends ChangeBody {
-  /** The id is the SHA-256 of the signed JSON text. */
+  /** SHA-256 of the signed JSON text. */
   readonly id: string
   readonly signed: SignedChange
 }
 
-/** Each claimant of a domain has a log of its own. */
+/** Identifies a log: there is one per domain and claimant. */
 export interface LogId {
   readonly network: string
   readonly domain: string
@@ -184,7 +184,7 @@ export function inOrder(a: Change, b: Change): number {
   return a.sequence - b.sequence || (a.id < b.id ? -1 : Number(a.id > b.id))
 }
 
-/** The changes of the owner and of release 0.3.0 are in this series, which only a complete change ends. */
+/** Series for changes by the owner and by release 0.3.0. Only a complete change supersedes it. */
 export const commonSeries = ''
 
 /** A series has the changes that one key made at one place. */

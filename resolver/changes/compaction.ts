@@ -10,13 +10,13 @@ import { concurrentOf, type LoggedWrite, stampsOf } from './merge-writes.ts'
 import { setKey } from './record-sets.ts'
 
 export interface CompactionTerms {
-  /** Edges store this much of a log. */
+  /** Size limit of a log on an edge. */
   readonly bytesMax: number
-  /** All edges are reachable and can compact. */
+  /** Whether all edges are reachable and can compact. */
   readonly isInStep: boolean
 }
 
-/** Keys may fill these shares of a log, so that they can always compact it, and the owner can always revoke one. */
+/** Shares of a log that keys may fill, so that they can always compact it, and the owner can always revoke one. */
 export const keyShares = { change: 0.75, compaction: 0.875 }
 
 /** Edges of 0.3.0 cannot compact, and store 3 MiB of the changes of keys by default. */

@@ -32,7 +32,7 @@ import {
   singleTypes,
 } from './record-sets.ts'
 
-/** A change may state these beside its records. */
+/** Optional parts of a change besides its records. */
 export type Extras = {
   -readonly [Key in Exclude<
     keyof ChangeBody,
@@ -44,17 +44,17 @@ export interface Signature {
   readonly author: Author
   readonly note: string
   readonly date: number
-  /** An edge refused the attempts with these stamps. It cannot make them count later. */
+  /** Stamps of attempts that an edge refused, so that it cannot apply them later. */
   readonly abandoned?: readonly string[]
 }
 
 type Unsigned = Omit<Signature, 'author'> & { readonly author: Omit<Author, 'sign'> }
 
-/** The edges check this many servers of one domain. */
+/** Maximum number of health-checked servers per domain. */
 export const checkedMax = 32
-/** In a message, a record has this many octets before its data. */
+/** Octets before a record's data in a message. */
 const recordHeadBytes = 12
-/** An edge parses a part of this size in a few milliseconds. */
+/** Small enough for an edge to parse in a few milliseconds. */
 const partBytes = 512 * 1024
 const besideAlias = ['CNAME', 'RRSIG', 'NSEC', 'KEY']
 

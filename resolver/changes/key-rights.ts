@@ -12,7 +12,7 @@ export const isAboutKeys = ({ by, grant, revoke }: Change): boolean =>
 const certified = { name: 'of a program', names: ['*'], types: ['*'] }
 
 export class KeyRights {
-  /** These changes grant or revoke a key. */
+  /** Changes that grant or revoke a key. */
   readonly changes: readonly Change[]
   readonly #grants = new Map<string, Grant>()
   readonly #kept = new Map<string, ReadonlySet<string>>()

@@ -13,26 +13,26 @@ import { NameIndex } from './name-index.ts'
 import { setKey } from './record-sets.ts'
 
 export interface LogState {
-  /** The oldest change comes first. */
+  /** Oldest first. */
   readonly changes: readonly Change[]
-  /** For the id of each change, this counts how often sets need its writes. */
+  /** Reference count by change id: how often record sets need the change's writes. */
   readonly needs: SortedMap<number>
   readonly sets: SortedMap<LoggedSet>
   readonly names: NameIndex
   readonly rights: KeyRights
   readonly settings: ZoneSettings
-  /** Each setting has the value of this change. */
+  /** The change that gave each setting its value. */
   readonly setters: { readonly [Setting in keyof ZoneSettings]?: Change }
   /** The last complete change ends all writes with a lower sequence. */
   readonly complete: Change | undefined
-  /** For each series, this compaction has ended the most. */
+  /** The furthest-reaching compaction of each series. */
   readonly compactions: SortedMap<Change>
-  /** The newest change comes first. */
+  /** Newest first. */
   readonly recent: readonly Change[]
   readonly bytes: number
 }
 
-/** The latest changes stay for `inxt domain dns history`, up to this number and size. */
+/** Number and size of the latest changes kept for `inxt domain dns history`. */
 const historyMax = 100
 const historyBytesMax = 512 * 1024
 
@@ -112,7 +112,7 @@ function* extended(state: LogState, offered: readonly Change[]): Work<LogState> 
   const isCompacted = compactions !== state.compactions
   const ended = new Set(isCompacted ? yield* filtered(state.changes, hasEnded) : [])
   const lastCompactions = fresh.flatMap(one => (one.compaction && state.compactions.get(seriesOf(one))) ?? [])
-  /** Only these changes may have become needless. Each has the difference of its count. */
+  /** Changes that may have become obsolete, with the delta of their reference count. */
   const touched = new Map(
     [...state.recent, ...Object.values(setters), ...lastCompactions, ...ended, ...fresh].map(change => [
       change!,

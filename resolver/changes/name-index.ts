@@ -13,7 +13,7 @@ import { dataOfEntry, isMadeByEdges, type RecordSet, relativeName } from './reco
 /** `clash` is a CNAME beside other records, and `to NAME` a CNAME or ALIAS with that target in the zone. */
 export type Mark = 'SITE' | 'ALIAS' | 'check' | 'clash' | 'NSEC' | `NSEC3 ${string}` | `to ${string}`
 
-/** A name has at least one set, and its sets are sorted by type. */
+/** Record sets of one name, sorted by type. Never empty. */
 export type NamedSets = readonly RecordSet[]
 
 export interface IndexPatch {
@@ -23,7 +23,7 @@ export interface IndexPatch {
 }
 
 export class NameIndex {
-  /** The keys are those of `nameKey`. */
+  /** Keyed by `nameKey`. */
   readonly all: SortedMap<NamedSets>
   readonly recordCount: number
   readonly #apex: Name

@@ -5,11 +5,11 @@ import { Fault } from '../../base/fault.ts'
 
 interface Page {
   readonly changes?: readonly SignedChange[] | undefined
-  /** The last page has none, nor has the only one of release 0.3.0. */
+  /** Absent on the last page, and on the single page of release 0.3.0. */
   readonly next?: number | undefined
 }
 
-/** Every page but the last has at least this many bytes of changes. */
+/** Minimum size of the changes on every page but the last. */
 export const pageBytes = 256 * 1024
 
 /** Returns the last page with the changes of all. Faults: bytes/too-large, bytes/malformed, and those of `ask`. */

@@ -15,7 +15,7 @@ import { entriesOf } from '../zone/zone-file-entries.ts'
 import type { Entry } from './change.ts'
 
 export interface RecordSet {
-  /** The name is relative to the domain and in lower case. The domain itself is `@`. */
+  /** Relative to the domain, in lower case; `@` for the apex. */
   readonly name: string
   readonly type: string
   readonly entries: readonly Entry[]
@@ -23,9 +23,9 @@ export interface RecordSet {
 
 export const setKey = ({ name, type }: Pick<RecordSet, 'name' | 'type'>): string => `${name} ${type}`
 
-/** These types decide the addresses of a host. */
+/** Types that determine a host's addresses. */
 export const addressKinds: readonly string[] = ['A', 'AAAA', 'ALIAS', 'CNAME', 'SITE']
-/** A name has one record of each of these types at most. */
+/** Types with at most one record per name. */
 export const singleTypes: readonly string[] = ['CNAME', 'DNAME', 'SITE', 'SOA']
 
 /** Whether the edges make these records themselves: the NS set of the domain, and everything of DNSSEC but DS. */

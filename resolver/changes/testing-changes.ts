@@ -40,7 +40,7 @@ export async function edited(
   return withChanges(log, await changeOf(log, edit, author))
 }
 
-/** Each line has a name, a type and data. */
+/** Takes lines of name, type and data. */
 export function adding(...lines: readonly string[]): (draft: Draft) => void {
   return draft => {
     for (const line of lines) {

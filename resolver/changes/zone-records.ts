@@ -29,24 +29,23 @@ import {
 
 /** What a zone depends on beside its log. It is plain data, so an edge can compare it with that of the last build. */
 export interface Surroundings {
-  /** The claim names this site. It is undefined if the site is not registered. */
+  /** The claim's site; undefined if it is not registered. */
   readonly site: string | undefined
-  /** These are the sites that the domain may show, each with the CID of its content or an empty text. */
+  /** Sites that the domain may serve, each with its content CID or an empty string. */
   readonly sites: Readonly<Record<string, string>>
-  /** These of them get no DNSLink record. */
+  /** Sites that get no DNSLink record. */
   readonly unlinked?: readonly string[]
-  /** The parent names these servers. */
+  /** Name servers listed in the parent zone. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]
   readonly hostsTtlS: number
-  /** These few edges stand for all in fixed records. */
+  /** The few edges that represent the network in static records. */
   readonly edges: readonly EdgeAddress[]
   readonly addressTtlS: number
   readonly alpn: readonly string[]
-  /** These are the addresses of ALIAS targets. A target is missing while they are unknown. */
+  /** Addresses of ALIAS targets. Unresolved targets are absent. */
   readonly aliases: Readonly<Record<string, readonly string[]>>
-  /** These hosts keep their earlier addresses until the target of their new ALIAS has been looked up. */
+  /** Hosts that keep their previous addresses until the target of their new ALIAS is resolved. */
   readonly interim?: readonly (readonly [name: string, addresses: HostAddresses])[]
-  /** This is added to the serial. */
   readonly serialOffset: number
 }
 
@@ -67,7 +66,7 @@ export interface NameContent {
   readonly chosen?: HostAddresses | undefined
 }
 
-/** Comparing more writes than these takes longer than finding the hosts of sites again. */
+/** Number of writes above which recomputing the sites' hosts is faster than comparing. */
 const comparedMax = 256
 const linkLabel = '_dnslink'
 const aliasesMax = 8
@@ -122,9 +121,9 @@ export function isPresigned(log: LogContent): boolean {
 export type SiteHosts = Pick<ZoneRecords, 'sites' | 'generated'>
 
 export class ZoneRecords {
-  /** These hosts show a site, also through a CNAME. */
+  /** Hosts that serve a site, directly or through a CNAME. */
   readonly sites: ReadonlyMap<Name, string>
-  /** These names exist although the log may lack them. The keys are those of `nameKey`. */
+  /** Names that exist even if the log lacks them, keyed by `nameKey`. */
   readonly generated: SortedMap<string>
   readonly #found = new Map<string, HostAddresses | undefined>()
   readonly #log: ChangeLog | LogContent
@@ -219,7 +218,7 @@ export class ZoneRecords {
     return addresses?.kind === 'site' ? addresses.site : undefined
   }
 
-  /** Each alias on the way to a site shows that site itself. So a name that shows none changes no other. */
+  /** Relies on every alias in a chain to a site serving that site too: a name without one affects no other. */
   #hasSitesOf(earlier: ZoneRecords): boolean {
     const log = this.#log
     if (log.settings !== earlier.#log.settings || this.#isSigned !== earlier.#isSigned) return false

@@ -4,7 +4,7 @@ import { toHex } from '../../base/bytes.ts'
 import { type KeyPair, signingKeyOf } from '../dnssec/dnskey.ts'
 import { createOnlineSigner, type OnlineSigner } from '../dnssec/online-signer.ts'
 
-/** Secondaries keep working for this long without their primaries. */
+/** Determines how long secondaries keep working without their primaries. */
 const lifetimeS = 21 * 86_400
 
 export class ZoneSigner {

@@ -19,7 +19,7 @@ import { chainMark, type Mark } from './name-index.ts'
 import { recordsOfSet } from './record-sets.ts'
 
 export interface ViewSource {
-  /** These names exist beside those of the log. */
+  /** Names in addition to those of the log. */
   readonly generated: SortedMap<string>
   /** `answering` returns the node that queries get in place of the fixed one. */
   at(name: string): {
@@ -28,9 +28,9 @@ export interface ViewSource {
   }
 }
 
-/** A view keeps this many nodes, and then begins again. */
+/** Cached nodes at which a view clears its cache. */
 const nodesMax = 32_768
-/** It sorts after the key of every name. */
+/** Sorts after the key of every name. */
 const lastKey = '\x01'
 
 /** Returns a zone without proofs. All functions of this file throw a Fault if the records of the apex are invalid. */
@@ -158,7 +158,7 @@ class View {
         this.#isChained ? own => this.#link(own, key) : undefined,
       )
       if (answering !== undefined && node.cut === undefined) node.answering = answering(node)
-      // The owner of an NSEC3 record is no name of the zone (RFC 5155 §7.2.8).
+      // The owner of an NSEC3 record does not exist as a name in the zone (RFC 5155 §7.2.8).
       if (node.hashed !== undefined && node.empty && !this.#from(`${key}\0`)?.[0].startsWith(`${key}\0`))
         node.answering = undefined
       return node
@@ -192,7 +192,7 @@ class Node implements Cut {
   /** A delegation and a DNAME hide the names below them. */
   readonly hides: boolean
   readonly hiddenBy: Node | undefined
-  /** This is the NSEC3 set. */
+  /** The NSEC3 set. */
   readonly hashed: Rrset | undefined
   /** The records of the name cannot be read. */
   readonly fault: Error | undefined

@@ -323,7 +323,7 @@ describe('unverified claims', () => {
     assert.ok(monitor.takeDue(70 * minuteMs).includes('example.com'))
   })
 
-  /** The claims are sorted, and `mine` follows all of them. */
+  /** Returns sorted claims, all of which precede `mine`. */
   const flood = (ownerOf: (i: number) => string): Claim[] =>
     Array.from({ length: 50_000 }, (_, i) => ({ ...mine, name: `a${1e6 + i}.org`, owner: ownerOf(i) }))
   /** Returns the number of look-ups until `mine` is looked up. */

@@ -18,14 +18,14 @@ import { changedDomains, claimsTo } from './sorted-claims.ts'
 
 export interface ClaimMonitorOptions extends Omit<ScheduleOptions, 'isDue'> {
   readonly random: Random
-  /** Domains beyond this many confirmed ones are not served. */
+  /** Maximum number of confirmed domains that are served. */
   readonly countMax: number
-  /** These two limit the interval that the parent's TTL gives. */
+  /** Bounds for the refresh interval, which follows the parent's TTL. */
   readonly refreshMinMs: number
   readonly refreshMaxMs: number
   /** Delay before an unexpected result is checked. */
   readonly retryMs: number
-  /** A confirmed domain is served for this long without a clear result. */
+  /** How long a confirmed domain is served without a conclusive result. */
   readonly graceMs: number
 }
 
@@ -33,11 +33,11 @@ export interface ClaimMonitorOptions extends Omit<ScheduleOptions, 'isDue'> {
 export interface ConfirmedClaim<C extends Claim = Claim> {
   readonly claim: C
   readonly delegation: Delegation
-  /** The last result confirmed the domain at this time. */
+  /** When a result last confirmed the domain. */
   readonly clearAt: number
 }
 
-/** An earlier run saved this state. Claims are on chain, so only the owner is stored. */
+/** State saved by an earlier run. Claims are on chain, so only the owner is stored. */
 export interface SavedDelegation extends Omit<ConfirmedClaim, 'claim'> {
   readonly domain: string
   readonly owner: string
@@ -45,14 +45,14 @@ export interface SavedDelegation extends Omit<ConfirmedClaim, 'claim'> {
 
 export interface ClaimStatus<C extends Claim = Claim> {
   readonly domain: string
-  /** The claim is undefined if the domain is not served. */
+  /** Undefined if the domain is not served. */
   readonly confirmed: ConfirmedClaim<C> | undefined
   /**
    * The latest result, which may contradict `confirmed`. Undefined before the first look-up and for results that are
    * not notable.
    */
   readonly result: ClaimResult<C> | undefined
-  /** This is the kind of the latest result, even if it is not notable. */
+  /** Kind of the latest result, notable or not. */
   readonly resultKind: ClaimResult['kind'] | undefined
   readonly checkedAt: number
 }
@@ -69,15 +69,15 @@ interface Entry<C extends Claim> extends ClaimStatus<C> {
   result: ClaimResult<C> | undefined
   resultKind: ClaimResult['kind'] | undefined
   checkedAt: number
-  /** The next look-up is due at this time, which is 0 for a new claim. */
+  /** Time of the next lookup; 0 for a new claim. */
   dueAt: number
-  /** This many results in a row did not confirm the domain. */
+  /** Consecutive results that did not confirm the domain. */
   failures: number
   /** The last clear result contradicted the confirmed state. */
   isContradicted: boolean
 }
 
-/** Queries cause look-ups of an unconfirmed domain at most this often, unless `retryMs` is shorter. */
+/** Minimum interval between query-triggered lookups of an unconfirmed domain, unless `retryMs` is shorter. */
 const requestIntervalMs = 10_000
 
 export class ClaimMonitor<C extends Claim = Claim> {
@@ -85,7 +85,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
   private list: readonly C[] = []
   /** Every claimed domain is a key. Its entry is undefined before the first look-up. */
   private readonly entries = new Map<string, Entry<C> | undefined>()
-  /** `statuses` returns these entries. */
+  /** Entries that `statuses` returns. */
   private readonly notable = new Set<Entry<C>>()
   private readonly schedule: Schedule
   private confirmedCount = 0

@@ -17,9 +17,7 @@ export interface DelegationCache {
   add(cut: Cut): void
   /** Removes a zone cut whose servers are unusable; the root stays. */
   remove(cut: Cut): void
-  /**
-   * Returns whether a server said lately that `name` is no zone cut, so that names below it need no question about it.
-   */
+  /** Whether a server recently said that `name` is not a zone cut, so that lookups below it can skip it. */
   isPlain(name: Name): boolean
   addPlain(name: Name): void
   /** Returns the addresses of type A or AAAA that the zone of `host` gave; undefined if they are unknown. */

@@ -12,12 +12,12 @@ import type { LookupResult } from './iterative-lookup.ts'
 import type { Host } from './read-reply.ts'
 
 export interface Claim {
-  /** The domain is text in lower case, without a dot at the end. */
+  /** The domain in lower case, without a trailing dot. */
   readonly name: string
   readonly owner: string
-  /** The domain shows the site with this node. */
+  /** Node of the site that the domain serves. */
   readonly site: string
-  /** The token has 32 hexadecimal digits in lower case. */
+  /** 32 lower-case hexadecimal digits. */
   readonly token: string
 }
 
@@ -55,7 +55,7 @@ export function securityOf(domain: Name, ds: Delegation['ds'], keys: readonly Ui
   return ds.some(one => keys.some(key => matchesKey(domain, one, key))) ? 'secure' : 'bogus'
 }
 
-/** These are the digest types of RFC 4034, RFC 4509 and RFC 6605. */
+/** Digest types of RFC 4034, RFC 4509 and RFC 6605. */
 const hashes = new Map([
   [1, 'sha1'],
   [2, 'sha256'],

@@ -8,7 +8,7 @@ export interface DomainContext {
   /** Label of the site that the claim names; undefined if the site is not registered. */
   readonly label: string | undefined
   readonly security: Security
-  /** The edges that serve now have these addresses. */
+  /** Addresses of the edges that are serving now. */
   readonly live: ReadonlySet<string>
 }
 

@@ -18,13 +18,13 @@ import type { ServerTimes } from './server-response-times.ts'
 import { type Candidate, type ServerReply, ZonePoll } from './zone-poll.ts'
 
 export interface Question {
-  /** The server is an IP address. */
+  /** IP address. */
   readonly server: string
   readonly name: Name
   readonly type: number
-  /** The name is only the end of the one that is wanted. */
+  /** Whether the name is only a suffix of the wanted one (QNAME minimisation). */
   readonly isMinimised?: boolean
-  /** The server has failed to answer this question, so other forms of the query should be tried. */
+  /** Whether the server already failed on this question, so that other query forms should be tried. */
   readonly isRetry?: boolean
 }
 
@@ -42,7 +42,7 @@ export type QuerySteps<T> = Generator<QueryStep, T, Received>
 export type LookupResult =
   | {
       readonly kind: 'delegated'
-      /** The hosts are the parent's NS set with its glue, sorted by name. */
+      /** The parent's NS set with its glue, sorted by name. */
       readonly hosts: readonly Host[]
       readonly ttlS: number
       /** The parent's DS set is given as RDATA. It is undefined if the parent's servers disagree. */
@@ -57,13 +57,13 @@ export interface IteratorOptions {
   readonly random: Random
   /** Servers of equal rank are queried in random order. */
   readonly times: Pick<ServerTimes, 'rank' | 'prefersIpv6'>
-  /** These servers are only queried if no other one answers. */
+  /** Servers that are queried only if no other one answers. */
   readonly avoided?: readonly string[] | undefined
   /** Receives every zone cut that is found, and the message of a server of `parent` that contains it. */
   readonly onReferral?: (cut: Cut, message: Message, parent: Name) => void
 }
 
-/** A server of `zone` sent this usable message. */
+/** A usable response from a server of `zone`. */
 export interface ZoneReply {
   readonly zone: Name
   readonly server: string
@@ -76,15 +76,15 @@ export type RecordsResult = ZoneReply | { readonly kind: 'unclear'; readonly why
 const questionsMax = 48
 /** MAX_MINIMISE_COUNT of RFC 9156 §2.3: number of labels that are revealed one at a time. */
 const minimisedMax = 10
-/** Resolving a host name may need other host names up to this depth. */
+/** Maximum nesting of host name lookups. */
 const depthMax = 5
 /** A referral with many host names must not cause as many look-ups (NXNSAttack, CVE-2020-12662). */
 const hostLookupsMax = 5
 const aliasesMax = 4
-/** When this many servers are silent, the form of the query is a likelier cause than the servers. */
+/** Number of silent servers at which the query form becomes the likelier cause. */
 const overdueMax = 3
 const retriesMax = 2
-/** After this many failures, the servers of a domain get the whole name. */
+/** Failures after which QNAME minimisation is turned off for a domain's servers. */
 const minimisedFailuresMax = 2
 const missingAddressS = 300
 
@@ -153,7 +153,7 @@ function delegationText(reply: Reply, name: Name): string | undefined {
 /** One look-up shares its budget of questions with those for the addresses of its name servers. */
 class Iteration {
   readonly #options: IteratorOptions
-  /** The addresses of these hosts are being looked up. */
+  /** Hosts whose addresses are being looked up. */
   readonly #wantedHosts = new Set<Name>()
   #left = questionsMax
   #polls = 0

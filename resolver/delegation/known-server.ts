@@ -33,18 +33,18 @@ export const udpForms: readonly QueryForm[] = [
 export const tcpForm: QueryForm = { hasCookie: false, hasEdns: true, hasMixedCase: false, isTcp: true }
 
 export const clientCookieBytes = 8
-/** A server cookie has 8 to 32 octets (RFC 7873 §4). */
+/** Minimum and maximum (RFC 7873 §4). */
 const serverCookieBytes = [8, 32] as const
 const trialsPerPeriod = 4
 const trialPeriodMs = 10_000
 
 export class KnownServer {
   form = fullForm
-  /** The server has answered a query of the full form with data, so it gets no weaker one over UDP. */
+  /** Whether the server has answered a full-form query with data. If so, UDP queries are never downgraded. */
   isProven = false
-  /** The option has the client cookie, and then that of the server. */
+  /** The client cookie, followed by the server cookie. */
   cookie: Uint8Array
-  /** It resolves when the running trial of other forms has had its time. */
+  /** Resolves when the time for the current trial of other query forms is up. */
   trial: Promise<void> | undefined
   #trialsLeft = 0
   #periodEndsAt = 0

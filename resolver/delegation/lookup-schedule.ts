@@ -9,9 +9,9 @@ import { Heap } from '../../base/heap.ts'
 import { createUnverifiedClaims } from './unverified-claims.ts'
 
 export interface ScheduleOptions {
-  /** Confirmed domains and unverified claims may each have this many look-ups at once. */
+  /** Maximum concurrent lookups, separately for confirmed domains and unverified claims. */
   readonly lookupsMax: number
-  /** The rate applies to look-ups of unverified claims. */
+  /** Rate limit for lookups of unverified claims. */
   readonly perMinMax: number
   /**
    * Returns whether an entry for `dueAt` still counts for a domain that is confirmed or not; without `dueAt`, whether
@@ -33,7 +33,7 @@ export interface Schedule {
 }
 
 const minuteMs = 60_000
-/** Unused budget is kept for this long. */
+/** How long unused budget accumulates. */
 const burstMs = 1000
 
 export function createSchedule({ lookupsMax, perMinMax, isDue }: ScheduleOptions): Schedule {

@@ -13,9 +13,9 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface Host {
-  /** The name is in lower case. */
+  /** In lower case. */
   readonly name: Name
-  /** The parent returns these addresses. A host outside its bailiwick has none. */
+  /** Glue from the parent; empty for a host outside its bailiwick. */
   readonly addresses: readonly string[]
 }
 
@@ -38,7 +38,7 @@ export type Reply = { readonly isWeak?: boolean } & (
 
 /** NS sets in use have 13 hosts at most. Further hosts, in order of their names, are ignored. */
 const hostsMax = 64
-/** The limit applies to each host. */
+/** Per host. */
 export const addressesMax = 6
 
 /**

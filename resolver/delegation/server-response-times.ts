@@ -6,9 +6,9 @@
 
 export interface ServerTime {
   readonly server: string
-  /** It is null for a server that has never answered. */
+  /** Null if the server has never answered. */
   readonly ms: number | null
-  /** This counts the time-outs since the last answer. */
+  /** Timeouts since the last answer. */
   readonly failures: number
 }
 

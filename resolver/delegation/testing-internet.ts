@@ -13,7 +13,7 @@ import { createDelegationCache } from './delegation-cache.ts'
 import { type LookupResult, lookUpDelegation, type Question, rootOf } from './iterative-lookup.ts'
 import { ServerTimes } from './server-response-times.ts'
 
-/** A world has zone files by server address, then by apex. */
+/** Zone files by server address, then by apex. */
 export type World = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 /** `body` below an SOA; names are relative to the apex. The zone's own server is `ns` with the address `at`. */
@@ -42,7 +42,7 @@ function respondFrom(zones: Readonly<Record<string, string>>): Respond {
 export interface Internet {
   /** Returns the server's packet; undefined if there is no such server. */
   answer(question: Question): Uint8Array | undefined
-  /** Each question is logged as `address name type`. */
+  /** Questions as `address name type`. */
   readonly questionLog: string[]
 }
 

@@ -30,9 +30,7 @@ interface Owner {
 }
 
 const requestedMax = 256
-/**
- * Claims are counted below this number. 2^40 claims take 800 years at 42 a second, which is the capacity of Ethereum.
- */
+/** Upper bound of the claim counter. 2^40 claims take 800 years at Ethereum's capacity of 42 a second. */
 const turnWeight = 2 ** 40
 
 export function createUnverifiedClaims(): UnverifiedClaims {

@@ -6,7 +6,7 @@ import { type Cut, type Reply, replyOf } from './read-reply.ts'
 
 export interface Candidate {
   readonly host: Name
-  /** The server is an IP address. */
+  /** IP address. */
   readonly server: string
 }
 
@@ -25,11 +25,11 @@ export class ZonePoll {
   readonly name: Name
   readonly type: number
   readonly isMinimised: boolean
-  /** Each server that was asked maps to its host. */
+  /** Host name of each server that was queried. */
   readonly asked = new Map<string, Name>()
-  /** These servers are late or have returned an error. Another form of the query may help. */
+  /** Servers that are late or returned an error. Another query form may help. */
   readonly failed: Candidate[] = []
-  /** These servers are asked last, because they gave an invalid answer before. */
+  /** Servers that are queried last, because they gave an invalid answer before. */
   readonly deferred: Candidate[] = []
   overdueCount = 0
   retries = 0

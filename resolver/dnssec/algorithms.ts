@@ -23,9 +23,9 @@ export type Algorithm = (typeof algorithms)[keyof typeof algorithms]
 
 interface Curve {
   readonly jwk: { readonly kty: 'EC' | 'OKP'; readonly crv: string }
-  /** The private key and each coordinate of the public key have this size. */
+  /** Size of the private key, and of each coordinate of the public key. */
   readonly bytes: number
-  /** This DER surrounds the private key (RFC 5915 §3, RFC 8410 §7). OpenSSL computes the public key. */
+  /** DER wrapping of the private key (RFC 5915 §3, RFC 8410 §7). OpenSSL computes the public key. */
   readonly der: { readonly type: 'sec1' | 'pkcs8'; readonly prefix: string; readonly suffix: string }
 }
 
@@ -67,10 +67,10 @@ const definitions: Readonly<Record<Algorithm, Definition>> = {
   [algorithms.ED448]: { hash: null, curve: ed448 },
 }
 
-/** The limit is that of RFC 5702 §2. Smaller keys of old zones still validate. */
+/** Limit of RFC 5702 §2. Smaller keys of old zones still validate. */
 const modulusBytesMax = 512
 const modulusBytesMin = 64
-/** This is enough for 2^32 + 1. Verification time grows with the exponent. */
+/** Enough for 2^32 + 1. Verification time grows with the exponent. */
 const exponentBytesMax = 5
 
 export function isSupported(algorithm: unknown): algorithm is Algorithm {

@@ -25,10 +25,10 @@ import {
 } from './algorithms.ts'
 import { nameBytes } from './canonical-form.ts'
 
-/** These are the digest types of DS (RFC 4509, RFC 6605). */
+/** DS digest types (RFC 4509, RFC 6605). */
 export const digestTypes = { SHA256: 2, SHA384: 4 } as const
 
-/** The two flags mark a zone key and a secure entry point (RFC 4034 §2.1.1). */
+/** Zone Key and Secure Entry Point flags (RFC 4034 §2.1.1). */
 const zoneBit = 0x0100
 const entryPointBit = 0x0001
 /** A revoked key must not sign the zone (RFC 5011 §7). */
@@ -37,10 +37,10 @@ const dnskeyProtocol = 3
 
 export interface PublicKey {
   readonly zone: Name
-  /** The flags are 257 for a key that the parent's DS names, and 256 for any other key. */
+  /** 257 for a key that the parent's DS refers to, otherwise 256. */
   readonly flags: number
   readonly algorithm: Algorithm
-  /** These octets are the public key field of DNSKEY. */
+  /** Public key field of the DNSKEY. */
   readonly bytes: Uint8Array
   readonly tag: number
 }
@@ -90,7 +90,7 @@ export function keyTag(rdata: Uint8Array): number {
   return (sum + (sum >> 16)) & 0xffff
 }
 
-/** The key is the digest type. SHA-1 is for validation only (RFC 9905). */
+/** By digest type. SHA-1 is for validation only (RFC 9905). */
 const digestHashes: Readonly<Record<number, string>> = { 1: 'sha1', 2: 'sha256', 4: 'sha384' }
 
 export function isSupportedDigest(digestType: number): boolean {
@@ -140,7 +140,7 @@ function privateObject(algorithm: Algorithm, secret: Uint8Array): KeyObject {
   }
 }
 
-/** Parsing a key takes as long as checking a signature. A key that is no point on the curve is `invalid`. */
+/** Cached, because parsing a key costs as much as verifying a signature. `invalid`: not a point on the curve. */
 const objects = new WeakMap<PublicKey, KeyObject | 'invalid'>()
 
 function publicObject(key: PublicKey): KeyObject | 'invalid' {

@@ -128,7 +128,7 @@ function deriveKey(passphrase: string, salt: Uint8Array, cost: number): Uint8Arr
 
 export interface PrivateKeyFile {
   readonly algorithm: Algorithm
-  /** The secret is the private key, or a function that decrypts it. */
+  /** The private key, or a function that decrypts it. */
   readonly secret: Uint8Array | ((passphrase: string) => Uint8Array)
 }
 

@@ -17,7 +17,7 @@ export interface Keyring {
   readonly algorithm: Algorithm
   readonly keys: readonly KeyState[]
   readonly timing: Timing
-  /** The last signed version has this serial. */
+  /** Serial of the last signed version. */
   readonly serial?: number
   /** The time of the last use is in seconds since the epoch. */
   readonly usedAtS: number
@@ -71,7 +71,7 @@ export function algorithmOf(ring: Keyring, state: KeyState): Algorithm {
   return state.algorithm ?? ring.algorithm
 }
 
-/** Clock corrections up to this size are accepted. */
+/** Largest accepted clock correction. */
 export const clockErrorMaxS = 300
 /** After a year all signatures of a zone file have expired, so a wrong clock is the more likely cause. */
 const aheadMaxS = 366 * 86_400

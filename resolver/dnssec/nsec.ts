@@ -68,7 +68,7 @@ function nsec3Owner(hash: Uint8Array, apex: Name): Name {
 export interface OptOutChain {
   /** The names that `links` must contain. */
   readonly names: readonly ChainName[]
-  /** No record with the flag covers these omitted names. */
+  /** Omitted names that no opt-out record covers. */
   readonly uncovered: readonly Name[]
 }
 

@@ -32,13 +32,13 @@ export interface OnlineZoneOptions {
    */
   readonly denial: 'compact' | 'covering'
   readonly signer: OnlineSigner
-  /** This one signs `keySets`. It is the same as `signer` if one key has both purposes. */
+  /** Signer of `keySets`. The same as `signer` for a combined signing key. */
   readonly keySigner: OnlineSigner
-  /** The apex gets DNSKEY, and CDS and CDNSKEY if the parent reads them. The sets have no signatures. */
+  /** Unsigned sets for the apex: DNSKEY, plus CDS and CDNSKEY if the parent reads them. */
   readonly keySets: readonly Rrset[]
   /** Seconds since the epoch. */
   readonly nowS: () => number
-  /** A zone with sites needs this to answer with the addresses of edges. */
+  /** Supplies edge addresses for a zone with sites. */
   readonly site?: SiteAnswers
 }
 
@@ -48,7 +48,7 @@ export interface SiteAnswers {
   types(): readonly number[]
 }
 
-/** A generated node may have these types. A node from records lists its own. */
+/** Types that a generated node may have. A node built from records lists its own. */
 const probed = [types.A, types.NS, types.SOA, types.CNAME, types.TXT, types.AAAA, types.HTTPS, types.CAA]
 
 /** `zone` must not be signed. `options` are read for each answer, so keys may change. */
@@ -108,7 +108,7 @@ class OnlineNode implements Cut {
     return set.kind === 'site' ? this.signedSite(set, type) : set
   }
 
-  /** A generated set has no owner name; a signed set needs one. */
+  /** Adds the owner name, which a generated set lacks and signing needs. */
   private owned(set: Rrset): Rrset {
     return set.name === rootName && this.name !== rootName ? { ...set, name: this.name } : set
   }

@@ -19,9 +19,9 @@ export interface OnlineOptions {
   /** More than one key signs during a rollover. */
   readonly keys: readonly SigningKey[]
   readonly lifetimeS: number
-  /** Signatures begin this far in the past. */
+  /** How far signature inception is backdated. */
   readonly leadS: number
-  /** This many signatures are cached. The least recently used one is evicted first. */
+  /** Size of the LRU cache of signatures. */
   readonly cacheMax: number
 }
 
@@ -35,12 +35,12 @@ export interface OnlineSigner {
   sign(set: Rrset, nowS: number): Rrset
   /** Denies the name, or all types except `present` at it, by one signed NSEC (RFC 9824 §3). */
   deny(denial: Denial, nowS: number): Rrset
-  /** This many signatures were made, and this many are cached. */
+  /** Numbers of signatures created and cached. */
   readonly counts: { readonly signed: number; readonly kept: number }
 }
 
 export type Denial = {
-  /** The name is spelled as in the question, and becomes the owner of the NSEC. */
+  /** Owner of the NSEC, spelled as in the question. */
   readonly name: Name
   /**
    * The types do not include RRSIG, NSEC and NXNAME. A missing name has `none`, and an empty non-terminal an empty
@@ -52,7 +52,7 @@ export type Denial = {
 
 interface CacheEntry {
   readonly set: Rrset
-  /** The set is signed again with a third of the lifetime left, so that cached copies expire before the signature. */
+  /** When a third of the lifetime is left, so that cached copies expire before the signature. */
   readonly renewAtS: number
 }
 

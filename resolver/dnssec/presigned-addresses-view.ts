@@ -14,7 +14,7 @@ import { type AddressType, compareMembers, membersMax, signedRrset } from './pre
 import { type Head, readAddresses, readHead } from './presigned-addresses-codec.ts'
 
 export interface AddressChooser {
-  /** The owners are in canonical order. */
+  /** In canonical order. */
   readonly owners: readonly Name[]
   /** IPv4 addresses of the edges that the owner signed; undefined if there are none. */
   readonly admitted: ReadonlySet<string> | undefined
@@ -26,7 +26,7 @@ export interface AddressChooser {
   choose(owner: Name, type: AddressType, ranked: readonly Uint8Array[]): Rrset | undefined
 }
 
-/** A run has the consecutive sets of one owner with the same number of members. */
+/** Consecutive sets of one owner with the same number of members. */
 interface Run {
   readonly at: number
   readonly count: number
@@ -36,11 +36,11 @@ interface Run {
 interface FamilyView {
   readonly addresses: readonly Uint8Array[]
   readonly positions: ReadonlyMap<string, number>
-  /** The indices are the owner, then the number of members minus one. */
+  /** Indexed by owner, then by the number of members minus one. */
   readonly runs: readonly (readonly Run[])[]
 }
 
-/** This many sets are cached. */
+/** Maximum number of cached sets. */
 const cacheMax = 1024
 
 /** `octets` must have passed `decodePresignedAddresses` and must not change. */

@@ -25,27 +25,27 @@ import {
 
 export const addressTypes = [types.A, types.AAAA] as const
 export type AddressType = (typeof addressTypes)[number]
-/** An answer has up to three edges. */
+/** Edges per answer. */
 export const membersMax = 3
 
-/** An edge has at least one address, of 4 or 16 octets. */
+/** At least one address, of 4 or 16 octets. */
 export interface AdmittedEdge {
   readonly ipv4?: Uint8Array
   readonly ipv6?: Uint8Array
 }
 
-/** A family has the addresses of one type in the order of the owner's list, and their signed sets. */
+/** Addresses of one type in the order of the owner's list, and their signed sets. */
 export interface Family {
   readonly addresses: readonly Uint8Array[]
   readonly sets: readonly SignedMembers[]
 }
 
 export interface SignedMembers {
-  /** This is an index into `owners`. */
+  /** Index into `owners`. */
   readonly owner: number
-  /** The members are ascending indices into `addresses`. */
+  /** Ascending indices into `addresses`. */
   readonly members: readonly number[]
-  /** The signature expires this long before `expirationAtS`, by at most `earlierMaxS`. */
+  /** How long before `expirationAtS` the signature expires; at most `earlierMaxS`. */
   readonly earlierS: number
   readonly signature: Uint8Array
 }
@@ -53,16 +53,16 @@ export interface SignedMembers {
 /** Two octets hold 18 hours. */
 export const earlierMaxS = 0xffff
 
-/** The validity is that of the set that expires last. */
+/** Carries the validity of the set that expires last. */
 export interface PresignedAddresses extends Validity {
   /** The zone and the owners are in lower case. */
   readonly zone: Name
-  /** The addresses belong to the zone with this serial. */
+  /** Serial of the zone that the addresses belong to. */
   readonly serial: number
   readonly ttlS: number
   readonly algorithm: number
   readonly tag: number
-  /** The owners are the names of the site, in canonical order. */
+  /** The site's names, in canonical order. */
   readonly owners: readonly Name[]
   readonly families: Readonly<Record<AddressType, Family>>
 }
@@ -93,13 +93,13 @@ export function addressSets(edges: number, near: (edge: number) => readonly numb
 export interface PresignPlan {
   readonly owners: readonly Name[]
   readonly edges: readonly AdmittedEdge[]
-  /** `addressSets` makes these. */
+  /** Result of `addressSets`. */
   readonly sets: readonly (readonly number[])[]
   readonly serial: number
   readonly ttlS: number
   readonly key: SigningKey
   readonly validity: Validity
-  /** Each set expires up to this much earlier, so that caches do not all refresh at once. */
+  /** Random reduction of each set's lifetime, so that caches do not all refresh at once. */
   readonly jitter?: { readonly withinS: number; readonly random: Random }
 }
 

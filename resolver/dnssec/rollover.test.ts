@@ -22,7 +22,7 @@ import {
 const timing: Timing = { dnskeyTtlS: 3, zoneTtlMaxS: 5, dsTtlS: 7, propagationS: 1, parentPropagationS: 2 }
 
 interface Moment {
-  /** The lists have key tags by use. */
+  /** Key tags, here and in the following lists. */
   readonly parent: readonly number[]
   readonly published: readonly number[]
   readonly signsKeys: readonly number[]
@@ -71,7 +71,7 @@ function play(first: Role[], role: Role, method: Method, parentDelay: number, si
   return { moments, states }
 }
 
-/** Keys of the new algorithm have these tags. */
+/** Whether a tag belongs to a key of the new algorithm. */
 const isNew = (tag: number): boolean => tag >= 9
 
 /** Returns the first combination of cached data that does not validate. */

@@ -11,7 +11,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Algorithm } from './algorithms.ts'
 import type { KeyUse } from './sign-zone.ts'
 
-/** A CSK is one key for both purposes. */
+/** A CSK (combined signing key) acts as both KSK and ZSK. */
 export const roles = ['csk', 'ksk', 'zsk'] as const
 export type Role = (typeof roles)[number]
 export const methods = ['pre-publish', 'double-signature', 'double-ds', 'algorithm'] as const
@@ -40,29 +40,29 @@ export interface KeyState {
   readonly role: Role
   readonly method: Method
   readonly state: State
-  /** The time is in seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly sinceS: number
-  /** The DS was confirmed at the parent at this time. */
+  /** When the DS was confirmed in the parent zone. */
   readonly dsSeenAtS?: number
-  /** A key has its own algorithm only if it differs from that of the key ring. */
+  /** Set only if it differs from the key ring's algorithm. */
   readonly algorithm?: Algorithm
 }
 
 export interface Timing {
   readonly dnskeyTtlS: number
   readonly zoneTtlMaxS: number
-  /** The DS has this TTL at the parent. */
+  /** TTL of the DS in the parent zone. */
   readonly dsTtlS: number
-  /** Every edge serves a new version after this time. */
+  /** Time until every edge serves a new version. */
   readonly propagationS: number
-  /** Every server of the parent has the new DS after this time. */
+  /** Time until every server of the parent has the new DS. */
   readonly parentPropagationS: number
 }
 
 /** Most registries publish DS records with a TTL of one day. */
 export const defaultTiming = { dsTtlS: 86_400, propagationS: 3600, parentPropagationS: 3600 } as const
 
-/** This timing applies to a zone whose TTLs are not known. */
+/** For a zone whose TTLs are unknown. */
 export const timingOfUnknownZone: Timing = { ...defaultTiming, dnskeyTtlS: 3600, zoneTtlMaxS: 86_400 }
 
 export type Uses = Omit<KeyUse, 'key'>

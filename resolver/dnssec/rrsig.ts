@@ -14,7 +14,7 @@ import { canonicalRecords, canonicalSet, dataOf, nameBytes } from './canonical-f
 import { type PublicKey, type SigningKey, verifyWithKey } from './dnskey.ts'
 
 export interface Validity {
-  /** The times are in seconds since the epoch. */
+  /** In seconds since the epoch, like the expiration. */
   readonly inceptionAtS: number
   readonly expirationAtS: number
 }
@@ -29,7 +29,7 @@ export interface Signature extends Validity {
   readonly bytes: Uint8Array
 }
 
-/** A signature covers these parts of a record set. The owner name may be in any case. */
+/** Parts of a record set that a signature covers. The owner name may have any letter case. */
 export type Covered = Pick<Rrset, 'name' | 'type' | 'ttlS' | 'data'>
 
 const headBytes = 18

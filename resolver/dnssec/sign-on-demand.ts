@@ -16,7 +16,7 @@ import { negativeTtlS, type OnlineSigner } from './online-signer.ts'
 export interface DemandSigning {
   readonly signer: OnlineSigner
   readonly nowS: () => number
-  /** The chosen edges of a site have this TTL. */
+  /** TTL of a site's edge addresses. */
   readonly addressTtlS: number
 }
 

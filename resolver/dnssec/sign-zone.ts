@@ -21,7 +21,7 @@ import { zoneDigest } from './zone-digest.ts'
 /** rollover.ts decides what a key is used for in one version of the zone. */
 export interface KeyUse {
   readonly key: SigningKey
-  /** A published key is in the DNSKEY set. */
+  /** Whether the key is in the DNSKEY set. */
   readonly isPublished: boolean
   /** The key signs DNSKEY, CDS and CDNSKEY. */
   readonly signsKeys: boolean
@@ -31,21 +31,21 @@ export interface KeyUse {
 }
 
 export interface SigningPlan {
-  /** The apex is in lower case. */
+  /** In lower case. */
   readonly apex: Name
   readonly keys: readonly KeyUse[]
   readonly denial: 'nsec' | 'nsec3'
   readonly hasDigest: boolean
-  /** A signature expires this long after `nowS`, before jitter. */
+  /** Signature lifetime from `nowS`, before jitter. */
   readonly lifetimeS: number
-  /** Each signature expires up to this much earlier. */
+  /** Maximum reduction of each signature's lifetime. */
   readonly jitterS: number
-  /** Signatures begin this far in the past, for validators whose clocks are slow. */
+  /** How far signature inception is backdated, for validators with slow clocks. */
   readonly leadS: number
   readonly dnskeyTtlS: number
-  /** This replaces the serial of the SOA. */
+  /** Overrides the SOA serial. */
   readonly serial?: number
-  /** These DNSKEY records belong to another provider that serves the zone too (RFC 8901). */
+  /** DNSKEY records of another provider that also serves the zone (RFC 8901). */
   readonly otherKeys?: readonly RecordData[]
 }
 
@@ -58,7 +58,7 @@ export const defaultPlan = {
   dnskeyTtlS: 3600,
 } as const satisfies Partial<SigningPlan>
 
-/** A signer adds these types at any name, and the next ones at the apex. */
+/** Types that a signer adds at any name. The next list is for the apex. */
 const addedAnywhere: readonly number[] = [types.RRSIG, types.NSEC, types.NSEC3]
 const addedAtApex: readonly number[] = [
   types.DNSKEY,

@@ -17,7 +17,7 @@ import { type PublishedFiles, type ValidationResult, validatePublication } from 
 const apex = parseName('example.com')
 const key = signingKey(apex, true, 15, new Uint8Array(32).fill(7))
 const nowS = 1_800_000_000
-/** This is 1 kB of text, for a zone of 64 kB with few signatures. */
+/** 1 kB of text, for a 64 kB zone with few signatures. */
 const long = Array.from({ length: 5 }, () => `"${'long '.repeat(45)}"`).join(' ')
 const names = Array.from({ length: 60 }, (_, i) => `n${i} TXT ${long}`)
 const text = ['$TTL 300', '@ SOA ns h 5 7200 3600 1209600 300', ' NS ns', 'ns A 192.0.2.1', ...names].join(

@@ -17,18 +17,18 @@ import { decodePresignedAddresses } from './presigned-addresses-codec.ts'
 import { isBefore, type Validity } from './rrsig.ts'
 import { keysOf, mostUrgent, spansOf, validateZone } from './validate-zone.ts'
 
-/** The published folder has files with these names. */
+/** File names in the published folder. */
 export const zoneFileName = 'zone'
 export const addressesFileName = 'places'
 
 export interface PublishedFiles {
   readonly zone: Uint8Array
-  /** The file is undefined if the owner presigned no addresses. */
+  /** Undefined if the owner presigned no addresses. */
   readonly addresses: Uint8Array | undefined
 }
 
 export interface ValidatedZone {
-  /** The apex is in lower case. */
+  /** In lower case. */
   readonly apex: Name
   readonly serial: number
   readonly records: number
@@ -38,7 +38,7 @@ export interface ValidatedZone {
   readonly packed: PackedZone
 }
 
-/** A refusal says why a publication is not served. */
+/** Why a publication is not served. */
 export type Refusal = ValidationRefusal | 'foreign' | 'older' | 'missing'
 
 type ValidationRefusal = 'broken' | 'expired' | 'early' | 'too large' | 'too slow'
@@ -48,7 +48,7 @@ export type ValidationResult =
   | {
       readonly refusal: ValidationRefusal
       readonly why: string
-      /** Expired signatures were still valid at this time. */
+      /** A time at which the expired signatures were still valid. */
       readonly validAtS?: number
     }
 

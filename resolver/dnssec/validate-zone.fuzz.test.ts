@@ -44,7 +44,7 @@ function dataIfAny(type: number, octets: Uint8Array): RecordData | undefined {
 }
 
 test('finds one changed octet anywhere', () => {
-  // Names are compared without case, so a changed case of a letter is no change.
+  // Names are case-insensitive, so flipping a letter's case changes nothing.
   const flip = fc.integer({ min: 1, max: 255 }).filter(mask => mask !== 0x20)
   fc.assert(
     fc.property(fc.constantFrom(...zones), fc.nat(), fc.nat(), flip, (zone, which, where, mask) => {

@@ -26,7 +26,7 @@ export interface ZoneReport extends ZoneLifetime {
 }
 
 export interface ZoneLifetime {
-  /** The first signature expires at this time, in seconds since the epoch. */
+  /** Earliest signature expiry, in seconds since the epoch. */
   readonly endsAtS: number
   /** Freshness of the signature that needs attention first. */
   readonly freshness: Freshness

@@ -16,11 +16,11 @@ import { jsonMedia, jsonView, queryFromWords } from './json-answer.ts'
 
 export interface DohRequest {
   readonly method: string
-  /** The target has the path and the query. */
+  /** Path and query. */
   readonly target: string
   readonly contentType: string | undefined
   readonly body: AsyncIterable<Uint8Array>
-  /** The client is an IP address as text. */
+  /** IP address. */
   readonly client: string
 }
 

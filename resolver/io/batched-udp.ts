@@ -10,11 +10,11 @@ import type { ClientAddress } from '../authoritative/read-query.ts'
 import type { NativeUdp } from './native-udp.ts'
 import type { ServeOptions } from './serve-options.ts'
 
-/** The sizes are those of native/udp.cc. */
+/** Sizes as in native/udp.cc. */
 const slots = 64
 const slotBytes = 4096 + 64
 const peerBytes = 72
-/** These are the offsets of `sin_port`, `sin_addr` and `sin6_addr`. */
+/** Offsets of `sin_port`, `sin_addr` and `sin6_addr`. */
 const portAt = 2
 const addressAt = { ipv4: 4, ipv6: 8 }
 
@@ -79,7 +79,7 @@ function openSocket(
   const input = Buffer.alloc(slots * slotBytes)
   const output = Buffer.alloc(slots * slotBytes)
   const peers = new Uint8Array(slots * peerBytes)
-  /** The last one counts answers that could not be sent. */
+  /** The extra element counts answers that could not be sent. */
   const lengths = new Int32Array(slots + 1)
   const peerOf = (slot: number): Uint8Array => peers.subarray(slot * peerBytes, (slot + 1) * peerBytes)
   const clients = Array.from(

@@ -16,15 +16,15 @@ import { foldCase, nameText, parseName } from '../wire/name.ts'
 import { createFramer, frame } from '../wire/stream-frame.ts'
 
 export interface DnsQuery {
-  /** The server is an IP address. */
+  /** IP address. */
   readonly server: string
   readonly port: number
-  /** The name is in presentation format: `welcome.inxt`. */
+  /** In presentation format: `welcome.inxt`. */
   readonly name: string
-  /** The type is a number of `types`. */
+  /** A value of `types`. */
   readonly type: number
   readonly timeoutMs: number
-  /** The query requests signatures. */
+  /** Requests signatures (DO bit). */
   readonly dnssecOk?: boolean
 }
 

@@ -11,11 +11,11 @@ import { encodeMessage } from '../wire/message.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface LinkBrowserOptions {
-  /** The networks of these IPv4 addresses are browsed. The default is all of this machine but loopback. */
+  /** IPv4 addresses whose networks are browsed. By default, all local ones except loopback. */
   readonly addresses?: readonly string[]
-  /** The port is 5353, except in tests. */
+  /** 5353, except in tests. */
   readonly port?: number
-  /** It is called about once a second. */
+  /** Called about once a second. */
   readonly onServices: (services: readonly LinkService[]) => void
 }
 

@@ -15,13 +15,13 @@ import { dataOctets } from '../wire/rdata.ts'
 import { readMaster } from '../zone/parse-zone-file.ts'
 
 export interface DiscoveryOptions {
-  /** A service has the form `_inxt._tcp`. */
+  /** Service type, such as `_inxt._tcp`. */
   readonly service: string
-  /** This is the IPv4 address of this machine in the network. */
+  /** IPv4 address of this machine in the network. */
   readonly address: string
-  /** The announced service has this port. */
+  /** Port of the announced service. */
   readonly port: number
-  /** The port is 5353, except in tests. */
+  /** 5353, except in tests. */
   readonly multicastPort?: number
 }
 

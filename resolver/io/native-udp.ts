@@ -14,7 +14,7 @@ declare const table: unique symbol
 export type NativeTable = { readonly [table]: true }
 
 declare const upstream: unique symbol
-/** An upstream holds the queries to other servers. */
+/** Opaque handle for queries to other servers. */
 export type NativeUpstream = { readonly [upstream]: true }
 
 export interface NativeUdp {

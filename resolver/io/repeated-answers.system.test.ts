@@ -18,7 +18,7 @@ function query(name: string, id = 1): Uint8Array {
   return encodeMessage({ id, flags: 0, questions, answers: [], authorities: [], additionals: [] })
 }
 
-/** JavaScript answers with this one octet. */
+/** Marks an answer that came from JavaScript. */
 const notRepeated = Buffer.of(0)
 
 async function open(t: TestContext) {

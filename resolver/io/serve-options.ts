@@ -6,7 +6,7 @@ import type { Meter } from '../../base/meter.ts'
 import type { Respond } from '../authoritative/responder.ts'
 import type { RepeatedTable } from './repeated-answers.ts'
 
-/** This is `Respond` for a server that may have to ask others first. */
+/** `Respond` for a server that may have to query others first. */
 export type RespondLater = (
   ...query: Parameters<Respond>
 ) => Uint8Array | undefined | Promise<Uint8Array | undefined>
@@ -15,7 +15,7 @@ export interface ServeOptions extends ListenAddress {
   readonly respond: RespondLater
   /** Threads that receive and send UDP with the add-on; 1, the default, is the thread of the event loop itself. */
   readonly workers?: number
-  /** The add-on answers from this table by itself, unless there are several workers. */
+  /** Table from which the add-on answers directly, unless there are several workers. */
   readonly repeated?: RepeatedTable | undefined
   readonly meter: Meter
   readonly log: Log

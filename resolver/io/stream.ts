@@ -15,7 +15,7 @@ import type { RespondLater } from './serve-options.ts'
 export interface StreamLimits {
   /** RFC 7766 §6.2.3 recommends "a few seconds"; resolvers reconnect without harm. */
   readonly idleTimeoutMs: number
-  /** A connection ends after this time, however busy it is. */
+  /** Maximum lifetime of a connection, however busy it is. */
   readonly lifetimeMs: number
   readonly queriesPerConnectionMax: number
 }
@@ -26,7 +26,7 @@ export const defaultStreamLimits: StreamLimits = {
   queriesPerConnectionMax: 100_000,
 }
 
-/** The next message is asked for when a promise has resolved. A rejection ends the connection. */
+/** A yielded promise delays the next message until it resolves. A rejection closes the connection. */
 type Messages = Iterator<Uint8Array | Promise<void>, void, void>
 
 /** Messages of one answer. The iterator runs to its end, or `return` is called when the client has left. */
@@ -36,10 +36,10 @@ export interface StreamOptions extends StreamLimits {
   readonly client: ClientAddress
   readonly transport: Transport
   readonly respond: RespondLater
-  /** Each query is offered to it first. It returns undefined if the answer is the single message of `respond`. */
+  /** Called first for each query. Returns undefined to leave the query to `respond`. */
   readonly transfer?: Transfer
   readonly meter: Meter
-  /** It is called for every whole query. */
+  /** Called for every complete query. */
   readonly onQuery: () => void
 }
 
@@ -123,7 +123,7 @@ interface Current {
   transfer: Messages | undefined
   /** The transfer waits for a promise. */
   isPaused: boolean
-  /** This many answers are not ready yet. */
+  /** Number of pending answers. */
   waiting: number
 }
 

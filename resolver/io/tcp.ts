@@ -10,7 +10,7 @@ import { defaultStreamLimits, type StreamLimits, serveStream, type Transfer } fr
 
 export interface ServeTcpOptions extends ServeOptions, Partial<StreamLimits> {
   readonly connectionsMax?: number
-  /** One /24 or /56 may have this many connections. The default is a quarter of all. */
+  /** Per /24 or /56; a quarter of the total by default. */
   readonly connectionsPerNetworkMax?: number
   /** Bytes of unsent answers on a connection before its next queries have to wait. */
   readonly pendingBytesMax?: number
@@ -25,7 +25,7 @@ export async function serveTcp(options: ServeTcpOptions): Promise<Listener> {
   const { respond, transfer, meter, log, pendingBytesMax = 256 * 1024 } = options
   const limits = { ...defaultStreamLimits, ...options }
   const connections = dnsConnections('tcp', options)
-  /** The values are the times at which these connections were accepted. */
+  /** Accept time of each connection that has not been used yet. */
   const unused = new Map<Socket, number>()
   let onUsed = (): void => {}
   const server = createServer({ noDelay: true, highWaterMark: pendingBytesMax }, socket => {

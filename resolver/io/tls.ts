@@ -14,10 +14,10 @@ import { dnsConnections, type ServeTcpOptions } from './tcp.ts'
 export interface ServeTlsOptions extends ServeTcpOptions {
   readonly certificate: Certificate
   /**
-   * It is called after each handshake with the time since the connection was accepted, when the client's first bytes
-   * arrive: one round trip in TLS 1.3, in 1.2, and with a ticket. A slow client or machine adds to it, so the least of
-   * several values is the best. Rejected: Node's keylog event, which exposes secrets; TCP_INFO, which Node cannot read;
-   * the time between two queries, which is up to the client.
+   * Called after each handshake, when the client's first bytes arrive, with the time since the connection was accepted:
+   * one round trip in TLS 1.3, in 1.2, and with a ticket. A slow client or machine adds to it, so use the minimum of
+   * several samples. Rejected: Node's keylog event, which exposes secrets; TCP_INFO, which Node cannot read; the time
+   * between two queries, which is up to the client.
    */
   readonly onHandshake?: (address: string, rttMs: number) => void
 }
@@ -33,7 +33,7 @@ export async function serveTls(options: ServeTlsOptions): Promise<TlsListener> {
   requireUsable(certificate)
   const limits = { ...defaultStreamLimits, ...options }
   const connections = dnsConnections('tls', options)
-  /** The key is address and port, which the plain socket and its TLS socket have in common. */
+  /** By address and port, which the plain socket and its TLS socket have in common. */
   const accepted = new Map<string, { readonly at: number; usedAt: number }>()
   const server = createServer({
     ...tlsOptions(certificate),

@@ -30,7 +30,7 @@ function chooseSender(): SendQuery {
   return native === undefined ? sendByNode : senderOf(native)
 }
 
-/** The sizes are those of native/upstream.h. */
+/** Sizes as in native/upstream.h. */
 const inputBytes = 2 * 65_536
 const answersMax = 64
 

@@ -56,7 +56,7 @@ async function serveDatagrams(options: ServeOptions): Promise<Listener> {
 }
 
 function answerQueries(socket: Socket, { respond, meter }: ServeOptions): void {
-  // The client may be gone or unreachable. That is no fault of this server, so it is counted and not logged.
+  // The client may be gone or unreachable. That is not a server error, so it is counted but not logged.
   const sent = (error: Error | null): void => {
     if (error !== null) meter.count('dns.udp.unsent')
   }

@@ -14,9 +14,9 @@ import type { ResourceRecord } from '../wire/record.ts'
 import { usedTypes } from './decode-mdns-message.ts'
 
 export interface LinkService {
-  /** The name is in UTF-8. */
+  /** In UTF-8. */
   readonly name: string
-  /** A type has the form `_http._tcp`. */
+  /** Service type, such as `_http._tcp`. */
   readonly type: string
   readonly subtypes: readonly string[]
   readonly port: number
@@ -27,7 +27,7 @@ export interface LinkService {
 
 interface Kept {
   readonly record: ResourceRecord
-  /** The text is the data in hexadecimal digits. */
+  /** Record data in hexadecimal. */
   readonly text: string
   readonly receivedAt: number
   readonly expiresAt: number
@@ -51,7 +51,7 @@ const intervalMsMax = 60_000
 const typePattern = /^_[a-z0-9-]{1,30}\._(tcp|udp)$/
 
 export class LinkBrowser {
-  /** The keys are name and type, then the data. */
+  /** By name and type, then by data. */
   readonly #records = new Map<string, Map<string, Kept>>()
   readonly #schedules = new Map<string, Schedule>()
   #count = 0

@@ -45,9 +45,9 @@ export interface OwnerZonesOptions {
   withSite(zone: Zone, label: string): Zone
   /** Keeps the content of a served zone in the store. */
   retain(root: string): void
-  /** It is called when the result of `saved` has changed. */
+  /** Called when the result of `saved` changes. */
   save(): void
-  /** It is called when a name has another zone of the same owner; `before` is undefined if it had none. */
+  /** Called when the owner replaces a name's zone; `before` is undefined if it had none. */
   replaced?(label: string, before: Zone | undefined): void
   readonly clock: Clock
   /** The system's clock in ms, which may jump, unlike `clock`. */
@@ -55,28 +55,28 @@ export interface OwnerZonesOptions {
   /** Owners have no shares, so a new zone never displaces another one. */
   readonly isOneTeam?: boolean
   readonly zonesMax: number
-  /** All zones together may have this size as published. */
+  /** Limit for the total published size of all zones. */
   readonly bytesMax: number
   readonly log: Log
   readonly meter: Meter
 }
 
 /**
- * This many zones are read and validated at once, beside those in the slow queue. Content that nobody has takes a
- * minute, so one owner cannot have all of them.
+ * Zones loaded and validated concurrently, apart from the slow queue. Unavailable content blocks a slot for a minute,
+ * so one owner may not take all slots.
  */
 const loadsMax = 4
 const loadsPerOwnerMax = 2
 /** Smaller changes of the clock between two checks are ignored. */
 const jumpS = 60
 
-/** A validated zone takes up to this many octets for each published one. */
+/** Maximum ratio of a validated zone's size to its published size. */
 export const packedPerByte = 4
 
 export class OwnerZones {
   readonly #options: OwnerZonesOptions
   readonly #entries = new Map<string, ZoneEntry>()
-  /** These versions were served last, in this run or an earlier one. */
+  /** Versions last served, in this run or an earlier one. */
   readonly #saved: Map<string, SavedZone>
   readonly #loads = new Map<string, Promise<void>>()
   /** The owners of the names in `#loads` whose zones are not in the slow queue. */
@@ -85,7 +85,7 @@ export class OwnerZones {
   #hasLeftOut = false
   #isClosed = false
   #zones: readonly Zone[] = []
-  /** The system clock differs from the monotonic one by this much. */
+  /** Offset between the system clock and the monotonic clock. */
   #drift: number
 
   constructor(options: OwnerZonesOptions, saved: readonly SavedZone[]) {

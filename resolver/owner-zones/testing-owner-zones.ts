@@ -65,12 +65,12 @@ export class World {
   steadyMs = 0
   bytesMax = 100_000
   reads = 0
-  /** This counts the requests to the chain. */
+  /** Number of requests to the chain. */
   queries = 0
-  /** Reads wait for this promise, if it is set. */
+  /** Blocks reads until it resolves. */
   gate: Promise<void> | undefined
   readonly order: string[] = []
-  /** Each entry is a name with another zone, and the serial of the one before. */
+  /** Names whose zone was replaced, with the previous serial. */
   readonly replaced: [label: string, before: number | undefined][] = []
   validate: ValidateZone = async (files, nowS) => validatePublication(files, nowS)
   onKept = (): void => {}

@@ -9,13 +9,13 @@ import { withPresignedAddresses } from '../zone/presigned-zone.ts'
 import type { Zone } from '../zone/zone.ts'
 import { freshnessOf, type ZoneFreshness } from './zone-freshness.ts'
 
-/** A claim is the chain's entry for a name with a zone. */
+/** The chain's entry for a name with a zone. */
 export interface ZoneClaim {
-  /** The root is the CID of the published content. */
+  /** CID of the published content. */
   readonly root: string
   readonly sequence: number
   readonly owner: string
-  /** The zone shows this site. It is absent if the label of the entry is that of the site. */
+  /** Site that the zone serves; absent if it is the entry's own label. */
   readonly site?: string
 }
 
@@ -25,15 +25,15 @@ export interface SavedZone extends ZoneClaim {
 }
 
 export interface ZoneStatus {
-  /** The zone is undefined until a version is served. */
+  /** Undefined until a version is served. */
   readonly zone: string | undefined
   readonly label: string
   readonly serial: number | undefined
   readonly records: number
-  /** The time is in ms since the epoch. An unsigned zone has none. */
+  /** In ms since the epoch; undefined for an unsigned zone. */
   readonly endsAt: number | undefined
   readonly freshness: ZoneFreshness
-  /** This says why the version that the chain names is not served. */
+  /** Why the version on chain is not served. */
   readonly refused: { readonly root: string; readonly refusal: Refusal; readonly why: string } | undefined
 }
 
@@ -49,7 +49,7 @@ export interface ZoneEntry {
   /** The version of the previous run, until it was loaded or failed. */
   saved: SavedZone | undefined
   served: ServedZone | undefined
-  /** The version that was read last is a zone with this name. */
+  /** Root and apex of the version that was read last. */
   read?: { readonly root: string; readonly apex: Name }
   /** The name had no zone before, as far as this edge knows. */
   isFirst: boolean

@@ -23,20 +23,20 @@ import type { Rrset } from '../zone/rrset.ts'
 import type { TrustAnchor } from './trust-chain.ts'
 import { checkSet, newEffort } from './verify-signatures.ts'
 
-/** This is the hold-down time of RFC 5011 §2.4.1. */
+/** Hold-down time (RFC 5011 §2.4.1). */
 const holdMs = 30 * 24 * 60 * 60 * 1000
 const keysMax = 32
 
 const followedKey = v.object({
   zone: v.string(),
-  /** The DS is its RDATA in hexadecimal digits. */
+  /** RDATA in hexadecimal. */
   ds: v.pipe(v.string(), v.regex(/^([0-9a-f]{2}){24,72}$/)),
   state: v.picklist(['new', 'trusted', 'revoked']),
-  /** The time is in ms since the epoch. */
+  /** In ms since the epoch. */
   since: v.pipe(v.number(), v.minValue(1)),
 })
 
-/** The saved state belongs to the anchors that were configured. Other anchors start anew. */
+/** Saved state, tied to the configured anchors. Different anchors start from scratch. */
 const anchorState = v.object({
   version: v.literal(1),
   configured: v.array(v.string()),

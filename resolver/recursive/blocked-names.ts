@@ -4,19 +4,19 @@ import { matchesParts } from '../../base/text/wildcard.ts'
 import { isWithin, labelsOf, type Name, parentOf } from '../wire/name.ts'
 import { combineRewrites, leadsElsewhere, type Rewrite } from './rewrite-rules.ts'
 
-/** Each name is in lower case, and maps to the line of its rule. */
+/** Rules of one source. The maps lead from a lower-case name to the line of its rule. */
 export interface BlockedNames {
-  /** The source is the file or the URL. */
+  /** File or URL. */
   readonly source: string
   readonly blocked: Map<Name, number>
-  /** These are blocked with all names below them. */
+  /** Names blocked together with their subdomains. */
   readonly blockedBelow: Map<Name, number>
-  /** These names stay blocked even if a list allows them. */
+  /** Names that stay blocked even if a list allows them. */
   readonly blockedAlways: Map<Name, number>
-  /** A pattern is a rule such as `ad*.example`. */
+  /** Wildcard rules such as `ad*.example`. */
   readonly patterns: Pattern[]
   readonly expressions: Expression[]
-  /** It has the regular expressions of `expressions`, in their order. */
+  /** Matcher for `expressions`, in the same order. */
   readonly matcher: Matcher | undefined
   readonly allowed: Map<Name, number>
   readonly allowedBelow: Map<Name, number>
@@ -53,13 +53,13 @@ export function ruleKey(rule: AnyRule): string {
 export interface Pattern {
   /** The parts lie between the asterisks, which stand for any text. */
   readonly parts: readonly string[]
-  /** The names below match too. */
+  /** Whether subdomains match too. */
   readonly isBelow: boolean
   readonly isAllowed: boolean
   readonly isImportant: boolean
   /** With `isAllowed`, the rule only removes this rewrite, or all. */
   readonly rewrite: Rewrite | 'all' | undefined
-  /** The rule does not apply within these domains (`$denyallow`). */
+  /** Domains exempt from the rule (`$denyallow`). */
   readonly exceptions: readonly Name[]
   readonly line: number
 }
@@ -81,9 +81,9 @@ export interface Decision {
 
 /** The first layer with a rule for a name decides. */
 export interface Filter {
-  /** Each entry has rules that the user wrote. */
+  /** Rules written by the user. */
   readonly own: readonly BlockedNames[]
-  /** These lists form the last layer together. */
+  /** Lists that together form the last layer. */
   readonly lists: readonly BlockedNames[]
 }
 

@@ -10,11 +10,11 @@ import type { Resolution } from './recursor.ts'
 export type Reach = 'works' | 'unsigned' | 'redirected' | 'silent'
 
 export interface Findings {
-  /** This is about the forwarders of the user, or about the root servers if there are none. */
+  /** Reachability of the user's forwarders, or of the root servers if there are none. */
   readonly first: Reach
   readonly fallback?: Reach | undefined
   readonly router?: Reach | undefined
-  /** The network has a log-in page, which may be at these hosts. */
+  /** Possible hosts of the captive portal, if the network has one. */
   readonly portalHosts?: readonly string[] | undefined
 }
 
@@ -24,7 +24,7 @@ export type RouterUse = (typeof routerUses)[number]
 export interface RouteChoices {
   readonly forwarders: readonly string[]
   readonly fallbacks: readonly string[]
-  /** These are the DNS servers of the network. */
+  /** The network's DNS servers. */
   readonly routers: readonly string[]
   readonly routerUse: RouterUse
   readonly isConnected: boolean
@@ -34,7 +34,7 @@ export interface Route {
   /** With `none`, the first choice is still tried. */
   readonly kind: 'recursion' | 'forwarder' | 'fallback' | 'router' | 'unvalidated' | 'none'
   readonly text: string
-  /** This clause says why no route works. */
+  /** Why no route works, as a clause. */
   readonly problem?: string
   /** `inxt resolver login` would help. */
   readonly offersLogIn?: boolean
@@ -88,10 +88,10 @@ function stopped(problem: string, offersLogIn = false): Route {
   return { kind: 'none', text: `Names cannot be looked up, because ${problem}.`, problem, offersLogIn }
 }
 
-/** A log-in page takes the place of this file. */
+/** File that a captive portal replaces with its login page. */
 export const portalCheck = { host: 'detectportal.firefox.com', path: '/success.txt' } as const
 
-/** Systems and browsers open a log-in page when they find it at one of these hosts. */
+/** Hosts that operating systems and browsers probe to detect a captive portal. */
 export const portalCheckHosts: readonly string[] = [
   portalCheck.host,
   'captive.apple.com',

@@ -22,15 +22,15 @@ interface Link extends NsecLink {
 interface Zone {
   readonly soa: Rrset
   readonly endsAt: number
-  /** The links are in canonical order. */
+  /** In canonical order. */
   readonly links: Link[]
-  /** The links take about this much memory. */
+  /** Approximate memory of the links. */
   bytes: number
 }
 
-/** A zone that needs more than a quarter, which is some 4,000 usual links, begins anew. */
+/** Total size. A zone that needs more than a quarter (about 4,000 typical links) is cleared. */
 const bytesMax = 32 * 1024 * 1024
-/** These sizes are estimates for the objects of a set, and for each of its records or types. */
+/** Estimated memory per set, and per record or type. */
 const setBytes = 1000
 const entryBytes = 100
 

@@ -9,11 +9,11 @@ import type { Rrset } from '../zone/rrset.ts'
 import { reasons } from './extended-dns-error.ts'
 import type { Resolution } from './recursor.ts'
 
-/** The name has IPv4 addresses only, so a server that returns IPv6 addresses reveals its prefix (RFC 7050). */
+/** Name with only IPv4 addresses, so an AAAA answer reveals the server's prefix (RFC 7050). */
 export const ipv4OnlyName = parseName('ipv4only.arpa')
 const wellKnownAddresses = [Uint8Array.of(192, 0, 0, 170), Uint8Array.of(192, 0, 0, 171)]
 const prefixLengths = [12, 8, 7, 6, 5, 4]
-/** This octet of an address stays zero (RFC 6052 §2.2). */
+/** Octet of an address that must be zero (RFC 6052 §2.2). */
 const reservedAt = 8
 
 export function nat64PrefixOf(address: Uint8Array): Uint8Array | undefined {

@@ -11,7 +11,7 @@ import { flagBits, headerBytes } from '../wire/header.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 import { QuestionCache, questionEnd } from './question-cache.ts'
 
-/** The sockets answer from this table by themselves (resolver/io/repeated-answers.ts). */
+/** Table from which the sockets answer directly (resolver/io/repeated-answers.ts). */
 export interface RepeatedAnswers {
   /** Repeats `answer` to packets that equal `packet` in everything but the id and the letter case. */
   set(packet: Uint8Array, answer: Uint8Array, aging: Aging): void
@@ -19,11 +19,11 @@ export interface RepeatedAnswers {
 }
 
 export interface Aging {
-  /** The TTLs at these offsets count down. */
+  /** Offsets of the TTLs to count down. */
   readonly ttlsAt: readonly number[]
-  /** The TTLs have had their values for this long. */
+  /** Age of the TTL values. */
   readonly ageMs: number
-  /** The responder must answer again after this time. */
+  /** Time until the responder must answer again. */
   readonly lifeMs: number
 }
 
@@ -31,7 +31,7 @@ interface EncodedAnswer {
   readonly body: Uint8Array
   readonly dnssecOk: boolean
   readonly rcode: number
-  /** These are offsets in `body`. */
+  /** Offsets in `body`. */
   readonly ttlsAt: readonly number[]
   readonly options: readonly EdnsOption[]
   readonly storedAt: number
@@ -49,7 +49,7 @@ interface Life {
 
 export const udpBytesMax = 1232
 const optOptions = { udpBytesMax }
-/** An entry is renewed when a tenth of its time is left, as in unbound. */
+/** Remaining share of the TTL at which an entry is prefetched, as in unbound. */
 const endingShare = 0.1
 const bodyBytesMax = 4096
 

@@ -3,7 +3,7 @@
 import { optionCodes } from '../wire/edns.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 
-/** The resolver uses these INFO-CODEs of the IANA registry. */
+/** INFO-CODEs of the IANA registry that the resolver uses. */
 export const reasons = {
   unsupportedAlgorithm: 1,
   unsupportedDigest: 2,
@@ -27,7 +27,7 @@ export const reasons = {
 
 export interface Reason {
   readonly code: number
-  /** The text is for people. It is empty if the code says everything. */
+  /** Human-readable detail; empty if the code is enough. */
   readonly text: string
 }
 

@@ -28,7 +28,7 @@ import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
 import type { Rewrite } from './rewrite-rules.ts'
 
-/** Each query calls these functions, so that changes take effect. */
+/** Functions called for each query, so that changes take effect. */
 export interface LocalAnswersOptions {
   /** Returns the rules for the client with this address. */
   readonly filterOf: (client: string) => Filter
@@ -124,7 +124,7 @@ function blocked(name: Name, type: number, rule: Decision, detail = ''): Resolut
   })
 }
 
-/** Clients see this text, and the rest of a path or a URL is none of their business. */
+/** Names the list for clients, without disclosing the rest of its path or URL. */
 const listOf = ({ source }: Decision): string => source.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')
 
 function canary(rule: Decision | undefined): Resolution {
@@ -181,7 +181,7 @@ function hostAt(name: Name, hosts: BlockedNames['hosts']): Name | undefined {
   return undefined
 }
 
-/** The form is that of RFC 1035 §3.5 and RFC 3596 §2.5. */
+/** Follows RFC 1035 §3.5 and RFC 3596 §2.5. */
 function reverseName(bytes: Uint8Array): Name {
   const labels = bytes.length === 4 ? Array.from(bytes, String) : [...Buffer.from(bytes).toString('hex')]
   return labels.reduce<Name>((name, label) => childOf(label, name), reverseZones[bytes.length as 4 | 16])

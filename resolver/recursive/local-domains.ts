@@ -3,17 +3,17 @@
 import { isWithin, type Name, parseName } from '../wire/name.ts'
 
 export interface LocalDomain {
-  /** The domain is in lower case. */
+  /** In lower case. */
   readonly domain: Name
   readonly servers: readonly string[]
-  /** The user has set the VPN up, whereas any Wi-Fi can announce a search domain. */
+  /** Matters because the user set up the VPN, whereas any Wi-Fi can announce a search domain. */
   readonly isVpn: boolean
 }
 
 /** What the operating system knows of the networks of this machine. */
 export interface SystemNetwork {
   readonly isConnected: boolean
-  /** These DNS servers are on other machines. */
+  /** DNS servers on other machines. */
   readonly servers: readonly string[]
   readonly domains: readonly LocalDomain[]
 }
@@ -24,7 +24,7 @@ export interface NetworkSource {
   read(): Promise<SystemNetwork>
 }
 
-/** These zones have the names of private addresses (RFC 6303). */
+/** Reverse zones of private addresses (RFC 6303). */
 export const privateReverseZones: readonly Name[] = [
   '10.in-addr.arpa',
   '168.192.in-addr.arpa',
@@ -32,7 +32,7 @@ export const privateReverseZones: readonly Name[] = [
   ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa`),
 ].map(parseName)
 
-/** Routers use these domains without announcing them (RFC 6762 appendix G, RFC 8375). None is in the public DNS. */
+/** Domains that routers use without announcing them (RFC 6762 appendix G, RFC 8375). None is in the public DNS. */
 export const routerDomains: readonly Name[] = [
   'lan',
   'home',

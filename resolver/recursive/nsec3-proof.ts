@@ -28,7 +28,7 @@ export type Proof = 'proved' | 'insecure' | 'missing'
 
 /** unbound 1.17 and BIND 9.18 allow 150, Knot Resolver 5.7 and PowerDNS Recursor 5 allow 50. */
 export const iterationsMax = 50
-/** One proof may hash this many names. Those of in-addr.arpa and ip6.arpa need up to 36. */
+/** Names hashed per proof. Proofs in in-addr.arpa and ip6.arpa need up to 36. */
 const hashesMax = 40
 const sha1 = 1
 
@@ -86,7 +86,7 @@ function chainOf(links: readonly Nsec3Link[]): Chain | undefined {
 
 interface Enclosure {
   readonly encloser: Name
-  /** This record covers the name one label longer than the encloser. */
+  /** Record that covers the next closer name, one label longer than the encloser. */
   readonly cover: Nsec3Link
 }
 

@@ -22,11 +22,11 @@ export class PackedCache {
   readonly #buffersMax: number
   readonly #hashKey: HashKey
   #buffers: Buffer[] = []
-  /** Each buffer has this many bytes of entries. */
+  /** Bytes used in each buffer. */
   #filled: number[] = []
   /** The indexes of the buffers begin with the oldest. */
   #order: number[] = []
-  /** Each slot has 0, or one more than an entry's offset in all buffers. Collisions use linear probing. */
+  /** Hash table with linear probing. A slot holds 0, or an entry's offset across all buffers plus one. */
   #table = new Uint32Array(slotsMin)
   #count = 0
   #liveBytes = 0

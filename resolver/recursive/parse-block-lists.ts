@@ -29,9 +29,9 @@ export const listLimits = {
   fileBytesMax: 256 * 1024 * 1024,
   /** Some lists put a hundred names on a line. */
   lineCharactersMax: 8192,
-  /** All lists count together. The largest lists that are published have about two million names. */
+  /** Total for all lists. The largest published lists have about two million names. */
   namesMax: 5_000_000,
-  /** Each query is compared with each rule of a list that has an asterisk. Lists have up to a few hundred. */
+  /** Wildcard rules, all of which are tested for each query. Lists have up to a few hundred. */
   patternsMax: 10_000,
   expressionCharactersMax: 1000,
   addressesPerNameMax: 1000,
@@ -39,7 +39,7 @@ export const listLimits = {
 
 export interface ListCounts {
   readonly names: number
-  /** This many lines have no rule that this resolver understands, such as rules for parts of a page. */
+  /** Number of lines with unsupported rules, such as those for page elements. */
   readonly ignored: number
   readonly firstIgnored: { readonly line: number; readonly text: string } | undefined
   /** The first ignored line that exceeds one of `listLimits`. */
@@ -49,14 +49,14 @@ export interface ListCounts {
 /** A line results in its number of names, in undefined if it is not understood, or in the limit that it exceeds. */
 type LineResult = number | undefined | { readonly overLimit: string }
 
-/** A rule has the names that one line blocks or allows. */
+/** The names that one line blocks or allows. */
 interface Rule {
   readonly names: readonly string[]
   readonly isBelow?: boolean
   readonly isAllowed?: boolean
   /** Only an important exception wins against an important block. */
   readonly isImportant?: boolean
-  /** The line switches this rule off. */
+  /** Whether the line disables the rule. */
   readonly isCancelled?: boolean
   readonly exceptions?: readonly Name[] | undefined
   readonly rewrite?: Rewrite | 'all' | undefined
@@ -72,11 +72,10 @@ export function readHosts(text: string, rules: BlockedNames): Work<ListCounts> {
 }
 
 export interface BlockListOptions {
-  /** The names of the list are exceptions. */
   readonly isAllowList?: boolean
   /** Lines with other addresses than 0.0.0.0 are answered as in a hosts file. */
   readonly hasAddresses?: boolean
-  /** The other lists leave room for this many names. */
+  /** Capacity left by the other lists. */
   readonly namesMax?: number
 }
 
@@ -171,7 +170,7 @@ const isNoRule = /^(\[[\w .]*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
 /** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
 const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
-/** Every hosts file gives these names to the machine itself. Some lists have the line `0.0.0.0 0.0.0.0`. */
+/** Names that hosts files give the machine itself. Some lists have the line `0.0.0.0 0.0.0.0`. */
 const ownName = /^(localhost(\.localdomain|[46])?|local|broadcasthost|ip6-\w+|0\.0\.0\.0)$/i
 const isNoHostName = (name: string): boolean => !ownName.test(name)
 
@@ -269,7 +268,7 @@ function ruleIn(line: string): Rule | undefined {
 const adblockPattern = /^(\|\||\|(?:https?:\/\/)?|:\/\/|)([^\s/^$|]+)\^?\|?(?:\$(\S+))?$/
 /** A resolver cannot tell which page asks, so `$third-party` would block the site of a service too. */
 const wideOptions = /^(important|all|doc|document|badfilter|denyallow=.+|dnsrewrite(=.+)?)$/
-/** AdGuard's lists block pop-ups by leading to this page of theirs. */
+/** Page to which AdGuard's lists redirect pop-ups. */
 const blockPage = 'ad-block.dns.adguard.com'
 
 function adblockRule(line: string): Rule | undefined {
@@ -293,7 +292,7 @@ function adblockRule(line: string): Rule | undefined {
   return rewrite && { ...rule, exceptions, rewrite }
 }
 
-/** A server of its own is no block, and `server=/name/#` queries the usual servers. */
+/** Does not treat forwarding to a server as blocking. `server=/name/#` queries the default servers. */
 function dnsmasqRule(line: string): Rule | undefined {
   const [, option, names = '', target = ''] =
     /^(address|local|server)=\/([^\s/].*)\/([^\s/]*)$/.exec(line) ?? []

@@ -13,7 +13,7 @@ import type { Found, Upstream } from './query-zone-servers.ts'
 import { readAnswers } from './read-zone-answer.ts'
 
 export interface Forwarder {
-  /** The label is what the user wrote: `tls://9.9.9.9`. */
+  /** As the user wrote it: `tls://9.9.9.9`. */
   readonly label: string
   /** Returns undefined if no answer came in time. */
   ask(name: Name, type: number, limitMs: number): Promise<Message | undefined>

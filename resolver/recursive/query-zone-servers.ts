@@ -18,7 +18,7 @@ import type { UnvalidatedAnswer } from './unvalidated-records.ts'
 /** An upstream finds the name's own answer, and further steps of its chain of aliases. */
 export interface Found {
   readonly answers: ReadonlyMap<Name, ZoneAnswer>
-  /** This server gave the answer. */
+  /** Server that answered. */
   readonly server: string
 }
 
@@ -38,7 +38,7 @@ export interface RecursionOptions {
   readonly cache: DelegationCache
   readonly random: Random
   readonly times: ServerTimes
-  /** Returns the time of a steady clock in ms. */
+  /** Monotonic clock in ms. */
   readonly now: () => number
   /** Receives the DS answers of referrals. */
   readonly onDs: (zone: Name, hint: UnvalidatedAnswer) => void

@@ -22,7 +22,7 @@ import { Reader } from '../wire/reader.ts'
 const groupSize = 8
 
 interface CachedBody {
-  /** The body has the header without RD and CD, the question, and the sections without OPT. */
+  /** The header without RD and CD, the question, and the sections without OPT. */
   readonly body: Uint8Array
   readonly dnssecOk: boolean
 }
@@ -41,7 +41,7 @@ export class QuestionCache<T extends CachedBody> {
   readonly #entriesMax: number
   #young = new Map<number, T>()
   #old = new Map<number, T>()
-  /** The last bits of the hash of a question select a group, in which the latest hash is the first. */
+  /** Question hashes, grouped by their low bits, most recent first. */
   readonly #asked: Int32Array
 
   constructor(entriesMax: number) {

@@ -15,15 +15,15 @@ export interface ZoneAnswer {
   readonly kind: 'answer' | 'alias' | 'nodata' | 'nxdomain'
   /** The requested RRset; for an alias the CNAME, after the DNAME that it was computed from. */
   readonly sets: readonly Rrset[]
-  /** The authorities are the SOA and proofs of a negative answer, or the proofs for a wildcard. */
+  /** SOA and proofs of a negative answer, or the proofs for a wildcard. */
   readonly authorities: readonly Rrset[]
-  /** This is the owner of the SOA, else the zone of the server. For a forwarder it is the name. */
+  /** Owner of the SOA, otherwise the server's zone. For a forwarder, the queried name. */
   readonly zone: Name
 }
 
 /** More proofs than any zone needs: three NSEC3 records and those of a DNAME's target. */
 const proofsMax = 8
-/** This many records of one message are read. Larger sets exist only in attacks and tests. */
+/** Records read per message. Larger sets exist only in attacks and tests. */
 const recordsMax = 2000
 const stepsMax = 12
 export const proofTypes: ReadonlySet<number> = new Set([types.NSEC, types.NSEC3])
@@ -90,7 +90,7 @@ export function readAnswers(
   return steps
 }
 
-/** Signatures are no RRset of their own, except as the answer to a question for them. */
+/** Collects signatures into an RRset, which they form only in the answer to an RRSIG query. */
 function signaturesAt({ answers }: Message, name: Name): Rrset | undefined {
   const records = answers.filter(record => record.type === types.RRSIG && foldCase(record.name) === name)
   if (records.length === 0) return undefined

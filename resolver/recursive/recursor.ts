@@ -26,7 +26,7 @@ export interface Resolution {
   readonly authorities: readonly Rrset[]
   readonly security: Security
   readonly reason?: Reason | undefined
-  /** The whole answer may be used for this long. */
+  /** TTL of the whole answer. */
   readonly ttlS: number
   /** The last step came from here. */
   readonly source: string
@@ -34,7 +34,7 @@ export interface Resolution {
   readonly isStale: boolean
   /** Proved by other means than DNSSEC, such as a chain. */
   readonly isProved?: boolean
-  /** This rule has blocked the name. */
+  /** Rule that blocked the name. */
   readonly rule?: Decision
 }
 
@@ -43,7 +43,7 @@ export interface ResolveOptions {
   readonly checksDisabled?: boolean
   /** Looks the name up although it is cached. */
   readonly isRefresh?: boolean
-  /** This address has asked. */
+  /** The client's address. */
   readonly client?: string
 }
 
@@ -55,7 +55,7 @@ export interface RecursorOptions extends Omit<TrustOptions, 'lookUp' | 'now'> {
   readonly clock: Clock
   /** Returns the system clock in ms, because signatures contain dates. */
   readonly wallNow: () => number
-  /** Expired answers are used for this long when no server answers. 0 disables that. */
+  /** How long stale answers are served when no server responds; 0 to disable. */
   readonly staleMaxS: number
   /** No answer is kept for longer. */
   readonly ttlMaxS?: number
@@ -69,16 +69,16 @@ const aliasesMax = 11
 const answerMs = 4500
 const lookUpMs = 8000
 const positiveMaxS = 86_400
-/** RFC 2308 §5 recommends this maximum. */
+/** As RFC 2308 §5 recommends. */
 const negativeMaxS = 3 * 3600
 /** RFC 9520 §3.2 requires 1 s at least; people retry after a few. */
 const failureS = 5
 const failuresMax = 10_000
-/** This many look-ups may run at once. Each takes some 20 kB with its sockets. */
+/** Maximum concurrent lookups. Each takes about 20 kB with its sockets. */
 const flightsMax = 2000
-/** A client gets an expired answer after this time, and the look-up goes on (RFC 8767 §5). */
+/** Wait before a client gets a stale answer, while the lookup continues (RFC 8767 §5). */
 const staleAfterMs = 1800
-/** An expired answer gets this TTL (RFC 8767 §4). */
+/** From RFC 8767 §4. */
 const staleTtlS = 30
 
 interface Step {
@@ -102,7 +102,7 @@ export class Recursor {
   readonly #domains = new DomainLimit()
   readonly #flights = new Map<string, Promise<StoredAnswer | Reason>>()
   readonly #failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
-  /** Bogus answers from before this time do not count. */
+  /** Cutoff before which bogus answers are ignored. */
   #bogusUntil = Number.NEGATIVE_INFINITY
 
   constructor(options: RecursorOptions) {

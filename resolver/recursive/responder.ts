@@ -34,7 +34,7 @@ import { reasonOption, reasons } from './extended-dns-error.ts'
 import { proofTypes, recordsIn } from './read-zone-answer.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
-/** An event tells counters and the log what happened to a query. */
+/** Outcome of a query, for counters and the log. */
 export interface QueryEvent {
   readonly name: Name
   readonly type: number
@@ -55,13 +55,13 @@ export interface LocalResponderOptions {
   readonly inspect: (name: Name, resolution: Resolution, client: string) => Resolution
   /** Returns whether the client gets the same answers as most others, and needs no entry in a log. */
   readonly sharesAnswers: (client: string) => boolean
-  /** Returns the time of a steady clock in ms. */
+  /** Monotonic clock in ms. */
   readonly now: () => number
   readonly encodedMax: number
   readonly onAnswer: (event: QueryEvent) => void
   /** Receives the number of answers that came from the cache of encoded answers. */
   readonly onEncoded: (count: number) => void
-  /** The sockets repeat answers by themselves if this is given. */
+  /** Lets the sockets repeat answers directly. */
   readonly repeated?: RepeatedAnswers | undefined
   readonly onBug: (error: unknown) => void
   /** Runs what the client need not wait for. */

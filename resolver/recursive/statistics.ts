@@ -10,9 +10,9 @@ import type { Resolution } from './recursor.ts'
 import type { QueryEvent } from './responder.ts'
 
 type Report = ResolverStatus['statistics']
-/** The client is empty if clients are not logged. */
+/** `client` is empty if clients are not logged. */
 export type LoggedQuery = Report['log'][number]
-/** The day has the form `2026-12-24`, in the time zone of this machine. */
+/** Counts for one day, such as `2026-12-24`, in the local time zone. */
 export type DayCounts = InferOutput<typeof dayCounts>
 
 /** `names` leaves out the clients. */
@@ -23,7 +23,7 @@ export interface StatisticsOptions {
   readonly level: () => LogLevel
   /** Returns the system clock in ms. */
   readonly now: () => number
-  /** An earlier run has counted these days. */
+  /** Counts from an earlier run. */
   readonly days: readonly DayCounts[]
   readonly onLogged: (query: LoggedQuery) => void
 }
@@ -118,7 +118,7 @@ export function createStatistics(options: StatisticsOptions) {
       options.onLogged(log.at(-1)!)
       if (log.length > logMax) log.shift()
     },
-    /** The oldest day comes first. */
+    /** Oldest first. */
     days: (): readonly DayCounts[] => days,
     /** The newest second comes last, and the newest query first. */
     read(): Report {

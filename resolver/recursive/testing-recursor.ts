@@ -10,7 +10,7 @@ import { createZoneServerQueries } from './query-zone-servers.ts'
 import { Recursor, type RecursorOptions } from './recursor.ts'
 import { ValidatedAnswers } from './validated-answer-cache.ts'
 
-/** The clock moves only when the test says so. */
+/** A clock that the test advances manually. */
 export interface TestClock extends Clock {
   advance(ms: number): void
 }

@@ -20,7 +20,7 @@ import { createZone } from '../zone/build-zone.ts'
 import { readZone } from '../zone/parse-zone-file.ts'
 import type { TrustAnchor } from './trust-chain.ts'
 
-/** All signatures are valid at this time. */
+/** A time at which all signatures are valid. */
 export const worldAt = Date.UTC(2026, 5, 1)
 export const rootServer = '198.51.100.1'
 const day = 86_400
@@ -64,13 +64,13 @@ const children: Readonly<Record<string, ZonePlan>> = {
 export interface SignedWorld {
   readonly anchors: readonly TrustAnchor[]
   answer: (question: Question) => Message | undefined
-  /** Each question is logged as `name type`. */
+  /** Questions as `name type`. */
   readonly log: string[]
   /** Servers that do not answer. */
   readonly silent: Set<string>
 }
 
-/** The zones are signed at the time `at`. */
+/** Signs the zones at the time `at`. */
 export function createSignedWorld(at = worldAt): SignedWorld {
   const servers = new Map<string, Respond>()
   const delegations = Object.entries(children).map(([label, plan], i) => {

@@ -18,7 +18,7 @@ import { checkSet, newEffort, signerOf } from './verify-signatures.ts'
 
 export interface TrustAnchor {
   readonly zone: Name
-  /** The DS is given as RDATA. */
+  /** RDATA. */
   readonly ds: Uint8Array
 }
 
@@ -56,7 +56,7 @@ const brokenS = 5
 const zonesMax = 5000
 const keysMax = 32
 const sha1 = 1
-/** One answer may be requested from this many servers. Two addresses often belong to the same one. */
+/** Servers tried for one answer. Two addresses often belong to the same server. */
 export const sourcesMax = 4
 const unchecked: Trust = { kind: 'insecure' }
 
@@ -85,7 +85,7 @@ export class TrustChain {
     return this.trustOf(closest, steps)
   }
 
-  /** Returns the keys of the zone `name`, or of the closest zone above if `name` is no zone. */
+  /** Returns the keys of the zone `name`, or of the closest enclosing zone if `name` is not an apex. */
   trustOf(name: Name, steps: Steps): Trust | Promise<Trust> {
     // These names need no question, and would fill the cache.
     if (this.isUnchecked(name)) return unchecked
@@ -232,7 +232,7 @@ function fromParent(
   const checked = checkSet(set, parent.keys, nowS, newEffort())
   if ('code' in checked) return broken(checked.code, checked.text)
   const { ttlS } = checked
-  // An alias exists, so it is no zone.
+  // A name with an alias cannot be a zone apex.
   return answer.kind === 'alias'
     ? { ...parent, ttlS }
     : { kind: 'signed', ds: set.data.map(dataOctets), ttlS }
@@ -247,7 +247,7 @@ function broken(code: number, text: string): Found {
   return { kind: 'bogus', reason: { code, text }, ttlS: brokenS }
 }
 
-/** These are the DS records of the root's keys of 2017 and 2024 (IANA, root-anchors.xml). */
+/** DS records of the root keys of 2017 and 2024 (IANA, root-anchors.xml). */
 export const rootAnchors: readonly TrustAnchor[] = [
   ['4f66', 'e06d44b80b8f1d39a95c0b0d7c65d08458e880409bbc683457104237c7f8ec8d'],
   ['9728', '683d2d0acb8c9b712a1948b27f741219298d0a450d612c483af444a4c0fb2b16'],

@@ -6,7 +6,7 @@ import type { ZoneAnswer } from './read-zone-answer.ts'
 
 export interface UnvalidatedAnswer {
   readonly answer: ZoneAnswer
-  /** This server gave the answer. */
+  /** Server that answered. */
   readonly source: string
 }
 

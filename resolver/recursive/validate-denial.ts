@@ -35,13 +35,13 @@ export interface ZoneKeys {
 export interface Verdict {
   readonly security: Security
   readonly reason?: Reason | undefined
-  /** Signatures and proofs allow the answer to be used for this long. */
+  /** Longest TTL that the signatures and proofs allow. */
   readonly ttlS: number
-  /** Only these sets of the authority section count. */
+  /** The accepted sets of the authority section. */
   readonly authorities?: readonly Rrset[]
   /** The proofs show that the name exists without the type, whatever the response code says. */
   readonly isNodata?: boolean
-  /** The name is a delegation, whose DS is missing. */
+  /** Whether the name is a delegation without a DS. */
   readonly isDelegation?: boolean
 }
 

@@ -21,10 +21,10 @@ export type Security = (typeof securities)[number]
 export interface StoredAnswer extends ZoneAnswer {
   readonly security: Security
   readonly reason?: Reason | undefined
-  /** The time is that of a steady clock. */
+  /** On a monotonic clock. */
   readonly storedAt: number
   readonly endsAt: number
-  /** This server or forwarder gave the answer. */
+  /** Server or forwarder that answered. */
   readonly source: string
 }
 

@@ -7,15 +7,15 @@ import { foldCase, isWithin, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 
-/** One answer may cost this much. The object is passed along and counted down. */
+/** Work budget for one answer, passed along and decremented. */
 export interface Effort {
   /** A signature check takes 0.1 ms for elliptic curves. */
   checksLeft: number
 }
 
-/** A negative answer has at most nine sets, with two signatures during a change of algorithm. */
+/** Allows for a negative answer: at most nine sets, with two signatures each during an algorithm rollover. */
 export const newEffort = (): Effort => ({ checksLeft: 32 })
-/** An RRset has four signatures if two algorithms each change their key. */
+/** Per RRset. Key rollovers in two algorithms at once need four. */
 const signaturesMax = 8
 /** More than two keys do not have the same tag by accident. */
 const sameTagMax = 4
@@ -33,7 +33,7 @@ export function signerOf({ name, signatures }: Rrset): Name | undefined {
 export interface Checked {
   /** The set must not be used for longer (RFC 4035 §5.3.3). */
   readonly ttlS: number
-  /** The valid signature covers this many labels. The others may claim anything. */
+  /** Label count of the valid signature. That of the others is untrusted. */
   readonly labels: number
 }
 

@@ -12,13 +12,13 @@
 import { type EdgePrice, type Price, priceAt, trafficAt } from './load-price.ts'
 
 export interface ClientGroup {
-  /** The demand is traffic in any unit, which must be the same for all groups and limits. */
+  /** Traffic in any unit, the same for all groups and limits. */
   readonly demand: number
   /** Cost of each edge in ms; Infinity for an edge that must not be used. At least one is finite. */
   readonly costs: readonly number[]
 }
 
-/** Changes of one group affect the next one, so a response goes over all groups this often. */
+/** Passes over all groups per response, because a change in one group affects the next. */
 const passes = 4
 /** The range of water levels shrinks to a billionth. */
 const halvings = 30
@@ -27,9 +27,9 @@ export class SelectionNode {
   #groups: readonly ClientGroup[]
   readonly #edges: number
   readonly #countMin: number
-  /** The traffic is stored by group, then by edge. */
+  /** Traffic by group, then by edge. */
   readonly #split: Float64Array
-  /** This node sends this traffic to each edge. Other nodes need nothing else. */
+  /** Traffic from this node to each edge: all that other nodes need. */
   readonly traffic: Float64Array
 
   /** Begins with the cheapest edge for each group. After a response, each group uses `countMin` edges at least. */
@@ -136,7 +136,7 @@ export function trafficOf(nodes: readonly SelectionNode[]): Float64Array {
   return total
 }
 
-/** If all traffic is outside the limits of one edge, its penalty is this many distances to an average edge. */
+/** Penalty if all traffic is outside one edge's limits, as a multiple of the distance to an average edge. */
 const firstPenalty = 6
 
 /** The first penalty is small enough for low costs, and large enough for ten rounds. */

@@ -10,7 +10,7 @@ import { type ClientPrefix, networkOf } from './client-subnet.ts'
 import { PrefixMap } from './prefix-map.ts'
 
 export interface ClientLocationOptions {
-  /** This many networks can be known. Twice as many requested ones are remembered. */
+  /** Maximum number of known networks. Twice as many requested ones are remembered. */
   readonly prefixesMax: number
   readonly waitingMax: number
   /** Older entries are looked up again; they are used until then. */
@@ -27,9 +27,9 @@ interface Entry<Location> {
 export class ClientLocationCache<Location> {
   readonly #options: ClientLocationOptions
   readonly #map = new PrefixMap<Entry<Location>>()
-  /** The entries are in the order of eviction. */
+  /** In eviction order. */
   readonly #known = new Map<number, Entry<Location>>()
-  /** The values are the times of the requests, in ascending order. */
+  /** Request times, oldest first. */
   readonly #requested = new Map<number, number>()
   readonly #waiting = new Map<number, ClientPrefix>()
 

@@ -14,7 +14,7 @@ import { parsePrefix, prefixText } from './client-subnet.ts'
 import { PrefixMap } from './prefix-map.ts'
 
 export interface MappedEdge {
-  /** The address has the format of `addressText`. */
+  /** As formatted by `addressText`. */
   readonly address: string
   readonly weight: number
 }
@@ -22,7 +22,6 @@ export interface MappedEdge {
 export const linesMax = 100_000
 const edgesPerLineMax = 64
 const weightMax = 1000
-/** At most this many errors are reported. */
 const errorsMax = 20
 
 /** Throws Fault `config/invalid` with a line `<file>:<line>: <error>` for each error. */

@@ -8,12 +8,12 @@ import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { optionCodes } from '../wire/edns.ts'
 import type { EdnsOption } from '../wire/rdata.ts'
 
-/** These are the fields of the option (RFC 7871 §6). */
+/** Fields of the option (RFC 7871 §6). */
 export interface Subnet {
-  /** The family is 1 for IPv4 and 2 for IPv6. Resolvers that send no network may use 0. */
+  /** 1 for IPv4, 2 for IPv6. Resolvers that send no network may use 0. */
   readonly family: number
   readonly sourceBits: number
-  /** The address has the full size of its family, and the bits after the prefix are 0. */
+  /** Full-length address, with the bits after the prefix set to 0. */
   readonly octets: Uint8Array
 }
 

@@ -5,13 +5,13 @@
 
 import { EdgePrice, type Price } from './load-price.ts'
 
-/** An edge tells others this about itself. */
+/** Load that an edge reports to its peers. */
 export interface EdgeLoad {
   /** 1 if the edge cannot do more. */
   readonly load: number
-  /** The traffic comes from all edges, including the answers of this one. */
+  /** Traffic directed here by all edges, including this one. */
   readonly traffic: number
-  /** The price is undefined if the edge has no limit at present. */
+  /** Undefined if the edge currently has no limit. */
   readonly price: Price | undefined
 }
 
@@ -21,7 +21,7 @@ const targetLoad = 0.8
 const measurableLoad = 0.3
 /** The price, if all traffic is outside the limits: as much as the distance to another continent. */
 const firstPriceMs = 150
-/** The newest measurement has this share, because short peaks must not move clients. */
+/** Weight of the newest measurement. Short peaks must not move clients. */
 const smoothing = 0.4
 const reportersMax = 4096
 
@@ -34,7 +34,7 @@ export class Capacity {
   readonly #reportLifeMs: number
   readonly #reports = new Map<string, { readonly traffic: number; readonly at: number }>()
   #load = 0
-  /** This is the estimated traffic at the target load, or 0 before the first estimate. */
+  /** Estimated traffic at the target load; 0 before the first estimate. */
   #max = 0
   #price: EdgePrice | undefined
 

@@ -79,7 +79,7 @@ export function admittedEdges<Edge>(
   return preferred.length > 0 ? preferred : admitted
 }
 
-/** Edges of one country are rarely farther apart; farther than this, a statement is doubted. */
+/** Typical maximum between edges in one country. Beyond it, a claimed location is doubted. */
 const countryMsMax = 80
 const witnessesMin = 3
 const witnessesMax = 16

@@ -10,7 +10,7 @@ import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 
-/** The record lists the keys in this order (§14.3.2). */
+/** In the order in which the record lists them (§14.3.2). */
 const keys = { alpn: 1, port: 3, ipv4hint: 4, ipv6hint: 6 }
 const usualPort = 443
 

@@ -23,10 +23,10 @@ export interface AnswerCounts<Edge, Client> {
   readonly named: readonly (readonly [Edge, Counter])[]
 }
 
-/** This many clients have a demand of their own. All others count as `rest`. */
+/** Clients whose demand is tracked individually. All others count as `rest`. */
 const clientsMax = 256
 const addresses = 2
-/** Even a name server that does not use the edge yet gets this part. */
+/** Minimum share, even for a name server that does not use the edge yet. */
 const partMin = 0.02
 const unknownMs = 1000
 const free: Price = { min: 0, max: Number.POSITIVE_INFINITY, multiplierMs: 0, penaltyMs: 1 }
@@ -35,7 +35,7 @@ const goldenRatio = 0.6180339887498949
 
 export class LoadPlan<Edge, Client> {
   readonly #rest: Client
-  /** Both maps count the answers of this round. */
+  /** Answer counts of the current round, here and in the next map. */
   #answers = new Map<Client, Counter>()
   #named = new Map<Edge, Counter>()
   #traffic: ReadonlyMap<Edge, number> = new Map()
@@ -136,7 +136,7 @@ function ownPart({ price, traffic }: EdgeLoad, own: number): Price {
   return { ...price, max: price.max * part, penaltyMs: price.penaltyMs / part }
 }
 
-/** Two edges, or one if there is no other. Over many turns each is named as often as its share says. */
+/** Picks two edges, or one if there is no other. Over many turns, each is picked in proportion to its share. */
 export function twoInProportion<Edge>(shares: readonly Share<Edge>[], turn: number): Edge[] {
   const at = ((turn * goldenRatio) % 1) / 2
   const pick = (point: number): Edge => {

@@ -15,7 +15,7 @@ export interface TrafficLimits {
 /** Other nodes need nothing else to compute the price at any traffic. */
 export interface Price extends TrafficLimits {
   readonly multiplierMs: number
-  /** The penalty applies to each unit of traffic outside the limits. */
+  /** Per unit of traffic outside the limits. */
   readonly penaltyMs: number
 }
 
@@ -30,9 +30,9 @@ const wantedProgress = 0.25
 const toleratedShare = 0.003
 /** Multipliers are moved farther than the excess says while they go the same way, which saves rounds. */
 const overRelaxation = 1.9
-/** This part of the excess changes a delayed price. */
+/** Fraction of the excess that is applied to a delayed price. */
 const delayedStep = 0.5
-/** No edge is farther than this. A higher price would only take longer to fall. */
+/** Upper bound for the distance to any edge. A higher price would only take longer to fall. */
 const delayedMsMax = 500
 /** After a change, edges must leave overload in the next round; the lowest cost may take longer. */
 const urgency = 64
@@ -67,10 +67,10 @@ export class EdgePrice implements Price {
   readonly #isDelayed: boolean
   readonly #firstMs: number
   #round = 0
-  /** The penalty had this value before the last change of the limits. */
+  /** Penalty before the limits last changed. */
   #usualMs = Number.POSITIVE_INFINITY
   #excess = Number.POSITIVE_INFINITY
-  /** The multiplier last changed by this much. */
+  /** Last change of the multiplier. */
   #change = 0
 
   /** `isDelayed`: traffic follows a price by a round or more, so the price must change slowly. */

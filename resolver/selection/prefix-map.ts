@@ -9,13 +9,13 @@
 import type { ClientPrefix } from './client-subnet.ts'
 
 export interface Found<Value> {
-  /** The value is undefined if no prefix covers the address. */
+  /** Undefined if no prefix covers the address. */
   readonly value: Value | undefined
-  /** This many bits decided. In an empty map, none does. */
+  /** Number of address bits that determined the result; 0 in an empty map. */
   readonly scopeBits: number
 }
 
-/** This marks a missing node. Root nodes are never children, so their numbers are free for it. */
+/** Marks a missing child. A root's number is free for this, because roots are never children. */
 const none = 0
 const ipv4Root = 0
 const ipv6Root = 1

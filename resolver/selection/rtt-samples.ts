@@ -10,7 +10,7 @@ import { type ClientPrefix, prefixText } from './client-subnet.ts'
 export interface PrefixRtt {
   readonly prefix: ClientPrefix
   readonly rttMs: number
-  /** The count covers this generation and the previous one. */
+  /** Total of the current and the previous generation. */
   readonly count: number
 }
 

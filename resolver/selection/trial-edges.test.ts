@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { edgesToTry } from './trial-edges.ts'
 
-/** The edges lie on a line, at these ms. */
+/** Positions on a line, in ms. */
 const edges = [0, 10, 100, 110, 300]
 
 test('tries the unmeasured edges that can be nearer than the best measured one, best prospects first', () => {

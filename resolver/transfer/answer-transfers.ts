@@ -39,7 +39,7 @@ import {
 
 export interface TransferHandlerOptions {
   readonly keys: readonly TsigKey[]
-  /** These addresses may transfer a zone. The key is its apex in lower case. Without it, a key is enough. */
+  /** Addresses that may transfer each zone, by lower-case apex. If absent, a TSIG key is enough. */
   readonly peers?: ReadonlyMap<Name, readonly string[]>
   readonly zones: (transport: Transport) => readonly Zone[]
   /** Without a journal, every transfer sends the complete zone. */
@@ -49,7 +49,7 @@ export interface TransferHandlerOptions {
   /** Returns milliseconds since 1970. */
   readonly now: () => number
   readonly meter: Meter
-  /** The limit applies to refusals over UDP. */
+  /** Rate limit for refusals over UDP. */
   readonly limit?: LimitOptions
 }
 
@@ -233,9 +233,9 @@ function serialKnown({ authorities }: Message): number | undefined {
 
 interface ActiveTransfer extends TransferState {
   readonly key: TsigKey
-  /** This is the MAC of the request. */
+  /** MAC of the request. */
   readonly mac: Uint8Array
-  /** This is the key in `busy`. */
+  /** Key in `busy`. */
   readonly transferId: string
 }
 

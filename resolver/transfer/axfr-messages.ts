@@ -47,7 +47,7 @@ export interface TransferHead {
   readonly flags: number
   /** Only the first message repeats the question (RFC 5936 §2.2.1). */
   readonly question: Question
-  /** Each message leaves this much room for its signature. */
+  /** Space reserved in each message for its signature. */
   readonly reservedBytes: number
 }
 

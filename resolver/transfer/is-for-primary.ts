@@ -3,7 +3,7 @@
 import { types } from '../wire/codes.ts'
 import { headerBytes } from '../wire/header.ts'
 
-/** Whether a request is no query, asks for a transfer, or may have a TSIG. Most queries end with an OPT record. */
+/** Whether a request is not a query, asks for a transfer, or may have a TSIG. Most queries end with an OPT record. */
 export function isForPrimary(packet: Uint8Array): boolean {
   if (packet.length < headerBytes || (packet[2]! & 0x80) !== 0) return false
   if ((packet[2]! & 0x78) !== 0 || packet[11]! > 1) return true

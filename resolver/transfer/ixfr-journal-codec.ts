@@ -16,7 +16,7 @@ import { type ResourceRecord, readRecord } from '../wire/record.ts'
 import { type Difference, recordsMaxUsual, type StoredChanges } from './ixfr-journal.ts'
 
 export interface StoredJournal extends StoredChanges {
-  /** The differences lead to the zone file with this digest. */
+  /** Digest of the zone file that the differences lead to. */
   readonly digest: string
 }
 

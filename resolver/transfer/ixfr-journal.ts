@@ -23,7 +23,7 @@ export interface Difference {
 }
 
 export interface StoredChanges {
-  /** The zone itself has this many records, and a chain must be shorter. */
+  /** Number of records in the full zone. A chain of changes must be shorter. */
   readonly zoneRecords: number
   /** There is at least one difference, and the oldest comes first. */
   readonly differences: readonly Difference[]
@@ -43,18 +43,18 @@ export interface Journal {
 }
 
 export interface JournalOptions {
-  /** This many previous versions are kept for each zone. */
+  /** Previous versions kept per zone. */
   readonly versionsMax?: number
-  /** All differences of a zone may have this many records. */
+  /** Maximum records in all differences of a zone. */
   readonly recordsMax?: number
 }
 
 interface Chain extends StoredChanges {
-  /** The last difference leads to this zone. */
+  /** The zone after the last difference. */
   readonly zone: Zone
 }
 
-/** This is the default of `recordsMax`. */
+/** Default of `recordsMax`. */
 export const recordsMaxUsual = 100_000
 
 export function createJournal({

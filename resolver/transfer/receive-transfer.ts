@@ -15,13 +15,13 @@ import { readSigned, signMessage, type TsigKey, verify } from './tsig.ts'
 export interface TransferRequest {
   readonly apex: Name
   readonly key?: TsigKey | undefined
-  /** The caller has these records, so the server may send their changes only. */
+  /** Records that the caller already has, which allow an incremental transfer. */
   readonly known?: readonly ResourceRecord[] | undefined
 }
 
 /** The changes of a domain cannot hold a larger zone. */
 const bytesMax = 8 * 1024 * 1024
-/** RFC 8945 §5.3.1 allows this many messages in a row without a TSIG. */
+/** Maximum consecutive messages without a TSIG (RFC 8945 §5.3.1). */
 const unsignedMax = 99
 
 export class IncomingTransfer {
@@ -114,7 +114,7 @@ function unsigned(): Fault {
   })
 }
 
-/** Each SOA in `changes` switches between removed and added records (RFC 1995 §4). */
+/** Applies `changes`, in which each SOA switches between removed and added records (RFC 1995 §4). */
 function* withChanges(
   known: readonly ResourceRecord[],
   changes: readonly ResourceRecord[],

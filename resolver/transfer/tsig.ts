@@ -25,18 +25,18 @@ export const tsigAlgorithms: ReadonlyMap<Name, { readonly digest: string; readon
 export const tsigErrors = { BADSIG: 16, BADKEY: 17, BADTIME: 18, BADTRUNC: 22 } as const
 
 export interface TsigKey {
-  /** The name is in lower case. */
+  /** In lower case. */
   readonly name: Name
-  /** The algorithm is a key of `tsigAlgorithms`. */
+  /** A key of `tsigAlgorithms`. */
   readonly algorithm: Name
   readonly secret: Uint8Array
 }
 
-/** The record is kept as received, with its names in lower case. */
+/** The record as received, with its names in lower case. */
 export interface Tsig {
   readonly keyName: Name
   readonly algorithm: Name
-  /** The time has 48 bits of seconds since 1970. */
+  /** Seconds since the epoch, in 48 bits. */
   readonly timeS: number
   readonly fudgeS: number
   readonly mac: Uint8Array
@@ -47,7 +47,7 @@ export interface Tsig {
 
 export interface Signed {
   readonly tsig: Tsig
-  /** The body is the message without its TSIG. */
+  /** The message without its TSIG. */
   readonly body: Uint8Array
 }
 
@@ -56,7 +56,7 @@ export type TsigResult =
   /** `key` is set if the MAC is valid; then the error response is signed too (RFC 8945 §5.3.2). */
   | { readonly kind: 'bad'; readonly error: number; readonly key?: TsigKey }
 
-/** Clocks may differ by this much, as RFC 8945 §10 recommends. */
+/** Allowed clock skew, as RFC 8945 §10 recommends. */
 const fudgeUsualS = 300
 const timeSpan = 0x1_0000_0000
 
@@ -107,11 +107,11 @@ function readTsigData(reader: Reader): Omit<Tsig, 'keyName'> {
 }
 
 export interface SigningOptions {
-  /** The time is in seconds since 1970. */
+  /** In seconds since the epoch. */
   readonly timeS: number
-  /** The new MAC covers that of the request or of the previous message (RFC 8945 §5.3, §5.3.1). */
+  /** MAC of the request or previous message, which the new MAC covers (RFC 8945 §5.3, §5.3.1). */
   readonly prior?: Uint8Array
-  /** This is true for all messages of an answer except the first. */
+  /** True for every message of an answer except the first. */
   readonly continues?: boolean
   readonly error?: number
   readonly other?: Uint8Array

@@ -31,7 +31,7 @@ export interface UpdatedZone {
 
 interface UpdateRecord {
   readonly name: string
-  /** It is undefined for ANY. */
+  /** Undefined for ANY. */
   readonly type: string | undefined
   readonly class: number
   readonly ttlS: number

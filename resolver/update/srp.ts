@@ -17,9 +17,9 @@ import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface SrpService {
-  /** The name is in UTF-8. */
+  /** In UTF-8. */
   readonly name: string
-  /** A type has the form `_http._tcp`. */
+  /** Service type, such as `_http._tcp`. */
   readonly type: string
   readonly subtypes: readonly string[]
   readonly port: number
@@ -27,7 +27,7 @@ export interface SrpService {
 }
 
 export interface SrpUpdate {
-  /** All names are in lower case. */
+  /** In lower case, like all names here. */
   readonly zone: Name
   readonly host: Name
   /** The device's key is in hexadecimal digits. */
@@ -35,22 +35,22 @@ export interface SrpUpdate {
   /** A device that leaves has no address. */
   readonly addresses: readonly string[]
   readonly services: readonly SrpService[]
-  /** The device removes these instances. */
+  /** Instances that the device removes. */
   readonly removed: readonly Pick<SrpService, 'name' | 'type'>[]
   /** Lease of addresses and services, in seconds; that of names is separate (RFC 9664). */
   readonly leaseS: number
   readonly keyLeaseS: number
 }
 
-/** This EDNS option has the lease, then that of the key (RFC 9664). */
+/** EDNS option with the lease, followed by the key lease (RFC 9664). */
 export const updateLeaseOption = 2
 const anyClass = 255
 const anyType = 255
 const signatureFixedBytes = 18
-/** The record begins with the root as its owner, then type, class, TTL and length. */
+/** The root as owner, then type, class, TTL and length. */
 const recordHeadBytes = 11
 const clockToleranceS = 300
-/** A device has a few services, and each takes a signed registration. */
+/** Limited because each service needs a signed registration. Real devices have only a few. */
 const servicesMax = 100
 const typePattern = /^_[a-z0-9-]{1,30}\._(tcp|udp)$/
 

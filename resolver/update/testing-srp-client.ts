@@ -10,9 +10,9 @@ import { readMaster } from '../zone/parse-zone-file.ts'
 
 export interface SrpClientOptions {
   readonly zone: string
-  /** The records are lines of a zone file. */
+  /** In zone file syntax. */
   readonly records: string
-  /** The records of these names, relative to the zone, are deleted first. */
+  /** Names, relative to the zone, whose records are deleted first. */
   readonly clears: readonly string[]
   readonly leaseS?: number
 }

@@ -3,7 +3,7 @@
 
 import { base32hex } from 'multiformats/bases/base32'
 
-/** The text is in lower case, as look-ups of names require. */
+/** Returns lower case, as name lookups require. */
 export function base32Text(octets: Uint8Array): string {
   return base32hex.baseEncode(octets)
 }

@@ -8,7 +8,7 @@ import { rootName } from './name.ts'
 import type { EdnsOption } from './rdata.ts'
 import type { ResourceRecord } from './record.ts'
 
-/** This program uses these of IANA's "DNS EDNS0 Option Codes", and ignores all others (§6.1.2). */
+/** Supported codes from IANA's "DNS EDNS0 Option Codes". All others are ignored (§6.1.2). */
 export const optionCodes = {
   nsid: 3,
   subnet: 8,
@@ -24,7 +24,7 @@ export interface Edns {
   readonly dnssecOk: boolean
   /** CO (RFC 9824 §5.1): the client accepts NXDOMAIN with a compact proof, which has the form of a NODATA proof. */
   readonly compactOk?: boolean
-  /** These are the upper eight bits of the 12-bit rcode. They are 0 in a query. */
+  /** Upper eight bits of the 12-bit rcode; 0 in a query. */
   readonly rcodeHigh: number
   readonly options: readonly EdnsOption[]
 }

@@ -25,7 +25,7 @@ export interface Field {
   text(octets: Uint8Array): string
   /** Parses the zone file format. Throws Fault `config/invalid` or `name/invalid`. */
   parse(words: Words): Uint8Array
-  /** The canonical form converts such a name to lower case (RFC 4034 §6.2, RFC 6840 §5.1). */
+  /** Whether the canonical form lower-cases the name (RFC 4034 §6.2, RFC 6840 §5.1). */
   readonly foldsCase?: boolean
   /** `read` accepts some octets that the text cannot express, such as zeros at the end of a bitmap. */
   readonly hasLossyText?: boolean
@@ -185,7 +185,7 @@ export const instant: Field = {
   },
 }
 
-/** The canonical form keeps the case of this name. */
+/** A name whose case the canonical form preserves. */
 export const nameAsIs: Field = {
   read: reader => nameOctets(readName(reader)),
   text: octets => nameText(Buffer.from(octets).toString('latin1', 0, octets.length - 1) as Name),
@@ -345,7 +345,7 @@ function address(count: number, what: string, parse: (text: string) => Uint8Arra
 export const ipv4 = address(4, 'an IPv4 address', parseIpv4)
 export const ipv6 = address(16, 'an IPv6 address', parseIpv6)
 
-/** The text has the form `00-00-5e-00-53-2a` (RFC 7043). */
+/** Returns a field written like `00-00-5e-00-53-2a` (RFC 7043). */
 export const eui = (count: number): Field => ({
   read: reader => reader.take(count),
   text: octets => [...octets].map(octet => octet.toString(16).padStart(2, '0')).join('-'),

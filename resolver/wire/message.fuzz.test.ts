@@ -17,7 +17,7 @@ function decodeOrFault(bytes: Uint8Array): Message | undefined {
   }
 }
 
-/** The records are valid or almost valid: they have pointers, an unfinished name, or a length that is one too small. */
+/** Valid or nearly valid records: with pointers, an unterminated name, or a length that is one too small. */
 const record = fc.constantFrom(
   [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 1],
   [0xc0, 13, 0, 1, 0, 3, 0, 0, 0, 5, 0, 1, 127],

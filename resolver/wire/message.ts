@@ -75,7 +75,7 @@ export function writeMessage(writer: Writer, message: Message, bytesMax: number)
   return !writer.overflowed
 }
 
-/** The arrays are of several kinds for V8, so `for … of` would create an iterator for each. */
+/** Avoids `for … of`, which would allocate an iterator because the arrays have different V8 element kinds. */
 function writeRecords(writer: Writer, records: readonly ResourceRecord[]): void {
   for (let i = 0; i < records.length; i++) writeRecord(writer, records[i]!)
 }

@@ -6,14 +6,14 @@
 // is lost.
 
 export const pointerOffsetMax = 0x3fff
-/** A top-level label has this offset as its parent. */
+/** Parent offset of a top-level label. */
 const root = -1
 
 /** Pointers reach the first 16 kB of a message, which rarely hold a quarter as many different labels. */
 const slotCount = 4096
 /** Compression is optional, so labels that were made to collide are written in full. */
 const probesMax = 8
-/** A slot has the number of its message above the 14 bits of an offset. */
+/** Range of the message number, which a slot stores above its 14-bit offset. */
 const messagesMax = 2 ** 16
 
 export class NameCompression {
@@ -25,7 +25,7 @@ export class NameCompression {
   #count = 0
   #firstStart = 0
   #firstEnd = 0
-  /** `add` sets this to the offset of the longest suffix that it found. */
+  /** Offset of the longest suffix that `add` found. */
   suffixAt = root
 
   constructor(message: Uint8Array) {
@@ -105,7 +105,7 @@ export class NameCompression {
     return parentAt === (next < 0xc0 ? nextAt : ((next & 0x3f) << 8) | message[nextAt + 1]!)
   }
 
-  /** The hash is FNV-1a. */
+  /** FNV-1a. */
   #hashOf(labelAt: number, parentAt: number): number {
     const message = this.#message
     let hash = parentAt

@@ -19,11 +19,11 @@ export type Name = string & { readonly [brand]: 'name' }
 export const rootName = '' as Name
 
 const labelBytesMax = 63
-/** A name has up to 255 octets on the wire (RFC 1035 §2.3.4), one of which is the closing zero. */
+/** 255 octets on the wire (RFC 1035 §2.3.4), minus the terminating zero. */
 export const nameBytesMax = 255 - 1
 /** An escape takes four characters for one octet. */
 const nameTextMax = 4 * 256
-/** A name has up to 127 labels, and each could be a pointer. Real encoders use two or three. */
+/** Compression pointers followed per name. All 127 labels could have one, but real encoders use two or three. */
 const hopsMax = 32
 /** No name can start within the header. */
 const headerBytes = 12

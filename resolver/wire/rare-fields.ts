@@ -45,7 +45,7 @@ export const nsap: Field = {
     ),
 }
 
-/** An ATM address is `+` and digits (E.164), or hexadecimal with optional dots (AESA). */
+/** `+` and digits (E.164), or hexadecimal with optional dots (AESA). */
 export const atmAddress: Field = {
   read(reader, end) {
     const octets = rest(reader, end)
@@ -214,7 +214,7 @@ const gateway = {
   },
 }
 
-/** The fields are precedence, gateway type, algorithm, gateway and key (RFC 4025 §2). */
+/** Precedence, gateway type, algorithm, gateway and key (RFC 4025 §2). */
 export const ipsecKey: Field = {
   read(reader, end) {
     const head = reader.take(3)
@@ -234,7 +234,7 @@ export const ipsecKey: Field = {
   },
 }
 
-/** The fields are precedence, discovery bit with relay type, and relay (RFC 8777 §4). */
+/** Precedence, discovery bit with relay type, and relay (RFC 8777 §4). */
 export const amtRelay: Field = {
   read(reader) {
     const head = reader.take(2)
@@ -252,7 +252,7 @@ export const amtRelay: Field = {
   },
 }
 
-/** The fields are algorithm, host identity tag, public key and rendezvous servers (RFC 8005 §5). */
+/** Algorithm, host identity tag, public key and rendezvous servers (RFC 8005 §5). */
 export const hostIdentity: Field = {
   hasLossyText: true,
   read(reader, end) {

@@ -18,7 +18,7 @@ export interface EdnsOption {
   readonly bytes: Uint8Array
 }
 
-/** This is the data of an SOA (RFC 1035 §3.3.13). */
+/** SOA data (RFC 1035 §3.3.13). */
 export interface Authority {
   readonly kind: 'authority'
   readonly primary: Name
@@ -27,7 +27,7 @@ export interface Authority {
   readonly refreshS: number
   readonly retryS: number
   readonly expireS: number
-  /** A resolver may cache a negative answer for this long (RFC 2308 §4). */
+  /** Negative caching TTL (RFC 2308 §4). */
   readonly negativeS: number
 }
 
@@ -138,7 +138,7 @@ export function canonicalData(data: RecordData, type: number): Uint8Array {
   return canonicalOctets(dataOctets(data), type)
 }
 
-/** The data of these types is structured in class IN. */
+/** Types whose data is structured in class IN. */
 const structured = new Set<number>([
   types.A,
   types.AAAA,

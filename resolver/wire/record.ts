@@ -9,7 +9,7 @@ export interface ResourceRecord {
   readonly name: Name
   readonly type: number
   readonly class: number
-  /** All 32 bits are kept, because OPT stores its version and flags here (RFC 6891 §6.1.3). */
+  /** All 32 bits, because OPT stores its version and flags here (RFC 6891 §6.1.3). */
   readonly ttlS: number
   readonly data: RecordData
 }

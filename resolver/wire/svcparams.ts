@@ -129,7 +129,7 @@ const forms = new Map<number, Form>([
 ])
 const keyByWord = new Map([...forms].map(([key, { word }]) => [word, key]))
 
-/** RFC 9460 §14.3.2 reserves this key as invalid. */
+/** Reserved as invalid (RFC 9460 §14.3.2). */
 const reservedKey = 65_535
 
 function keyText(key: number): string {

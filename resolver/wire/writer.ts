@@ -7,9 +7,9 @@ import { NameCompression, pointerOffsetMax } from './name-compression.ts'
 
 /** The length field of TCP allows no larger message (RFC 1035 §4.2.2). */
 export const messageBytesMax = 0xffff
-/** A name is written in full before it is compressed, even at the end of the largest message. */
+/** Room to write a name in full before it is compressed, even at the end of the largest message. */
 const spareBytes = 256
-/** A loop copies this many octets faster than a call of `set`. */
+/** Size up to which a loop copies faster than `set`. */
 const loopBytesMax = 16
 
 export class Writer {

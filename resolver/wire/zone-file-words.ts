@@ -11,7 +11,7 @@ export interface Word {
   /** Starts at 1, as `column` does. */
   readonly line: number
   readonly column: number
-  /** This is set if a comment follows without a space. */
+  /** Whether a comment follows without a space. */
   readonly isBeforeComment?: boolean
 }
 

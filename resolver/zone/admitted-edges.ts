@@ -13,11 +13,11 @@ import { wildcardOf } from './denial-proofs.ts'
 import type { Zone, ZoneNode } from './zone.ts'
 
 export interface EdgeAddress {
-  /** This is the IPv4 address, or empty if the edge has none. */
+  /** IPv4 address; empty if the edge has none. */
   readonly address: string
 }
 
-/** The check follows this many aliases within the served zones, for example from `www` to the apex. */
+/** Aliases followed within the served zones, for example from `www` to the apex. */
 const aliasesMax = 4
 
 /**

@@ -23,7 +23,7 @@ import { firstAt } from './zone-buffer.ts'
 
 /** Can be sent to another thread, which shares its memory. */
 export interface PackedZone {
-  /** The apex is in lower case. */
+  /** In lower case. */
   readonly apex: Name
   readonly octets: Uint8Array
   readonly entriesEnd: number
@@ -33,15 +33,15 @@ export interface PackedZone {
    */
   readonly slots: Uint32Array
   readonly seed: number
-  /** An unsigned zone has no links. */
+  /** Empty for an unsigned zone. */
   readonly links: Uint32Array
-  /** Only NSEC3 has these parameters. */
+  /** NSEC3 only. */
   readonly hashing: { readonly iterations: number; readonly salt: Uint8Array } | undefined
 }
 
 /**
- * A look-up of a missing name walks at most this many full slots. The table is at most two thirds full; a million
- * random names then form runs of up to 120.
+ * Maximum probe length for a missing name. The table is at most two thirds full; a million random names then form runs
+ * of up to 120.
  */
 const runMax = 1024
 /**
@@ -229,7 +229,7 @@ const headBytes = 10
 class Node implements Cut {
   readonly name: Name
   private readonly store: Store
-  /** This is the offset after the name. */
+  /** Offset after the name. */
   private readonly at: number
 
   constructor(store: Store, name: Name, at: number) {
@@ -306,7 +306,7 @@ class Node implements Cut {
   }
 }
 
-/** These types have structured data (rdata.ts). The data of all others is raw octets. */
+/** Types with structured data (rdata.ts). All others have raw octets. */
 const structured: ReadonlySet<number> = new Set([
   types.NS,
   types.CNAME,

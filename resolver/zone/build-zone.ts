@@ -16,7 +16,7 @@ import { type Rrset, setsByOwner } from './rrset.ts'
 import type { Zone } from './zone.ts'
 import { ZoneBuffer } from './zone-buffer.ts'
 
-/** Each iteration of NSEC3 costs a hash for every missing name. */
+/** Limited because each NSEC3 iteration costs a hash for every missing name. */
 const iterationsMax = 150
 
 const noSets: readonly Rrset[] = []

@@ -1,6 +1,6 @@
 // Decides whether CAA records let edges get a certificate (RFC 8659, and the parameters of RFC 8657).
 
-/** Most networks order their certificates from this authority. */
+/** Certificate authority of most networks. */
 export const usualAuthority = 'letsencrypt.org'
 
 export type IssueTag = 'issue' | 'issuewild'

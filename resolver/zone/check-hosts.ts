@@ -15,7 +15,7 @@ export interface Located {
   readonly position: Position
 }
 
-/** The keys are the owners in lower case. */
+/** By lower-case owner name. */
 export type Owners = ReadonlyMap<Name, readonly Located[]>
 
 const roles = new Map<number, string>([

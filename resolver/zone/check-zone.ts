@@ -18,7 +18,7 @@ import { zoneLimits } from './zone-limits.ts'
 
 interface Input {
   readonly records: readonly ResourceRecord[]
-  /** Each record begins at its position. */
+  /** Start position of each record. */
   readonly positions: readonly Position[]
   /** If a part of the file was not read, a missing record is not an error. */
   readonly isWhole: boolean
@@ -27,7 +27,7 @@ interface Input {
 export interface ZoneProblems {
   readonly errors: Diagnostic[]
   readonly warnings: Diagnostic[]
-  /** These records do not belong to the zone: those outside, a repeated alias, and the final SOA of a transfer. */
+  /** Records left out of the zone: out-of-zone ones, a repeated alias, and the final SOA of a transfer. */
   readonly ignored: Set<ResourceRecord>
 }
 
@@ -101,7 +101,7 @@ function checkOwner(isApex: boolean, located: readonly Located[], problems: Zone
   const { errors } = problems
   const sets = Map.groupBy(located, ({ record }) => record.type)
   const ofType = (type: number): Located[] => sets.get(type) ?? []
-  /** A record that is written twice is one record (RFC 2181 §5). */
+  /** Counts duplicates as one record (RFC 2181 §5). */
   const checkSingle = (type: number): void => {
     const [first, ...others] = ofType(type)
     for (const { record, position } of others) {

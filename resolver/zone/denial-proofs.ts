@@ -12,8 +12,8 @@ import { distinct, type Rrset } from './rrset.ts'
 /** Names are in lower case. `encloser` is the closest existing ancestor of `name`. */
 export interface Denial {
   /**
-   * A missing name is denied like a missing type, with NXNAME. The rcode is NOERROR unless the client sets CO (RFC
-   * 9824 §3.1, §5.1).
+   * Compact denial: a missing name is denied like a missing type, with NXNAME. The rcode is NOERROR unless the client
+   * sets CO (RFC 9824 §3.1, §5.1).
    */
   readonly compact?: boolean
   /**
@@ -33,7 +33,7 @@ export function wildcardOf(encloser: Name): Name {
   return `\x01*${encloser}` as Name
 }
 
-/** A chain has at least one RRset, and is sorted by key. */
+/** At least one RRset, sorted by key. */
 export interface Chain {
   match(key: string): Rrset | undefined
   /** Returns the RRset with the last key that is not after `key`, or the very last one if all are. */
@@ -51,8 +51,8 @@ export function nsec3Key(owner: Name): string {
 }
 
 /**
- * A part of the proof is cached for this many enclosers. Random names share few enclosers, because these are names of
- * the zone.
+ * Enclosers for which part of the proof is cached. Random names share few enclosers, because enclosers exist in the
+ * zone.
  */
 const enclosersMax = 1024
 

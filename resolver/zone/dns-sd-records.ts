@@ -20,11 +20,11 @@ import { addressData, emptyNode } from './suffix-zone.ts'
 import type { HostChoice, NodeSet, ZoneNode } from './zone.ts'
 
 export interface ServiceInstance {
-  /** The id has hexadecimal digits, and differs between machines with the same name. */
+  /** Hexadecimal id that distinguishes machines with the same name. */
   readonly id: string
-  /** These labels lie between the site and the service, from the left. The site itself has none. */
+  /** Labels between the service and the site, left to right; empty for the site itself. */
   readonly labels: readonly string[]
-  /** A type has the form `_http._tcp`. */
+  /** Service type, such as `_http._tcp`. */
   readonly type: string
   readonly name: string
   readonly subtypes: readonly string[]

@@ -26,11 +26,11 @@ export function withUnsignedServices(zone: Zone, label: string, names: Pick<Name
 export interface ServiceZoneOptions {
   /** The name of the site is in lower case. */
   readonly site: Name
-  /** The label is the registered name. */
+  /** The registered name. */
   readonly label: string
   /** The first label of the new zone, which is below `site`. */
   readonly domain: string
-  /** The zone with this apex has the names of the edges. */
+  /** Apex of the zone that holds the edges' names. */
   readonly suffix: Name
   readonly names: Names
   readonly servers: Servers

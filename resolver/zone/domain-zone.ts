@@ -31,21 +31,21 @@ import { createSuffixZone, emptyNode, linkSet, siteTypes, soaTimes, type Ttls } 
 import { encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
 
 export interface DomainZoneOptions {
-  /** The domain is text without a closing dot. */
+  /** Without a trailing dot. */
   readonly domain: string
   /** The site is given by its label. */
   readonly site: string
   readonly names: Names
-  /** The hosts are the NS set at the parent. Those below the domain have their glue addresses. */
+  /** The parent's NS set, with glue addresses for hosts below the domain. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]
-  /** The NS set has this TTL. */
+  /** TTL of the NS set. */
   readonly ttlS: number
   readonly ttls: Ttls
 }
 
 const none: readonly RecordData[] = []
 const linkLabel = '_dnslink'
-/** The site is looked up below this internal suffix. Clients never see it. */
+/** Internal suffix under which the site is looked up. Clients never see it. */
 const inner = parseName('site')
 const siteNames = ['', 'www', '_dnslink', '_dnslink.www']
 
@@ -131,10 +131,10 @@ function addressSet(type: number, octets: readonly Uint8Array[], ttlS: number): 
 export interface ShownSite {
   /** The site is given by its label. */
   readonly site: string
-  /** The owners are in lower case. */
+  /** In lower case. */
   readonly owners: readonly Name[]
   readonly names: Pick<Names, 'site'>
-  /** The records that name the content have this TTL. */
+  /** TTL of the records that point to the content. */
   readonly contentTtlS: number
 }
 

@@ -1,7 +1,7 @@
 // The live authoritative servers of a suffix, which form its NS set.
 
 export interface EdgeAddress {
-  /** The address is dotted decimal. Invalid addresses are left out of answers. */
+  /** Dotted decimal. Invalid addresses are left out of answers. */
   readonly ipv4?: string | undefined
   readonly ipv6?: string | undefined
   /** HTTPS port; absent or 0 if the edge has none. */
@@ -11,7 +11,7 @@ export interface EdgeAddress {
 }
 
 export interface Server {
-  /** The name is one label that never changes for an edge, such as `e-1f2e3d4c`. */
+  /** The edge's permanent label, such as `e-1f2e3d4c`. */
   readonly name: string
   readonly address: EdgeAddress
 }

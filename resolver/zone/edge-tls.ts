@@ -1,6 +1,6 @@
 // What the HTTPS records of sites (RFC 9460) say about the TLS of edges.
 
-/** An edge offers these ALPN protocols at its `httpsPort`. */
+/** ALPN protocols at an edge's `httpsPort`. */
 export const siteAlpn = ['h2', 'http/1.1']
 
 /**

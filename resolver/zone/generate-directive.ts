@@ -6,7 +6,7 @@ import { shown, syntaxError, type Word } from '../wire/zone-file-words.ts'
 
 export interface Generated {
   readonly count: number
-  /** The last record has the widest numbers, so the text of all records has at most this size. */
+  /** Upper bound for the text of all records, based on the last one, which has the widest numbers. */
   readonly bytesMax: number
   /** Returns the words of each record. */
   records(): Generator<Word[], void>

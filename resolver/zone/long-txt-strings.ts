@@ -4,7 +4,7 @@ import { quoted, stringOctets, type Word } from '../wire/zone-file-words.ts'
 
 const stringBytesMax = 255
 
-/** The pattern matches “ ” „ ‘ ’ in UTF-8, with one character per octet. */
+/** Matches “ ” „ ‘ ’ in UTF-8, with one character per octet. */
 const typographicQuote = /^\xe2\x80[\x98\x99\x9c\x9d\x9e]/
 
 /** Splits strings that are too long, as mail servers and browsers join them again (RFC 7208 §3.3). */

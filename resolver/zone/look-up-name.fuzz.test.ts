@@ -93,7 +93,7 @@ function oracle(records: readonly ResourceRecord[], name: Name, type: number): E
   return { kind: 'nxdomain', encloser }
 }
 
-/** A chain of NSEC or NSEC3 records proves this about a name. */
+/** What an NSEC or NSEC3 chain proves about a name. */
 interface Shown {
   /** Returns the types of an existing name, or undefined if no record matches it. */
   matched(name: Name): number[] | undefined

@@ -57,7 +57,7 @@ const notReady: ZoneResult = {
   extendedError: extendedErrors.notReady,
 }
 
-/** A look-up follows this many aliases. The client can continue with the last name of the answer. */
+/** Aliases followed per lookup. The client can continue from the last name of the answer. */
 const aliasesMax = 8
 
 /** The look-up continues at the target. */
@@ -68,15 +68,15 @@ interface Alias {
 /** One look-up keeps its state through all its aliases. */
 class Lookup {
   private readonly zone: Zone
-  /** The apex has the case of the question. */
+  /** In the letter case of the question. */
   private readonly apex: Name
   private readonly type: number
   private readonly secure: boolean
-  /** The chain of aliases so far includes their signatures. */
+  /** Alias chain so far, with signatures. */
   private readonly aliases: ResourceRecord[] = []
-  /** These sets prove that wildcards in the chain applied. */
+  /** Proofs that the wildcards in the chain applied. */
   private readonly proofs: Rrset[] = []
-  /** This is the first wildcard or DNAME in the chain, in lower case. */
+  /** First wildcard or DNAME in the chain, in lower case. */
   private through: Name | undefined
 
   constructor(zone: Zone, apex: Name, type: number, secure: boolean) {
@@ -313,7 +313,7 @@ function soaRecord({ type, ttlS, data }: Rrset, apex: Name): ResourceRecord {
 
 /** The HINFO of RFC 8482 §4.2 has "RFC8482" and an empty string. */
 const hinfo: RecordData = { kind: 'raw', bytes: Uint8Array.from(Buffer.from('\x07RFC8482\x00', 'latin1')) }
-/** The content is constant, so clients may cache it for an hour. */
+/** Long, because the content is constant. */
 const hinfoTtlS = 3600
 
 const noRecords: readonly ResourceRecord[] = []

@@ -9,7 +9,7 @@ import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import type { HostChoice } from './zone.ts'
 
-/** RFC 8914 §4 and RFC 9824 §9 define these errors. */
+/** From RFC 8914 §4 and RFC 9824 §9. */
 export const extendedErrors = {
   notReady: 14,
   notAuthoritative: 20,
@@ -24,12 +24,12 @@ export type ZoneResult =
   | {
       readonly kind: 'answer'
       readonly records: Records
-      /** These records prove that a wildcard applied, or are the delegation at which aliases leave the zone. */
+      /** Proof that a wildcard applied, or the delegation at which aliases leave the zone. */
       readonly authorities?: Records
       readonly glue: Records
       /** YXDOMAIN if a DNAME produces a name that is too long (RFC 6672 §2.2); otherwise NOERROR. */
       readonly rcode?: number
-      /** This wildcard or DNAME, in lower case, produced the answer. Any number of names can have the same one. */
+      /** Wildcard or DNAME that produced the answer, in lower case. Any number of names can share it. */
       readonly through?: Name
     }
   /** A delegation: NS, then DS or the proof that there is none. */
@@ -41,7 +41,7 @@ export type ZoneResult =
       readonly absent: () => ZoneResult
       /** Returns the signed RRset for the edges in `wanted`, if there is one. Unsigned zones have no such function. */
       readonly signed: ((wanted: readonly RecordData[]) => Records | undefined) | undefined
-      /** The chain of aliases that led to `owner` is undefined if the question named the owner itself. */
+      /** Alias chain that led to `owner`; undefined if the question named the owner itself. */
       readonly aliases: Records | undefined
       readonly owner: Name
       /** The machines of a service are chosen in place of edges. */
@@ -53,7 +53,7 @@ export type ZoneResult =
   | {
       readonly kind: 'nodata' | 'nxdomain'
       readonly soa: ResourceRecord
-      /** This chain of aliases ends at the missing name. */
+      /** Alias chain that ends at the missing name. */
       readonly aliases?: Records
       /** The signatures of the SOA are followed by NSEC or NSEC3 with their signatures. */
       readonly proof?: Records

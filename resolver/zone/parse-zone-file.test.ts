@@ -12,7 +12,7 @@ function lines(text: string): string[] {
   return [...records.map(recordText), ...errors.map(diagnosticText)]
 }
 
-/** This is the file of RFC 1035 §5.3 without its includes. */
+/** The example of RFC 1035 §5.3, without its includes. */
 const isi = `@   IN  SOA     VENERA      Action\\.domains (
                                  20     ; SERIAL
                                  7200   ; REFRESH

@@ -30,9 +30,9 @@ import { zoneLimits } from './zone-limits.ts'
 
 export interface MasterFile {
   readonly records: readonly ResourceRecord[]
-  /** Each record begins at its position. */
+  /** Start position of each record. */
   readonly positions: readonly Position[]
-  /** The errors are in file order. A valid file has none. */
+  /** In file order. */
   readonly errors: readonly Diagnostic[]
   /** The notes say what was changed or ignored. */
   readonly notes: readonly Diagnostic[]
@@ -40,22 +40,22 @@ export interface MasterFile {
 
 export interface IncludedText {
   readonly file: string
-  /** The text has one character per octet. */
+  /** One character per octet. */
   readonly text: string
 }
 
 export interface MasterOptions {
-  /** Relative names have this origin until `$ORIGIN` changes it. */
+  /** Origin of relative names, until `$ORIGIN` changes it. */
   readonly origin: Name
-  /** Messages name this file. */
+  /** File name for messages. */
   readonly file?: string | undefined
-  /** Records without a TTL get this one until `$TTL` changes it. */
+  /** TTL for records without one, until `$TTL` changes it. */
   readonly defaultTtlS?: number
   /** Reads the file `path` that `from` includes. Without it, `$INCLUDE` is an error. May throw a Fault. */
   readonly include?: (path: string, from: string | undefined) => IncludedText
-  /** The default is two million. */
+  /** Two million by default. */
   readonly recordsMax?: number
-  /** Parsing stops after this many errors, by default 100. */
+  /** Errors after which parsing stops; 100 by default. */
   readonly errorsMax?: number
 }
 
@@ -72,7 +72,7 @@ export function readMaster(text: string, options: MasterOptions): MasterFile {
 }
 
 const addressesInstead = 'write the A and AAAA records of its target instead'
-/** Words in the place of the type for which there is no record in DNS. */
+/** Pseudo-types that do not exist in DNS. */
 const foreign: Readonly<Record<string, string>> = {
   WINS: 'only Windows DNS has it',
   WINSR: 'only Windows DNS has it',
@@ -82,7 +82,7 @@ const foreign: Readonly<Record<string, string>> = {
   ANAME: addressesInstead,
   LUA: 'only PowerDNS has it',
 }
-/** Windows DNS writes this before the TTL of a record that a client registered. */
+/** Marker that Windows DNS writes before the TTL of a dynamically registered record. */
 const agePattern = /^\[(AGE|AGING):[0-9]+\]$/i
 
 class MasterReader implements MasterFile {
@@ -96,15 +96,15 @@ class MasterReader implements MasterFile {
   private file: string | undefined
   private origin: Name
   private owner: Name | undefined
-  /** `$TTL` sets this. */
+  /** Set by `$TTL`. */
   private defaultTtlS: number | undefined
-  /** This is the TTL of the previous record that had one (RFC 1035 §5.1). */
+  /** Last explicit TTL of a record (RFC 1035 §5.1). */
   private lastTtlS: number | undefined
-  /** The file writes names of the zone without their closing dot. */
+  /** Whether the file writes names of the zone without their trailing dot. */
   private omitsDots = false
-  /** The text is in lower case, without the closing dot. */
+  /** In lower case, without the trailing dot. */
   private readonly apexText: string
-  /** This much of `zoneLimits` is used. */
+  /** Usage counted against `zoneLimits`. */
   private readonly used = { textBytes: 0, includes: 0, generated: 0, generatedBytes: 0 }
 
   constructor(options: MasterOptions) {

@@ -22,7 +22,7 @@ export interface SignedSets {
   ): Rrset | undefined
 }
 
-/** A name remembers the signed RRset for this many combinations of edges. */
+/** Edge combinations per name whose signed RRset is cached. */
 const choicesMax = 16
 
 /** Adds the edges of `site` to `zone` at `owners` (lower case). Wildcards stay unchanged. */

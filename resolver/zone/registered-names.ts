@@ -5,11 +5,11 @@ import type { Name } from '../wire/name.ts'
 import type { ZoneNode } from './zone.ts'
 
 export interface Site {
-  /** The CID is undefined until the owner sets one. */
+  /** Undefined until the owner sets one. */
   readonly contentCid: string | undefined
   /** If it is false, the site has no name `_dnslink`. */
   readonly hasDnslink?: boolean
-  /** The sequence grows with every change. */
+  /** Increases with every change. */
   readonly sequence: number
 }
 

@@ -10,13 +10,13 @@ import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 
 export interface Rrset {
-  /** The owner is spelled as in its first record. */
+  /** Owner name, spelled as in the first record. */
   readonly name: Name
   readonly type: number
-  /** This is the lowest TTL of the records, which should be equal (RFC 2181 §5.2). */
+  /** Lowest TTL of the records, which should all have the same (RFC 2181 §5.2). */
   readonly ttlS: number
   readonly data: readonly RecordData[]
-  /** These RRSIG records cover the RRset, and have its TTL. */
+  /** RRSIG records that cover the RRset and share its TTL. */
   readonly signatures: readonly RecordData[]
 }
 
@@ -82,7 +82,7 @@ export function rrsetsOf(records: Iterable<ResourceRecord>): Rrset[] {
   return [...setsByOwner(records).values()].flat()
 }
 
-/** Removes duplicates. Compares owner and type, because a zone may create RRsets anew for each look-up. */
+/** Removes duplicates. Compares owner and type, because a zone may create new RRsets for each lookup. */
 export function distinct(...sets: (Rrset | undefined)[]): Rrset[] {
   const found: Rrset[] = []
   for (const set of sets) {

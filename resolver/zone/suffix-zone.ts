@@ -28,7 +28,7 @@ export interface Ttls {
   readonly addressS: number
   /** Content of a name, which can change with every block. */
   readonly contentS: number
-  /** This applies to name servers and their addresses. There are 13, so a dead one costs a retry, not an answer. */
+  /** For name servers and their addresses. There are 13, so a dead one only costs a retry. */
   readonly serversS: number
   /** Negative answers expire soon, because a name can be registered in the next block. */
   readonly negativeS: number
@@ -37,8 +37,8 @@ export interface Ttls {
 export const defaultTtls: Ttls = { addressS: 5, contentS: 5, serversS: 60, negativeS: 5 }
 
 /**
- * The root zone has as many. With labels of 10 octets, an NS record takes 25 octets and its glue 16: 13 × 25 + 40 = 365
- * octets fit into the 512 of plain DNS, and 13 × 41 + 40 = 573 with glue into the 1232 of EDNS.
+ * As many as the root zone has. With labels of 10 octets, an NS record takes 25 octets and its glue 16: 13 × 25 + 40 =
+ * 365 octets fit into the 512 of plain DNS, and 13 × 41 + 40 = 573 with glue into the 1232 of EDNS.
  */
 const serversMax = 13
 
@@ -52,7 +52,7 @@ export const soaTimes = { refreshS: 4 * 3600, retryS: 3600, expireS: 14 * 86_400
 export const reservedLabels: ReadonlySet<string> = new Set(['ns', 'ipfs'])
 
 const none: readonly RecordData[] = []
-/** These record types describe the edges of a site. */
+/** Record types that describe a site's edges. */
 export const siteTypes: ReadonlySet<number> = new Set([types.A, types.AAAA, types.HTTPS])
 const stringBytesMax = 255
 

@@ -5,7 +5,7 @@ import type { Name } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import type { Rrset } from './rrset.ts'
 
-/** The first entry is not at 0, which marks an empty slot. */
+/** Offset of the first entry; 0 marks an empty slot. */
 export const firstAt = 1
 
 const chunkBytes = 1024 * 1024

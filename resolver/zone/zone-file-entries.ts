@@ -7,7 +7,7 @@ import type { Word } from '../wire/zone-file-words.ts'
 import { zoneLimits } from './zone-limits.ts'
 
 export interface Position {
-  /** The file is undefined if the text is not from a named file. */
+  /** Undefined if the text is not from a named file. */
   readonly file?: string | undefined
   /** Starts at 1, as columns do. */
   readonly line: number

@@ -35,9 +35,9 @@ export type NodeSet =
        * unsigned zones.
        */
       readonly signed?: (wanted: readonly RecordData[]) => Rrset | undefined
-      /** A site has no hosts, because its edges serve it. */
+      /** Absent for a site, because its edges serve it. */
       readonly hosts?: HostChoice
-      /** Only the edges with these IPv4 addresses may be named. */
+      /** IPv4 addresses of the only edges that answers may list. */
       readonly admitted?: ReadonlySet<string> | undefined
     }
   /** The RRset exists, but its data is currently unknown. */
@@ -50,19 +50,19 @@ export interface ZoneNode {
   rrset(type: number): NodeSet | undefined
   /** All RRsets, if the zone has them in advance. */
   readonly sets?: readonly Rrset[]
-  /** This is the topmost delegation at or above the node. Data below it belongs to another zone (RFC 1034 §4.2.1). */
+  /** Topmost delegation at or above the node. Data below it belongs to another zone (RFC 1034 §4.2.1). */
   readonly cut?: Cut | undefined
 }
 
 export interface Cut extends ZoneNode {
-  /** The name is in lower case. */
+  /** In lower case. */
   readonly name: Name
 }
 
 export interface Zone {
-  /** The zone is signed, and answers for the services of its site too. */
+  /** Whether the zone is signed and also answers for its site's services. */
   readonly signsServices?: boolean
-  /** The apex is in lower case. */
+  /** In lower case. */
   readonly apex: Name
   /**
    * Returns the node of `name` (in lower case, at the apex or below), or undefined. All ancestors of a node have
@@ -71,7 +71,7 @@ export interface Zone {
   node(name: Name, apex: Name): ZoneNode | undefined
   /** Returns the SOA for negative answers, with the lower of its TTL and minimum (RFC 2308 §3). */
   soa(apex: Name): Rrset
-  /** An unsigned zone has no proofs of non-existence. */
+  /** Proofs of non-existence; undefined for an unsigned zone. */
   readonly denial?: Denial | undefined
   /** The data of such a zone could not be loaded, and queries get SERVFAIL. */
   readonly isUnavailable?: boolean

@@ -23,7 +23,7 @@ const progressBytes = 16 * 1024
 const demotedMs = 10 * 60_000
 /** Routers are asked again soon if they knew no provider. */
 const providersKeptMs = { some: 5 * 60_000, none: 5000 }
-/** The limit applies to each router, so that a dishonest one cannot displace the providers of the others. */
+/** Per router, so that a dishonest one cannot displace the providers of the others. */
 const providersMax = 6
 const routingBytesMax = 1024 * 1024
 const rememberedMax = 2500

@@ -32,7 +32,7 @@ export interface IpfsSettings {
 
 export interface IpfsOptions {
   readonly settings: IpfsSettings
-  /** The guard applies to providers and to the targets of redirects. */
+  /** Applied to providers and redirect targets. */
   readonly guard: Guard
   /** Replaces `ipfs.dnsServers`. It returns no texts if the name has none, and rejects if the look-up failed. */
   readonly lookUpTxt?: (name: string) => Promise<readonly string[]>
@@ -42,9 +42,9 @@ export interface IpfsOptions {
 
 export interface Resolution {
   readonly cid: CID
-  /** The result may be cached for this long. It is infinite if no name was involved. */
+  /** Cache lifetime; infinite if no name was involved. */
   readonly ttlMs: number
-  /** These content paths led to the CID, beginning with the requested one. */
+  /** Content paths that led to the CID, beginning with the requested one. */
   readonly steps: readonly string[]
 }
 

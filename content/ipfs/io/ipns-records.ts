@@ -11,7 +11,7 @@ import { ipnsKeyOf } from '../content-path.ts'
 import { askAll, type SourceRequests } from './source-requests.ts'
 
 export interface IpnsRecord {
-  /** The value is a content path. */
+  /** A content path. */
   readonly value: string
   readonly sequence: bigint
   readonly expiresAt: number
@@ -20,7 +20,7 @@ export interface IpnsRecord {
 
 type Key = Parameters<typeof multihashToIPNSRoutingKey>[0]
 
-/** The specification sets this limit. */
+/** Limit of the IPNS specification. */
 const recordBytesMax = 10 * 1024
 const ttlMsDefault = 5 * 60_000
 

@@ -24,7 +24,7 @@ export interface SourceRequest {
 /** Redirects and waits for a rate limit count together. */
 const repeatsMax = 4
 const retryAfterMsMax = 10_000
-/** Other sources have this long to answer after the first one did. */
+/** How long to wait for other sources after the first answer. */
 const graceMs = 1500
 
 export class SourceRequests implements Disposable {

@@ -6,15 +6,15 @@ import type { AddressInfo } from 'node:net'
 import type { Block } from '../../dag/block.ts'
 
 export interface SourceOptions {
-  /** The keys are canonical CIDs, as in a `Fixture`. */
+  /** By canonical CID, as in a `Fixture`. */
   readonly blocks?: ReadonlyMap<string, Block>
   /** A lying source answers every request with wrong bytes. */
   readonly behaviour?: 'honest' | 'lying' | 'silent'
-  /** The keys are IPNS names in base36. */
+  /** By IPNS name in base36. */
   readonly records?: ReadonlyMap<string, Uint8Array>
-  /** These multiaddresses are the providers of every CID. */
+  /** Multiaddresses returned as the providers of every CID. */
   readonly providers?: readonly string[]
-  /** Every request is redirected to this origin. */
+  /** Origin to redirect every request to. */
   readonly redirectTo?: string
   /** By default, the source listens at a free port of 127.0.0.1. */
   readonly at?: { readonly address: string; readonly port: number }

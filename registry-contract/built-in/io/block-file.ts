@@ -31,7 +31,7 @@ const readBlocksMax = 100
 
 export interface StoredBlock {
   readonly block: SealedBlock
-  /** The next block begins at this offset. */
+  /** Offset of the next block. */
   readonly endsAt: number
 }
 
@@ -61,7 +61,7 @@ export async function countBlocks(path: string): Promise<number | Fault> {
 }
 
 export class BlockFile {
-  /** Block 0 begins at this offset. */
+  /** Offset of block 0. */
   static readonly start = formatLine.length
   readonly path: string
   readonly #descriptor: number

@@ -26,12 +26,12 @@ import { readRole, type SavedRole, writeRole } from './role-file.ts'
 export interface CopyOptions {
   readonly ledger: LedgerCalls
   readonly roleFile: string
-  /** This is the peer key of this edge. */
+  /** Peer key of this edge. */
   readonly self: string
-  /** An edge without blocks fetches them from these. */
+  /** Peers from which an edge without blocks fetches them. */
   readonly bootstrap: readonly ChainPeer[]
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
-  /** It is called when readers see other blocks. */
+  /** Called when the blocks visible to readers change. */
   readonly onBlocks: () => void
 }
 
@@ -75,13 +75,13 @@ export class ChainCopy {
     return this.#confirmed
   }
 
-  /** This is the term of the newest block. */
+  /** Term of the newest block. */
   get term(): Term {
     const { number, sequencer } = this.#tip.terms.at(-1) ?? noTerm
     return { number, sequencer }
   }
 
-  /** It is later than `term` while a take-over is under way. */
+  /** Later than `term` during a takeover. */
   get promise(): Term {
     const { promise = noTerm } = this.#role
     return compareTerms(promise, this.term) > 0 ? promise : this.term
@@ -140,7 +140,7 @@ export class ChainCopy {
     for (const wake of this.#waiting) wake()
   }
 
-  /** The promise is on the disk when this resolves. An earlier term than the present promise changes nothing. */
+  /** Resolves once the promise is on disk. Ignores a term earlier than the current promise. */
   promiseTo(term: Term): Promise<void> {
     return this.#exclusively(async () => {
       if (compareTerms(term, this.promise) > 0) await this.#save({ promise: term })

@@ -14,7 +14,7 @@ export class ChainTeam {
   readonly #evm: Evm
   readonly #database: StateDatabase
   #founder: TeamEvent | undefined
-  /** They are the events up to the block with the hash. */
+  /** Events up to the block `#hash`. */
   #events: TeamEvent[] = []
   #hash: string | undefined
   #team = new Team()

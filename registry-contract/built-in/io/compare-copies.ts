@@ -11,9 +11,9 @@ import type { ChainCopy } from './chain-copy.ts'
 import type { Exchange, SyncResponse } from './exchange.ts'
 
 export interface Comparison {
-  /** An edge that answers has blocks that this one still lacks. */
+  /** Whether a reachable edge has blocks that this one lacks. */
   readonly isBehind: boolean
-  /** These silent edges may have confirmed blocks among themselves. It is empty if that is impossible. */
+  /** Unreachable edges that may have confirmed blocks among themselves; empty if that is impossible. */
   readonly unheard: readonly ChainPeer[]
 }
 
@@ -25,9 +25,9 @@ export interface ComparisonParts {
   readonly stopped: AbortSignal
 }
 
-/** The other edges are asked if the first one has not answered in this time. */
+/** Time to wait for the first edge before the others are asked. */
 const firstAnswerMs = 300
-/** The other one of two edges has later blocks only if this one was restored, so it is not awaited for long. */
+/** Short wait for the second of two edges, which has later blocks only if this one was restored. */
 const awayMs = 1000
 
 /** An edge that does not answer within `patienceMs` counts as silent. */

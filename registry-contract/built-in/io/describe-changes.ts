@@ -19,18 +19,18 @@ import type { LedgerCalls } from './ledger.ts'
 
 export interface ChainChange {
   readonly block: number
-  /** This is the time of the block, in ms since the epoch. */
+  /** Block time in ms since the epoch. */
   readonly at: number
   readonly account: string
   /** `by` is the name of the account, and `what` continues the sentence. */
   readonly by: string
   readonly what: string
-  /** A publication has it. */
+  /** Set for a publication. */
   readonly contenthash?: string
 }
 
 export interface Selection extends Partial<Pick<NewestFilter, 'senders' | 'subjects' | 'before'>> {
-  /** The changes from this block on count. */
+  /** First block to include. */
   readonly from?: number
   readonly limit: number
   /** Chooses among the changes of members and keys. The filter of transactions does not apply to them. */

@@ -14,7 +14,7 @@ import type { ChainPeer } from '../blocks.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../edge-urls.ts'
 import { isTextSigned, rpcText } from '../signatures.ts'
 
-/** A read goes to the next edge too if the first one is silent for this long. */
+/** Delay before an unanswered read is also sent to the next edge. */
 const hedgeMs = 1000
 const readMs = 10_000
 /** An edge answers a transaction when a second one has it, or has waited for that in vain (replica.ts). */

@@ -50,13 +50,13 @@ export interface ExchangeOptions {
   readonly copy: ChainCopy
   readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt'>
   readonly key: KeyObject
-  /** This edge is there now, whatever the chain says. */
+  /** Current address of this edge, which may differ from the registered one. */
   readonly place: Place
   readonly transport: Transport
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
   readonly times: { readonly holdMs: number; readonly answerMs: number; readonly goneMs: number }
   readonly stopped: AbortSignal
-  /** The sequencer tells the other edges why changes wait. */
+  /** Returns why changes are blocked, which the sequencer reports to the other edges. */
   readonly obstacle: () => Obstacle | undefined
 }
 
@@ -65,15 +65,15 @@ const pushedMax = 5
 
 const sentence = v.pipe(v.string(), v.maxLength(8000))
 const position = {
-  /** The response repeats it, so that an old one does not fit. */
+  /** Echoed in the response, so that an old response cannot be replayed. */
   id: v.pipe(v.string(), v.maxLength(100)),
   terms: v.array(termEndSchema),
   promise: termSchema,
-  /** This is the time of the sender's steady clock. */
+  /** Time on the sender's monotonic clock. */
   at: v.optional(v.number()),
   /** The sender keeps blocks that the receiver's chain has replaced. */
   isSplit: v.optional(v.boolean()),
-  /** For this reason the sequencer adds no block, or a witness confirms none. */
+  /** Why the sequencer adds no block, or a witness confirms none. */
   obstacle: v.optional(v.object({ what: sentence, hint: sentence })),
   place: v.optional(
     v.object({ address: v.pipe(v.string(), v.ipv4()), httpPort: v.pipe(wholeNumber, v.maxValue(65_535)) }),
@@ -83,10 +83,10 @@ const position = {
 }
 const syncRequest = v.object({
   ...position,
-  /** This is the hash of the newest block, or zeros if the sender confirms nothing. */
+  /** Hash of the newest block, or zeros if the sender confirms nothing. */
   hash: hex(32),
   holdMs: wholeNumber,
-  /** A receiver that is too far behind to know the sender would not fetch these from it. */
+  /** Pushed, because a receiver that is too far behind to know the sender would not fetch them. */
   blocks: v.pipe(v.array(blockSchema), v.maxLength(pushedMax)),
   isTakingOver: v.optional(v.boolean()),
 })
@@ -94,7 +94,7 @@ const syncResponse = v.object({
   ...position,
   blocks: v.array(blockSchema),
   knowsSender: v.boolean(),
-  /** By their terms, both copies should have this block. */
+  /** Block that both copies should have, judging by their terms. */
   common: v.optional(v.object({ number: wholeNumber, hash: hex(32) })),
   hasHeardSequencer: v.optional(v.boolean()),
   /** Why the response lacks later blocks. */
@@ -125,16 +125,16 @@ export class Exchange {
   readonly #options: ExchangeOptions
   readonly #copy: ChainCopy
   readonly #self: string
-  /** It holds the time of the last exchange with the sequencer, or on the sequencer with each witness. */
+  /** Time of the last exchange with the sequencer or, on the sequencer, with each witness. */
   readonly #contactAt = new Map<string, number>()
   readonly #lastMessages = new Map<string, Message & { at: number }>()
   readonly #whereabouts = new Whereabouts()
   readonly #splits = new Map<string, OtherChain>()
-  /** It holds the sender's time of the message that each entry of `#splits` comes from. */
+  /** Sender's timestamp of the message behind each entry of `#splits`. */
   readonly #splitTimes = new WeakMap<OtherChain, number>()
   readonly #conflicts = new Map<string, string>()
   #unknown: readonly OtherChain[] = []
-  /** These edges of `#unknown` answered in the last comparison. */
+  /** Edges of `#unknown` that answered in the last comparison. */
   #answeringUnknown: readonly OtherChain[] = []
 
   constructor(options: ExchangeOptions) {
@@ -163,7 +163,7 @@ export class Exchange {
     return isUnknown || this.#isRecent(this.#lastMessages.get(key)?.at)
   }
 
-  /** `at` is a time of the steady clock. */
+  /** Takes `at` on the monotonic clock. */
   isHeardSince(key: string, at: number): boolean {
     return (this.#lastMessages.get(key)?.at ?? at) > at
   }

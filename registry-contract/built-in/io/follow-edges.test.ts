@@ -10,7 +10,7 @@ const patience = { firstMs: 60_000, agreedMs: 60_000, aloneMs: 60_000, removedMs
 const follow = (known: ChainPeer[], more?: Partial<Following>) =>
   followEdges({ suffix: 'cdn.test', known, patience, ...more })
 
-/** Each edge says its height, and then the edges that it lists. */
+/** `says`: each edge's height, followed by the edges that it lists. */
 const rows: [what: string, known: string, says: Record<string, string>, followed: string | undefined][] = [
   ['edges that agree keep their order', 'ba', { a: '1ab', b: '1ba' }, 'ba'],
   ['a removed edge refers to the others', 'a', { a: '2b', b: '2b' }, 'b'],

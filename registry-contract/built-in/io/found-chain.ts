@@ -27,10 +27,10 @@ import { inviteCall, type NewInvitation } from './members.ts'
 import { openLedger } from './open-ledger.ts'
 
 export interface Founding {
-  /** The chain is written to this folder, which must be empty. */
+  /** Empty folder for the new chain. */
   readonly folder: string
   readonly suffix: string
-  /** The first edge has this identity, this private key of its account, and this name as a member. */
+  /** The first edge's identity key, followed by its account's private key and its member name. */
   readonly key: KeyObject
   readonly privateKey: string
   readonly name: string
@@ -66,7 +66,7 @@ const parameters: Parameters = {
   payments: deploymentPresets.production.payments,
 }
 
-/** The largest contract needs about half of this gas. */
+/** About twice what the largest contract needs. */
 const gasLimit = 8_000_000
 
 /** Throws the Faults of the disk. */

@@ -30,15 +30,15 @@ import { StateDatabase } from './state-database.ts'
 
 export interface LedgerOptions extends ChainRules {
   readonly folder: string
-  /** This is the hash of block 0. Only the founder, who seals that block, lacks it. */
+  /** Hash of block 0; undefined only for the founder, who seals that block. */
   readonly genesis: string | undefined
-  /** The identity of this edge signs the blocks that it seals. */
+  /** Identity key of this edge, which signs the blocks that it seals. */
   readonly key: KeyObject
   /** Refuses a file that lacks blocks of the database, unless other edges have them. */
   readonly guardsOnlyCopy?: boolean
 }
 
-/** A transaction is refused, is in a block already, or would leave these edges registered. */
+/** Result of a dry run: refused, already in a block, or the edges that would be registered afterwards. */
 export type Trial =
   | { readonly refusal: RpcRefusal }
   | { readonly hash: string; readonly block: number }
@@ -46,7 +46,7 @@ export type Trial =
 
 export interface Adoption {
   readonly tip: Tip | undefined
-  /** The blocks from this number on were replaced, and are kept in this file. */
+  /** First replaced block, and the file that keeps the replaced blocks. */
   readonly discarded?: { readonly from: number; readonly file: string }
 }
 
@@ -67,7 +67,7 @@ export class Ledger {
   readonly #file: BlockFile
   readonly #database: StateDatabase
   readonly #team: ChainTeam
-  /** A transaction is tried and then sealed. The same draft on the same parent gives the same block. */
+  /** Last execution, reused when a tried transaction is sealed: the same draft and parent give the same block. */
   #last: { readonly key: string; readonly executed: Executed } | undefined
 
   private constructor(options: LedgerOptions, file: BlockFile, database: StateDatabase) {

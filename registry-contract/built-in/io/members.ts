@@ -19,15 +19,15 @@ export interface Member {
   readonly account: string
   readonly role: Role
   readonly name: string
-  /** It is undefined until the member has registered an edge. */
+  /** Undefined until the member has registered an edge. */
   readonly peerKey: string | undefined
 }
 
 export interface OpenInvitation {
-  /** This is the address of its key. */
+  /** Address of the invitation's key. */
   readonly key: string
   readonly role: Role
-  /** The unit is ms since the epoch. */
+  /** In ms since the epoch. */
   readonly expiresAt: number
   readonly usesLeft: number
 }

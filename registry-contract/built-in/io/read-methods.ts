@@ -71,9 +71,9 @@ export interface ChainView {
   readonly team: ChainTeam
   readonly evm: Evm
   readonly database: StateDatabase
-  /** This is the last confirmed block. Later ones show only in the state with the tag `pending`. */
+  /** Last confirmed block. Later ones are visible only in the `pending` state. */
   readonly height: number
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number
 }
 

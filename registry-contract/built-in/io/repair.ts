@@ -14,13 +14,13 @@ interface Parts {
 }
 
 export interface RepairPlan {
-  /** This edge has the chain that stays. */
+  /** Edge whose chain is kept. */
   readonly peer: ChainPeer
-  /** The own blocks from `from` to `to` are discarded. The last one has this hash. */
+  /** Range of local blocks to discard, followed by the hash of the last one. */
   readonly from: number
   readonly to: number
   readonly hash: string
-  /** These are the first blocks that replace them. */
+  /** First of the replacement blocks. */
   readonly blocks: readonly SealedBlock[]
 }
 

@@ -24,16 +24,16 @@ import { beginTerm, contested, isSuccessor } from './take-over.ts'
 import { compareWithUnknown } from './unknown-edges.ts'
 
 export const usualTimes = {
-  /** The sequencer holds a request for this long if it has no new block. */
+  /** Long-poll timeout: how long the sequencer holds a request without a new block. */
   holdMs: 5000,
-  /** An edge must answer within this time, beyond the time for which it holds the request. */
+  /** Response timeout, on top of the time for which an edge holds the request. */
   answerMs: 8000,
   retryMs: 1000,
-  /** All edges are asked at this interval while changes can be made. */
+  /** Interval for polling all edges while changes can be made. */
   surveyMs: 60_000,
-  /** A change waits this long for an edge that is away, and three times as long for its confirmation. */
+  /** How long a change waits for an unreachable edge. It waits three times as long for its confirmation. */
   patienceMs: 5000,
-  /** A sequencer that has been silent for this long is replaced. */
+  /** Silence after which a sequencer is replaced. */
   goneMs: 60_000,
 }
 
@@ -237,7 +237,7 @@ export class Replica {
     if (this.#copy.isSequencer && this.#ownObstacle() === undefined) await this.#seal([])
   }
 
-  /** Makes this edge the sequencer. It goes on without the edges at the addresses of `without`. Throws Faults. */
+  /** Makes this edge the sequencer, leaving out the edges at the addresses in `without`. Throws Faults. */
   takeOver(without: readonly string[], isStillWanted?: () => boolean): Promise<TakeOver> {
     return this.#takeOvers('', async () => {
       const copy = this.#copy
@@ -341,7 +341,7 @@ export class Replica {
     }
   }
 
-  /** An edge that knows no other one has nobody to tell it that it comes from an old backup. */
+  /** An edge without known peers cannot otherwise learn that it was restored from an old backup. */
   #isSearching(): boolean {
     return !this.#hasSearched && this.#copy.peers().length === 0
   }
@@ -356,7 +356,7 @@ export class Replica {
     return this.#exchange.splits().flatMap(other => (sideAgainst(term, other) === 'losing' ? other.peer : []))
   }
 
-  /** It is no part of `#ownObstacle`, because each change tries the disk again. */
+  /** Stays out of `#ownObstacle`, because each change retries the disk. */
   #diskObstacle(): Obstacle | undefined {
     if (this.#diskFailure === undefined) return undefined
     const own = this.#copy.addressOf(this.#self)

@@ -10,15 +10,15 @@ import { termSchema } from '../blocks.ts'
 
 const schema = v.object({
   version: v.literal(1),
-  /** The edge confirms no block of an earlier term than this one. */
+  /** Earliest term whose blocks the edge still confirms. */
   promise: v.optional(termSchema),
-  /** A sequencer has later blocks than this one, which no second edge has confirmed. */
+  /** Last confirmed block, if a sequencer has later ones that no second edge has confirmed. */
   confirmed: v.optional(wholeNumber),
-  /** This edge took the blocks from this one on while it could confirm none, so a later term may replace them. */
+  /** First block accepted while this edge could confirm none. A later term may replace blocks from here on. */
   unconfirmedFrom: v.optional(wholeNumber),
-  /** An edge that has lost its blocks fetches them from these. */
+  /** Edges to fetch the blocks from if they are lost. */
   peers: v.array(v.object({ peerKey: hex(32), address: v.string(), httpPort: wholeNumber })),
-  /** The peers were registered at this block. */
+  /** Block at which the peers were registered. */
   height: wholeNumber,
 })
 

@@ -23,7 +23,7 @@ const schema = `
   CREATE INDEX IF NOT EXISTS transactions_by_sender ON transactions (fields ->> 'from', number);
   CREATE INDEX IF NOT EXISTS logs_by_address ON logs (address, number);
   CREATE INDEX IF NOT EXISTS logs_by_subject ON logs (topic1, number);`
-/** In these tables, `number` is that of a block. */
+/** Tables whose `number` column is a block number. */
 const blockTables = ['blocks', 'terms', 'edges', 'transactions', 'logs']
 
 const topicsOf = (row: Readonly<Record<string, unknown>>): string[] =>

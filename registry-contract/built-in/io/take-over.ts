@@ -10,9 +10,9 @@ interface Parts {
   readonly copy: ChainCopy
   readonly exchange: Exchange
   readonly self: string
-  /** The operator accepts the loss of changes that only the edges at these addresses have. */
+  /** Addresses of edges whose unreplicated changes the operator agrees to lose. */
   readonly without: readonly string[]
-  /** It is asked when all edges have answered, and before any has made a promise. */
+  /** Called after all edges have answered, and before any has made a promise. */
   readonly isStillWanted?: (() => boolean) | undefined
 }
 

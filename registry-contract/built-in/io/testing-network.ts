@@ -24,7 +24,7 @@ import { Members, type NewInvitation, newInvitation } from './members.ts'
 import { replaceGhost } from './replace-ghost.ts'
 import { Replica } from './replica.ts'
 
-/** No message takes time here, so only the wait for an edge that is away is short. */
+/** Messages are instant here, so only the wait for an unreachable edge is shortened. */
 const times = {
   holdMs: 2000,
   answerMs: 60_000,
@@ -49,7 +49,7 @@ export class TestEdge implements ChainPeer {
   #stopped = new AbortController()
   address: string
   isRunning = false
-  /** The parent zone or the overlay names these. */
+  /** Edges listed by the parent zone or the overlay. */
   possibleEdges: readonly TestEdge[] = []
   ledger!: Ledger
   copy!: ChainCopy
@@ -166,7 +166,7 @@ export class TestEdge implements ChainPeer {
 export class TestNetwork implements AsyncDisposable {
   readonly folder: string
   readonly edges: TestEdge[] = []
-  /** The founding has made these. */
+  /** Created when the chain is founded. */
   readonly invitations: Record<Role, NewInvitation> = {
     edge: newInvitation('edge', 1, 10),
     publisher: newInvitation('publisher', 1, 10),

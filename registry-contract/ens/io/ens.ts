@@ -33,13 +33,13 @@ export interface EnsOptions {
 }
 
 export interface EnsRecord {
-  /** The name is in its normal form. */
+  /** Normalised. */
   readonly name: string
-  /** It is undefined if the name has no resolver or no content. */
+  /** Undefined if the name has no resolver or no content. */
   readonly contenthash: Uint8Array | undefined
   readonly block: number
   readonly isProved: boolean
-  /** This text tells people how the record was verified. */
+  /** Human-readable description of how the record was verified. */
   readonly source: string
 }
 
@@ -59,9 +59,9 @@ export class Ens {
   readonly #options: EnsOptions
   readonly #headers = createSingleFlight<BlockHeader>()
   readonly #codes = createSieve<Uint8Array>({ bytesMax: 4 * 1024 * 1024, bytesOf: ({ length }) => length })
-  /** The last look-up read these values. */
+  /** Keys read by the last lookup. */
   #lastKeys = new Set<string>()
-  /** The last two look-ups both read these values, so the next one probably does too. */
+  /** Keys read by both of the last two lookups, and so probably by the next. */
   #commonKeys = new Set<string>()
 
   constructor(options: EnsOptions) {

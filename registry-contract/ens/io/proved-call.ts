@@ -22,7 +22,7 @@ const unprovable = (what: string) => (): never => {
   throw new Unprovable(what)
 }
 
-/** These are all but ecrecover, SHA-256, RIPEMD-160 and identity. */
+/** All except ecrecover, SHA-256, RIPEMD-160 and identity. */
 const customPrecompiles = [...Array.from({ length: 13 }, (_, i) => 5 + i), 0x100].map(number => ({
   address: createAddressFromBigInt(BigInt(number)),
   function: unprovable('uses costly cryptography'),

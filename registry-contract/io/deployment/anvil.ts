@@ -30,7 +30,7 @@ export interface AnvilOptions {
   readonly stateFile?: string
   readonly stateIntervalMs?: number
   readonly startDeadlineMs?: number
-  /** It is called if the state could not be written. The next interval tries again. */
+  /** Called if the state could not be written. The write is retried at the next interval. */
   readonly onFault?: (fault: Fault) => void
 }
 
@@ -55,8 +55,8 @@ const stopDeadlineMs = 3_000
 /** Some 150,000 transactions. Node.js cannot read a text that is much longer. */
 const stateBytesMax = 500 * 1024 * 1024
 /**
- * The pause after a write is at least this many times as long as the write, which takes seconds for the state of
- * 100,000 transactions. The chain answers nothing meanwhile.
+ * Minimum pause after a write, as a multiple of its duration. Writing the state of 100,000 transactions blocks the
+ * chain for seconds.
  */
 const pausePerWrite = 5
 

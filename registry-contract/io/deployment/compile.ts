@@ -18,9 +18,8 @@ import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { contractNames } from '../../deployment/contract-addresses.ts'
 
 export interface Artifact {
-  /** This is Solidity's JSON ABI. */
   readonly abi: readonly Record<string, unknown>[]
-  /** The creation code lacks constructor arguments, and is 0x and hexadecimal digits. */
+  /** Creation code without constructor arguments, in hexadecimal with 0x. */
   readonly bytecode: string
 }
 

@@ -43,11 +43,11 @@ export interface DeployOptions {
   readonly wallet: Wallet
   readonly artifacts: Artifacts
   readonly parameters: Parameters
-  /** The deployer takes the roles that are left out. */
+  /** Omitted roles default to the deployer. */
   readonly receivers?: Partial<Receivers>
-  /** Names lie under this domain. */
+  /** Parent domain of all names. */
   readonly suffix: string
-  /** The addresses are written to this file. Each chain needs its own. */
+  /** Output file for the addresses, one per chain. */
   readonly file: string
   /** Creates new contracts although the file has a finished deployment. */
   readonly replace?: boolean
@@ -56,7 +56,7 @@ export interface DeployOptions {
 }
 
 export interface PlannedStep extends Step<ContractName> {
-  /** It is 0 for an existing contract. */
+  /** 0 for an existing contract. */
   readonly gas: number
 }
 
@@ -68,7 +68,7 @@ export interface DeploymentPlan {
   /** If a finished deployment exists, nothing will be sent. */
   readonly finished: Addresses | undefined
   readonly gasPrice: GasPrice
-  /** The deployer has this many wei. */
+  /** The deployer's balance in wei. */
   readonly balance: bigint
 }
 
@@ -104,7 +104,7 @@ export async function confirmContracts(
 interface Unfinished {
   readonly chainId: number
   readonly contracts: Partial<Record<ContractName, Created>>
-  /** This creation is being sent. It may succeed although the program ends meanwhile. */
+  /** Contract creation in flight, which may succeed even if the program exits. */
   readonly sending?: { readonly name: ContractName } & Omit<Created, 'codeHash'>
 }
 

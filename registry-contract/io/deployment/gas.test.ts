@@ -20,7 +20,7 @@ const maxima: Readonly<Record<string, { max: number; of: 'gas' | 'withoutPayment
   claimEach: { max: 60_000, of: 'gas' },
 }
 
-/** Each zero byte of an address or a signature saves 12 gas. */
+/** Allows for zero bytes in addresses and signatures, which save 12 gas each. */
 const tolerance = 150
 
 function rowOf({ call, gas, withoutPayment }: Cost, ens: ReadonlyMap<string, number>): string {

@@ -15,7 +15,7 @@ import { compiled, type Devchain, startDevchain } from './testing-chain.ts'
 export interface Cost {
   readonly call: string
   readonly gas: number
-  /** This gas excludes the transfer of INXT. */
+  /** Gas excluding the INXT transfer. */
   readonly withoutPayment: number
 }
 

@@ -39,11 +39,11 @@ interface Deployed {
   /** `anvil_dumpState` returns it. */
   readonly state: unknown
   readonly addresses: Addresses
-  /** A deployment writes this text to its file. */
+  /** Contents of the deployment's file. */
   readonly text: string
 }
 
-/** The keys are the parameters of the deployments. */
+/** By deployment parameters. */
 const deployed = new Map<string, Deployed>()
 
 /** `given.stateFile` may name a new file in a folder of the caller. */

@@ -18,7 +18,7 @@ import { compiled } from './testing-chain.ts'
 export interface ProofTestChain {
   readonly rpc: Rpc
   readonly registry: string
-  /** This account is the registrar, and owns what it registers for itself. */
+  /** The registrar's account, which owns what it registers for itself. */
   readonly owner: string
   /** Sends a transaction and waits until it is in a block. */
   call(method: string, ...args: readonly unknown[]): Promise<void>

@@ -7,16 +7,16 @@ import { quantity } from '../chain-endpoint.ts'
 import type { Rpc, RpcRefusal } from '../json-rpc.ts'
 
 export interface Call {
-  /** A deployment has no receiver. */
+  /** Absent for a deployment. */
   readonly to?: string
   readonly data: string
-  /** This many wei are sent along, as a hexadecimal quantity. */
+  /** Wei to send, as a hexadecimal quantity. */
   readonly value?: string
 }
 
 /** Faults of every method: `chain/reverted` with the contract's reason, `chain/unreachable`. */
 export interface Reader {
-  /** It is in lower case. */
+  /** In lower case. */
   readonly address: string
   readonly chainId: number
   /** Returns the result of a view, at the newest block or an older one. */
@@ -30,7 +30,7 @@ export interface Reader {
 export interface ReaderOptions {
   readonly rpc: Rpc
   readonly chainId: number
-  /** Contracts see this sender. The default is the zero address. */
+  /** Sender of calls; the zero address by default. */
   readonly address?: string
 }
 

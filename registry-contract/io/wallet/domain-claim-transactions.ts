@@ -79,8 +79,8 @@ export async function claimsOn(rpc: Rpc, addresses: Addresses, domain: string): 
 }
 
 /**
- * The claims of these owners, of which somebody told us: each is checked in the contract. That of the first deployment
- * has no such view, and rejects the call. Faults as above, and `chain/reverted`.
+ * Verifies the reported claims of these owners against the contract. The first deployment has no such view, and rejects
+ * the call. Faults as above, and `chain/reverted`.
  */
 export async function confirmClaims(
   reader: Pick<Reader, 'read'>,

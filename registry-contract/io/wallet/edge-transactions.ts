@@ -23,17 +23,17 @@ import type { Receipt, Wallet } from './wallet.ts'
 export interface EdgeTransactionsOptions {
   readonly wallet: Wallet
   readonly addresses: Addresses
-  /** The wallet owns the entry unless an owner is given. */
+  /** Owner of the entry; the wallet by default. */
   readonly owner?: string | undefined
 }
 
-/** An edge is reached at this address. Ports are numbers from 1, and `httpsPort` is 0 without HTTPS. */
+/** Address and ports of an edge. Ports are positive, except that `httpsPort` is 0 without HTTPS. */
 export interface EdgePlace {
   /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
   readonly peerKey: string
-  /** This is a dotted IPv4 address. */
+  /** Dotted IPv4 address. */
   readonly address: string
-  /** It is empty if the edge has none. */
+  /** Empty if the edge has none. */
   readonly ipv6?: string
   readonly dnsPort: number
   readonly httpPort: number
@@ -43,7 +43,7 @@ export interface EdgePlace {
 
 /** The edge's word for its owner, for the contract to pass on (names/edge-owner.ts). */
 export interface OwnerProof {
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly signedAt: number
   /** The edge's Ed25519 key makes it. It is 0x and hexadecimal digits. */
   readonly signature: string
@@ -52,11 +52,11 @@ export interface OwnerProof {
 export type SignByEdge = (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>
 
 export interface EdgeState {
-  /** It is in lower case, and undefined if there is no entry. */
+  /** In lower case; undefined if there is no entry. */
   readonly owner: string | undefined
-  /** The unit is INXT wei. */
+  /** In INXT wei. */
   readonly stake: bigint
-  /** It is in milliseconds since the epoch, and 0 for an edge that has not left. */
+  /** In ms since the epoch; 0 if the edge has not left. */
   readonly withdrawableAt: number
 }
 
@@ -140,7 +140,7 @@ function requireStake({ stake }: EdgeState): void {
   })
 }
 
-/** Its functions throw `chain/reverted`, `chain/unreachable`, `chain/mismatch` and `input/invalid`. */
+/** Returns functions that throw `chain/reverted`, `chain/unreachable`, `chain/mismatch` and `input/invalid`. */
 export function createEdgeTransactions({
   wallet,
   addresses,

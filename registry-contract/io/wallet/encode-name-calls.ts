@@ -37,7 +37,7 @@ export function renewalAttempt({ to }: Call, label: string, years: number): Atte
   return { purpose: `${to} renew ${label} for ${years} years`, isPayment: true }
 }
 
-/** The calls are ready to be estimated and sent. Faults: name/invalid, input/invalid. */
+/** Builds calls that are ready to be estimated and sent. Faults: name/invalid, input/invalid. */
 export function createNameCalls(wallet: Wallet, addresses: Addresses, payment: Payment, registrar: Spender) {
   const callView = createViewCaller(wallet)
   const node = (label: string): string => childNode(addresses.suffixNode, requireLabel(label))

@@ -30,7 +30,7 @@ export interface ExternalWalletOptions {
   readonly rpc: Rpc
   readonly chainId: number
   readonly address: string
-  /** A wallet that does not know the chain yet is given this. */
+  /** Offered to a wallet that does not know the chain yet. */
   readonly chain: { readonly name: string; readonly url: string }
   /** Rejects with a WalletError. */
   readonly request: (method: string, params: readonly unknown[]) => Promise<unknown>

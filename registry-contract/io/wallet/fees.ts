@@ -11,11 +11,11 @@ import { type Call, faultOf } from './contract-reader.ts'
 
 /** Wei per unit of gas. */
 export interface GasPrice {
-  /** This is the price in the next block. */
+  /** Price in the next block. */
   readonly now: bigint
-  /** Transactions offer at most this price. */
+  /** Highest price that transactions offer. */
   readonly max: bigint
-  /** An OP chain also charges up to this many wei for each byte of a transaction. */
+  /** Maximum extra fee of an OP chain, in wei per transaction byte. */
   readonly layer1PerByte?: bigint
 }
 
@@ -28,7 +28,7 @@ export interface Fees {
 
 /** 2,000 gwei: above every fee that Ethereum has had for long. */
 const feePerGasMax = 2_000 * 1e9
-/** Some nodes estimate no more than this unless the request has a limit (EIP-7825). */
+/** Cap that some nodes put on an estimate unless the request has a limit (EIP-7825). */
 const usualGasMax = 2 ** 24
 
 const selector = (signature: string): string => `0x${toHex(keccak_256(utf8(signature)).subarray(0, 4))}`
@@ -53,7 +53,7 @@ export async function readFees(rpc: Rpc): Promise<Fees> {
   return { base, maxFeePerGas, maxPriorityFeePerGas, blockGas: parseQuantity(block.gasLimit, 'gas limit') }
 }
 
-/** Every OP chain has its GasPriceOracle at this address. */
+/** The same on every OP chain. */
 const gasPriceOracle = '0x420000000000000000000000000000000000000f'
 const sampleBytes = 1000n
 

@@ -9,7 +9,7 @@ import { readTeam } from '../read-team.ts'
 import type { Reader } from './contract-reader.ts'
 import { labelOn, logsFrom } from './domain-claim-transactions.ts'
 
-/** This many labels are looked up at a time. */
+/** Maximum concurrent label lookups. */
 const together = 20
 
 const topicOf = (account: string): string => `0x${account.slice(2).toLowerCase().padStart(64, '0')}`

@@ -36,9 +36,9 @@ export interface NameTransactionsOptions {
 }
 
 export interface RegisterOptions {
-  /** The term is 1 to 10 years, and 1 by default. */
+  /** 1 to 10; 1 by default. */
   readonly years?: number
-  /** It follows EIP-1577, in hexadecimal. Without it, the name points at nothing yet. */
+  /** EIP-1577 format, in hexadecimal. If absent, the name has no content yet. */
   readonly contenthash?: string
   readonly progress?: Progress
 }
@@ -46,7 +46,7 @@ export interface RegisterOptions {
 /** INXT wei. */
 export interface Price {
   readonly rent: bigint
-  /** A name that was released recently costs this in addition to the rent. */
+  /** Surcharge on the rent for a recently released name. */
   readonly premium: bigint
 }
 

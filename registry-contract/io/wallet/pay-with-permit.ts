@@ -17,7 +17,7 @@ import type { Receipt, Wallet } from './wallet.ts'
 
 export interface PaymentOptions {
   readonly wallet: Wallet
-  /** This is the address of the INXT token. */
+  /** Address of the INXT token. */
   readonly token: string
 }
 
@@ -32,7 +32,7 @@ export interface Spender {
 /** Concurrent payments of one wallet: each waits until the one before is in a block. */
 const retries = { patienceMs: 180_000, pauseMs: 100 }
 const pauseMsMax = 2000
-/** A permit is used within seconds, but a transaction may wait for its block. */
+/** Long, because the transaction that uses a permit may stay pending. */
 const permitLifeS = 24 * 60 * 60
 
 const calls = new Interface(tokenCalls)

@@ -25,9 +25,9 @@ const powersOf = {
 export interface Grant {
   readonly contract: ContractName
   readonly power: string
-  /** It is in lower case. */
+  /** In lower case. */
   readonly holder: string
-  /** The unit is seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly startsAt: number
   /** 0 means that the grant does not end. */
   readonly endsAt: number

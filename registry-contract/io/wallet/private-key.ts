@@ -10,7 +10,7 @@ interface DevnetKey {
 
 export type WalletKey = DevnetKey | { readonly privateKey: string }
 
-/** Each mnemonic has its parent key, and the keys of the accounts that were derived so far. */
+/** Parent key and account keys derived so far, by mnemonic. */
 const known = new Map<
   string,
   { readonly parent: HDNodeWallet; readonly accounts: Map<number, HDNodeWallet> }

@@ -17,7 +17,7 @@ const sentTransaction = v.object({
   from: v.string(),
   nonce: v.number(),
   hash: v.string(),
-  /** These are the signed bytes as they were sent. Sending them again makes no second transaction. */
+  /** Raw signed transaction. Resending it is idempotent. */
   signed: v.string(),
   /** Every attempt at one thing has the same purpose. */
   purpose: v.string(),
@@ -26,7 +26,7 @@ const sentTransaction = v.object({
 
 export type SentTransaction = Infer<typeof sentTransaction>
 
-/** It serves one account on one chain. A folder that cannot be written is no error: the transaction matters more. */
+/** Records one account's transactions on one chain. Ignores an unwritable folder: the transaction matters more. */
 export class SentTransactions {
   readonly #folder: string
   readonly #prefix: string

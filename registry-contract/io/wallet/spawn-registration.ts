@@ -14,15 +14,15 @@ import type { EdgePlace, SignByEdge } from './edge-transactions.ts'
 import type { WalletKey } from './wallet.ts'
 
 export interface EdgeRegistration {
-  /** This is the URL of an Ethereum endpoint, or those of the edges of a private network. */
+  /** URL of an Ethereum endpoint, or the URLs of a private network's edges. */
   readonly url: string
   readonly chainId: number
   readonly key: WalletKey
   readonly addresses: Addresses
   readonly place: EdgePlace
-  /** The wallet owns the entry unless an owner is given. */
+  /** Owner of the entry; the wallet by default. */
   readonly owner?: string | undefined
-  /** The unit is INXT wei. */
+  /** In INXT wei. */
   readonly stake: bigint
   /** `WalletOptions` explains it. */
   readonly sentFolder?: string | undefined

@@ -33,7 +33,7 @@ export function createTeamCall(addresses: Addresses, name: string): Call {
   return { to: teamRegistryOf(addresses), data: teams.encodeFunctionData('create', [Buffer.from(name)]) }
 }
 
-/** A new member or key signs this text. */
+/** Returns the text that a new member or key signs. */
 export const consentText = (team: string): string => `INXT: join the team ${team}`
 
 export type WantedChange = Pick<StoredChange, 'kind' | 'account'> & {

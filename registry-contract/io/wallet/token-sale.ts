@@ -9,9 +9,9 @@ import type { Call, Reader } from './contract-reader.ts'
 const calls = new Interface(saleCalls)
 
 export interface Purchase {
-  /** The buyer paid this many wei. */
+  /** In wei. */
   readonly paid: bigint
-  /** The buyer gets this many INXT wei if the sale reaches its minimum. */
+  /** INXT wei that the buyer gets if the sale reaches its minimum. */
   readonly tokens: bigint
   /** `none` means that nothing was bought, or everything was taken. `late` means that the time for refunds is over. */
   readonly state: 'none' | 'open' | 'claim' | 'refund' | 'late'

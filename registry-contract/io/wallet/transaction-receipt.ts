@@ -18,26 +18,26 @@ export interface Receipt {
   readonly blockNumber: number
   readonly blockHash: string
   readonly gasUsed: number
-  /** A deployment created the contract at this address. */
+  /** Address of the contract that a deployment created. */
   readonly contract: string | undefined
 }
 
 export interface Result {
   readonly receipt: Receipt
-  /** This is the cost of the gas. It is undefined if the endpoint does not return the price. */
+  /** Gas cost; undefined if the endpoint does not return the price. */
   readonly costWei: bigint | undefined
   readonly succeeded: boolean
 }
 
 export interface WaitOptions {
   readonly rpc: Rpc
-  /** The time counts from sending. */
+  /** Measured from sending. */
   readonly receiptDeadlineMs: number
-  /** The pause between two requests starts at this, and grows to a second. */
+  /** Initial polling interval, which grows to a second. */
   readonly pollMs: number
-  /** The wallet checks at this interval whether the transaction was forgotten or replaced. */
+  /** Interval for checking whether the transaction was dropped or replaced. */
   readonly checkMs: number
-  /** A later run finds the transaction in this folder. */
+  /** Folder in which a later run finds the transaction. */
   readonly sentFolder?: string | undefined
 }
 
@@ -110,7 +110,7 @@ export async function succeededReceipt(
   throw new Fault('chain/reverted', `Transaction ${receipt.transaction} failed in its block.`)
 }
 
-/** Faults while the endpoint is away are ignored: the transaction was sent. */
+/** Ignores Faults while the endpoint is down, because the transaction was already sent. */
 async function unlessAway<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request

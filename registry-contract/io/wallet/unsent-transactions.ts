@@ -2,7 +2,7 @@
 
 import type { Call } from './contract-reader.ts'
 
-/** It is thrown, because the rest of a command depends on a receipt. It is no failure. */
+/** Not a failure: thrown to skip the rest of a command, which depends on a receipt. */
 export class UnsentTransactions extends Error {
   readonly from: string
   readonly calls: readonly Call[]

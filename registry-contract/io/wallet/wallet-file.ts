@@ -21,7 +21,7 @@ const hint = 'Specify a wallet with --wallet, or create one with `inxt wallet ne
 const memberHint =
   'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY.'
 
-/** This name stands for the variable wherever a wallet file is expected. */
+/** Placeholder for the environment variable wherever a wallet file is expected. */
 export const keyVariableFile = `$${keyVariable}`
 
 /** The wallet that is used if no other is named. It is in the user's settings folder, not in a project. */
@@ -41,7 +41,7 @@ export function sentFolderFor(chainId: number): string | undefined {
 
 export interface WalletUse {
   readonly chainId: number
-  /** It is called only if the file is encrypted. */
+  /** Called only if the file is encrypted. */
   readonly passphrase: () => Promise<string>
 }
 

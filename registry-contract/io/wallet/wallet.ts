@@ -38,7 +38,7 @@ export interface WalletOptions extends Partial<WaitOptions> {
   readonly rpc: Rpc
   readonly chainId: number
   readonly key: WalletKey | KeySigner
-  /** It is called if `send` waits for a transaction of an earlier run instead of sending another one. */
+  /** Called when `send` waits for a transaction of an earlier run instead of sending another one. */
   readonly onEarlier?: ((earlier: SentTransaction) => void) | undefined
 }
 
@@ -49,16 +49,14 @@ export interface TypedText {
   readonly message: Readonly<Record<string, unknown>>
 }
 
-/** A later run recognises the transaction of an interrupted one by this. */
+/** Lets a later run recognise the transaction of an interrupted one. */
 export interface Attempt {
   /**
-   * Each attempt at the same thing has the same purpose. The default is the call itself, so a call whose signature or
-   * date differs each time must give one.
+   * Idempotency key, shared by all attempts at the same operation. Defaults to the call itself, so a call whose
+   * signature or date differs each time must set it.
    */
   readonly purpose?: string
-  /**
-   * The chain would accept the call twice, and money would be spent twice. By default this holds for a call with value.
-   */
+  /** Whether repeating the call would spend money twice. True by default for a call with value. */
   readonly isPayment?: boolean
 }
 
@@ -71,7 +69,7 @@ export interface Wallet extends Reader {
    * the price in wei that they may offer even beyond that.
    */
   limitGasCost(wei: bigint, priceMax?: bigint): void
-  /** Only a wallet that sends nothing has this. It ends the command with transactions that belong together. */
+  /** Ends the command by printing a group of transactions. Present only on a wallet that does not send. */
   readonly print?: (calls: readonly Call[]) => never
   /** Returns the gas that `send` would use now. */
   estimate(call: Call): Promise<number>
@@ -84,7 +82,7 @@ export interface Wallet extends Reader {
   signTyped(text: TypedText): Promise<string>
 }
 
-/** An interrupted command is repeated on the same day; a month later, the same payment is another one. */
+/** Covers the retry of an interrupted command on the same day. An identical payment a month later is a new one. */
 const rememberedMs = 12 * 3_600_000
 /**
  * Another process with the same key can use the nonce first. One of the two always succeeds, so the other one fails at
@@ -104,7 +102,7 @@ async function signerOf(key: WalletKey | KeySigner): Promise<KeySigner> {
 class GasBudget {
   #left: bigint
   readonly #priceMax: bigint
-  /** Each transaction without a receipt reserves the most that it can cost, under its hash. */
+  /** Maximum cost of each pending transaction, by hash. */
   readonly #reserved = new Map<string, bigint>()
 
   constructor(wei: bigint, priceMax: bigint) {
@@ -140,7 +138,7 @@ class GasBudget {
 
 class Sender {
   readonly reader: Reader
-  /** Without a budget there is no limit. */
+  /** Undefined for no limit. */
   budget: GasBudget | undefined
   readonly #options: WalletOptions & WaitOptions
   readonly #signer: KeySigner

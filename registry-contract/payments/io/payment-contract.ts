@@ -15,16 +15,16 @@ export const accountInterface = new Interface(accountCalls)
 export const paymentInterface = new Interface(edgePaymentCalls)
 
 export interface Terms {
-  /** The terms apply from this second on. */
+  /** When the terms take effect, in seconds. */
   readonly from: number
   readonly pricesMax: Prices
-  /** Each entry of the EdgeRegistry may bill this many INXT wei for a period. */
+  /** Billing limit per period in INXT wei, by EdgeRegistry entry. */
   readonly caps: ReadonlyMap<number, bigint>
-  /** No policy chooses these entries again. The contract stores them with a cap of 0. */
+  /** Entries that no policy may choose again. The contract stores them with a cap of 0. */
   readonly dropped?: readonly number[]
 }
 
-/** EdgePayments.sol stores the edges as bits, in this many groups at most. */
+/** EdgePayments.sol stores the edges as bits, in a limited number of groups. */
 const groupSize = 128
 const limitsMax = 32
 

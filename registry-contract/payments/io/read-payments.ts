@@ -14,7 +14,7 @@ import { priceNames } from '../prices.ts'
 import type { VoucherRules } from '../reported-earnings.ts'
 
 type Caller = Pick<Rpc, 'call'>
-/** A text is hexadecimal, with 0x. */
+/** Strings are hexadecimal, with 0x. */
 type Word = string | number | bigint
 
 const hashOf = (signature: string): string => `0x${bytesToHex(keccak_256(utf8ToBytes(signature)))}`
@@ -47,7 +47,7 @@ export interface EntryOnChain {
   readonly entry: number
   readonly hasLeft: boolean
   readonly payout: string
-  /** It is 0.0.0.0 if the edge has none. */
+  /** 0.0.0.0 if the edge has none. */
   readonly ipv4: string
 }
 
@@ -66,12 +66,12 @@ export async function readEdgeEntry(
 /** A bill on the chain. */
 export interface SentBill extends Bill {
   readonly entry: number
-  /** The edge got this many INXT wei, after the burned share. */
+  /** INXT wei that the edge received, net of the burned share. */
   readonly received: bigint
 }
 
 const billedEvent = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
-/** The contract of release 0.2.0 logs this for a voucher. */
+/** Emitted by the contract of release 0.2.0. */
 export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)')
 
 /** A voucher has several payers, so its `payer` is empty, and its `amount` is what the edge received. */
@@ -106,17 +106,17 @@ interface Approval {
 const collector = `0x${bytesToHex(utf8ToBytes('collector')).padEnd(64, '0')}`
 const unlimited = 2n ** 128n
 
-/** One call asks for this many names. */
+/** Per call. */
 const namesMax = 500
 
 /** All methods throw the Faults of `read`. */
 export class PaymentContracts {
-  /** These are the addresses of PaymentAccounts and EdgePayments. */
+  /** Addresses of PaymentAccounts and EdgePayments. */
   readonly accounts: string
   readonly payments: string
-  /** It is false if `payments` is the contract of release 0.2.0. */
+  /** False if `payments` is the contract of release 0.2.0. */
   readonly hasTerms: boolean
-  /** This is the address of that contract, if the network began with it. */
+  /** Address of release 0.2.0's contract, if the network began with it. */
   readonly voucherContract: string | undefined
   readonly chainId: number
   readonly #rpc: Caller

@@ -9,7 +9,7 @@ import type { ResourceRecord } from '../../wire/record.ts'
 
 export interface Resolved {
   readonly records: readonly ResourceRecord[]
-  /** The last answer came from this address. */
+  /** Address that sent the last answer. */
   readonly server: string
 }
 

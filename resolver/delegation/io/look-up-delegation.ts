@@ -21,13 +21,13 @@ import { allowedServers } from './allowed-servers.ts'
 import { ServerClient } from './query-server.ts'
 
 export interface DelegationLookupOptions {
-  /** The root servers have these IP addresses. */
+  /** IP addresses of the root servers. */
   readonly roots: readonly string[]
   /** Port of all servers; the default is 53. */
   readonly port?: number
-  /** The answer to a question counts for this long. */
+  /** Timeout per question. */
   readonly timeoutMs: number
-  /** The parent of a domain counts as unreachable after this time. */
+  /** Time after which a domain's parent counts as unreachable. */
   readonly totalMs: number
   /** Queries request signatures and proofs. */
   readonly dnssecOk?: boolean
@@ -45,7 +45,7 @@ export interface DelegationLookup {
   close(): void
 }
 
-/** The cache holds the cuts of top-level domains and of zones above claimed domains. Each takes 1 kB. */
+/** Cached cuts of top-level domains and of zones above claimed domains, 1 kB each. */
 const cutsMax = 5000
 
 /** Throws Fault `config/invalid` if a root server's address is invalid. */

@@ -13,9 +13,9 @@ import type { Name } from '../../wire/name.ts'
 import type { QueryForm } from '../known-server.ts'
 
 export interface QueryOptions {
-  /** The query requests signatures and proofs. */
+  /** Requests signatures and proofs (DO bit). */
   readonly dnssecOk?: boolean
-  /** The query has these flags, such as RD for a forwarder. */
+  /** Header flags, such as RD for a forwarder. */
   readonly flags?: number
 }
 

@@ -29,7 +29,7 @@ import { type OpenQuery, QuerySockets } from './query-sockets.ts'
 export interface ServerClientOptions extends QueryOptions {
   readonly port: number
   readonly times: ServerTimes
-  /** A late answer counts for this long, or for three time-outs of its server. */
+  /** How long a late answer is accepted; raised to three timeouts of its server if that is longer. */
   readonly lateMs: number
   /** Returns the address at which a server is queried; undefined if it must not be. */
   readonly addressOf: (server: string) => string | undefined
@@ -50,7 +50,7 @@ const retriesMax = 2
 const serversMax = 20_000
 /** Servers are repaired and replaced. */
 const rememberedMs = 30 * 60_000
-/** The answers to queries that were sent together arrive within this time. */
+/** Spread in the arrival of answers to queries that were sent together. */
 const jitterMs = 100
 
 export class ServerClient {
@@ -75,7 +75,7 @@ export class ServerClient {
     return question.isRetry === true ? this.#retry(call, isAnswer) : this.#ask(call)
   }
 
-  /** Asks a server for which there is no other, and asks again when its answer is overdue or an error. */
+  /** Queries a server that has no alternative, and retries if its answer is overdue or an error. */
   ask(question: Question, limitMs: number): Promise<Message | undefined> {
     const limitAt = realClock.now() + limitMs
     return new Promise((resolve, reject) => {

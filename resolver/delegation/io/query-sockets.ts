@@ -12,7 +12,7 @@ export interface OpenQuery {
   /** Returns whether the query ends with this packet, which is only valid during the call. */
   onPacket(bytes: Uint8Array): boolean
   onOverdue(): void
-  /** It is called if no packet has ended the query. */
+  /** Called when the query ends without a response. */
   onFailure(): void
 }
 

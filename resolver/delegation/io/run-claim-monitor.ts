@@ -10,7 +10,7 @@ export interface MonitorRunOptions<C extends Claim> {
   readonly find: DelegationLookup['find']
   readonly clock: Clock
   readonly onChanges: (changes: readonly Change<C>[]) => void
-  /** It is called after each look-up, and after `onChanges`. */
+  /** Called after each lookup, and after `onChanges`. */
   readonly onResult?: (domain: string) => void
 }
 

@@ -33,10 +33,7 @@ import { importKeys, type KeyFiles } from '../key-import.ts'
 import { algorithmOf, type Keyring, keyringText, parseKeyring } from '../keyring.ts'
 import type { KeyState, Role } from '../rollover.ts'
 
-/**
- * These are called when an encrypted key is read, and when a key is generated. Undefined stores that key without
- * encryption.
- */
+/** Callbacks for reading an encrypted key and for generating one. Undefined stores a new key unencrypted. */
 export interface Passphrases {
   forOpening(file: string): Promise<string>
   forSealing(): Promise<string | undefined>

@@ -12,11 +12,11 @@ import type { PublishedFiles, ValidationResult } from '../validate-publication.t
 export interface QueueChoice {
   /** The zone was slow before: use the slow queue at once. */
   readonly isSlow: boolean
-  /** It is called when the zone enters the slow queue. */
+  /** Called when the zone enters the slow queue. */
   onSlow(): void
 }
 
-/** The promise never rejects. */
+/** Never rejects. */
 export type ValidateZone = (
   files: PublishedFiles,
   nowS: number,
@@ -26,7 +26,7 @@ export type ValidateZone = (
 export interface QueueLimits {
   readonly quickMs: number
   readonly slowMs: number
-  /** This many publications may wait in the slow queue, each with files of up to zones.bytesMax. */
+  /** Capacity of the slow queue. Each publication holds files of up to zones.bytesMax. */
   readonly slowMax: number
 }
 

@@ -47,7 +47,7 @@ export async function readTrustAnchors(file: string): Promise<readonly TrustAnch
   throw new Fault('config/invalid', `${file}: there is no DS or DNSKEY record`)
 }
 
-/** Returns undefined without a file, or for one that is not JSON. The configured anchors are then followed anew. */
+/** Returns undefined if the file is missing or not JSON. Tracking then restarts from the configured anchors. */
 export function readAnchorState(file: string | undefined): unknown {
   try {
     return file === undefined ? undefined : JSON.parse(readFileSync(file, 'utf8'))

@@ -13,7 +13,7 @@ import { dataText } from '../../wire/presentation.ts'
 import { decide } from '../blocked-names.ts'
 import { BlockLists, type ListSource } from './block-list-files.ts'
 
-/** Editors, PowerShell and old Macintosh programs save a text in these ways. */
+/** Ways in which editors, PowerShell and old Macintosh programs save text. */
 const savedAs: Record<string, (text: string) => Buffer> = {
   'UTF-8': text => Buffer.from(text),
   'UTF-8 with a byte-order mark': text => Buffer.from(`\ufeff${text}`),

@@ -16,24 +16,24 @@ import { readMaster } from '../../zone/parse-zone-file.ts'
 import { type BlockedNames, createBlockedNames, nameCountOf } from '../blocked-names.ts'
 import { type ListCounts, linesOf, listLimits, readBlockList, readHosts } from '../parse-block-lists.ts'
 
-/** The user's own records have this TTL unless they state one. */
+/** Default TTL of the user's own records. */
 const ownTtlS = 60
 /** An update with a smaller share of the rules is probably an accident. */
 const keptShareMin = 0.1
-/** A list that stays short for this long is meant to be so. */
+/** Time after which a list that has shrunk is accepted as intended. */
 const shortListMs = 7 * 86_400_000
 
 export interface ListSource {
   /** Files of the kind `records` have the format of zone files. */
   readonly kind: 'hosts' | 'block' | 'unblock' | 'records'
-  /** This is a path, or the URL of a list. For `text`, it is the name of the setting. */
+  /** Path or URL of the list. With `text`, the name of the setting. */
   readonly file: string
-  /** The list is part of the configuration, and all its lines must be valid. */
+  /** Inline list from the configuration, in which every line must be valid. */
   readonly text?: string
 }
 
 export interface ListFile extends ListCounts, Pick<ListSource, 'kind' | 'file'> {
-  /** This says why the list is not up to date. */
+  /** Why the list is out of date. */
   readonly problem?: string | undefined
 }
 
@@ -41,7 +41,7 @@ export interface ReadList extends ListCounts {
   readonly source: ListSource
   readonly rules: BlockedNames
   readonly records: readonly ResourceRecord[]
-  /** The version changes with the content. */
+  /** Changes with the content. */
   readonly version: string
 }
 
@@ -49,7 +49,7 @@ export interface BlockListOptions {
   /** Lists from the web are stored here. */
   readonly folder: string
   readonly log: Log
-  /** It is called after a file was read again. */
+  /** Called after a file was reloaded. */
   readonly onChange: () => void
 }
 
@@ -179,7 +179,7 @@ export class BlockLists implements Disposable {
   }
 }
 
-/** AdGuard Home and Pi-hole accept these options, so people bring them along. */
+/** Options of AdGuard Home and Pi-hole that migrating users may still have. */
 const foreignOptions: readonly (readonly [option: RegExp, hint: string])[] = [
   [/[$,](client|ctag)=/, 'Put the rule without this option into the rules of an entry of "clients".'],
   [

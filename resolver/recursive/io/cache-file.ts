@@ -13,10 +13,10 @@ import { octets16 } from '../../wire/writer.ts'
 import { entryBytes, type ValidatedAnswers } from '../validated-answer-cache.ts'
 
 const formatLine = Buffer.from('inxt resolver cache 1\n')
-/** The newest entries are saved, and the file stays below 100 MB. */
+/** Keeps the file below 100 MB. The newest entries are saved. */
 const entriesMax = 100_000
 const chunkBytes = 64 * 1024
-/** This holds a key and a message of the greatest length, with their texts. */
+/** Room for a key and a message of maximum length, with their texts. */
 const entryBytesMax = 3 * 65_536
 
 export function fingerprintOf(configuration: unknown): Uint8Array {
@@ -29,7 +29,7 @@ export async function saveCache(
   store: ValidatedAnswers,
   fingerprint: Uint8Array,
 ): Promise<void> {
-  // Dates are saved by the system clock, because the steady one begins anew.
+  // Times are saved as system time, because the monotonic clock resets on restart.
   const offset = Date.now() - realClock.now()
   function* parts(): Iterable<Uint8Array> {
     yield Buffer.concat([formatLine, fingerprint])

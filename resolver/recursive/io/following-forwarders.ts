@@ -24,10 +24,10 @@ const lookUpMs = 4000
 /** The servers of the network are asked for a host if recursion takes longer. */
 const headStartMs = 500
 const aliasesMax = 5
-/** After a failure, the address is looked up again after this time. */
+/** Delay before the address is looked up again after a failure. */
 const retryMs = 5000
 const fileReadEveryMs = 2000
-/** The C library uses as many. */
+/** Same limit as the C library. */
 const serversMax = 3
 /** If /etc/resolv.conf names this address, systemd-resolved has the servers of the network in a file of its own. */
 const stubAddress = '127.0.0.53'

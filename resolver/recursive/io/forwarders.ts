@@ -20,7 +20,7 @@ import { createFramer, frame } from '../../wire/stream-frame.ts'
 import { overdueMs } from '../query-forwarders.ts'
 import { fileForwarder, type LookUpHost, namedForwarder, type OpenForwarder } from './following-forwarders.ts'
 
-/** The answers are validated here, so the forwarder need not do it (CD). */
+/** Sets CD, because answers are validated here and the forwarder need not do it. */
 const queryOptions = { dnssecOk: true, flags: flagBits.RD | flagBits.CD }
 const standardPorts = { udp: 53, tcp: 53, tls: 853, https: 443 } as const
 /** Over a satellite, a new connection with TLS and its first answer take 3 s. */
@@ -33,7 +33,7 @@ interface Target {
   readonly kind: keyof typeof standardPorts
   readonly address: string
   readonly port: number
-  /** The certificate must have this name. */
+  /** Name that the certificate must match. */
   readonly host: string
   readonly path: string
 }

@@ -46,7 +46,7 @@ import { forwardersForAll, type Link, type UpstreamOptions, Upstreams } from './
 export interface NetworkRecursorOptions extends UpstreamOptions {
   readonly routerUse: RouterUse
   readonly anchors: readonly TrustAnchor[]
-  /** The file keeps what was learned of later anchors (RFC 5011). */
+  /** File that stores trust anchor updates (RFC 5011). */
   readonly anchorFile?: string | undefined
   readonly negativeAnchors: readonly Name[]
   readonly cacheBytesMax: number
@@ -56,23 +56,23 @@ export interface NetworkRecursorOptions extends UpstreamOptions {
 export interface Surroundings {
   readonly system: NetworkSource
   readonly log: Log
-  /** It is called when earlier answers may be wrong. */
+  /** Called when earlier answers may no longer be valid. */
   readonly onChange: () => void
 }
 
 export interface LogIn {
   readonly servers: readonly string[]
-  /** The time is in ms since the epoch. */
+  /** In ms since the epoch. */
   readonly until: number
 }
 
-/** Each zone cut takes 1 kB. */
+/** Cached zone cuts, 1 kB each. */
 const cutsMax = 10_000
 const checkedEveryMs = 1000
 /** After the log-in, the same names have other addresses. */
 const directTtlS = 5
 const probedAfterMs = { change: 2000, portal: 2000, detour: 30_000, failure: 3000 }
-/** Nothing tells this machine that somebody has logged in, so it probes often during this time. */
+/** Period of frequent probing, because nothing signals a login to the captive portal. */
 const portalMs = 10 * 60_000
 const domainsMax = 64
 const noFindings: Findings = { first: 'works' }
@@ -96,7 +96,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   #clockProblem: string | undefined
   /** The last look-up succeeded, whatever the probe has found. */
   #isWorking = false
-  /** The number grows with each probe. Only the latest one counts. */
+  /** Probe counter. Only the latest probe counts. */
   #round = 0
   #probing: Promise<void> | undefined
   #probedAt = 0
@@ -249,7 +249,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     if (!isAll && domain === undefined && !this.#portalNames.has(name)) return false
     if (this.#upstreams.ruleFor(name) !== undefined) return false
     if (isAll || domain?.isVpn === true) return true
-    // A network cannot take a name away that is known to be signed.
+    // A network cannot override a name that is known to be signed.
     const known = this.store.get(name, type)
     return known?.security !== 'secure' || known.sets.length === 0
   }

@@ -18,12 +18,12 @@ import { ipv4OnlyName, nat64PrefixOf } from '../dns64.ts'
 import type { Forwarder } from '../query-forwarders.ts'
 import type { Upstreams } from './upstreams.ts'
 
-/** The first choice gets this time before others are tried. A satellite link needs 0.7 s. */
+/** Delay before routes other than the first choice are tried. A satellite link needs 0.7 s. */
 const headStartMs = 1200
-/** Probes go on for this long, and a late success causes another choice. */
+/** How long probes run. A late success causes the route to be chosen again. */
 const probeMs = 4000
 const othersMs = 1500
-/** The limit applies to each address family. */
+/** Per address family. */
 const rootsAsked = 3
 const redirectsMax = 3
 
@@ -138,7 +138,7 @@ export class NetworkProbe {
     return Promise.any(asking).catch(() => [])
   }
 
-  /** Returns the hosts to which a request over HTTP is redirected; undefined if there is no log-in page. */
+  /** Returns the hosts to which an HTTP request is redirected; undefined if there is no captive portal. */
   async #findPortal(): Promise<string[] | undefined> {
     const hosts: string[] = []
     let url: URL | null = new URL(portalCheck.path, `http://${portalCheck.host}`)

@@ -29,7 +29,7 @@ export interface UpstreamOptions {
   /** All name servers and routers have port 53, except in tests. */
   readonly serverPort: number
   readonly forwards: readonly ForwardRule[]
-  /** These forwarders are used where the first choice does not work. */
+  /** Forwarders to use if the first choice fails. */
   readonly fallbacks: readonly string[]
 }
 
@@ -37,7 +37,7 @@ export interface UpstreamOptions {
 export interface Link {
   readonly times: ServerTimes
   readonly cuts: DelegationCache
-  /** These are the addresses of the network's own DNS servers. */
+  /** Addresses of the network's own DNS servers. */
   servers: readonly string[]
   nat64: Uint8Array | undefined
 }
@@ -48,7 +48,7 @@ export class Upstreams {
   readonly link: Link
   readonly roots: readonly string[]
   readonly client: ServerClient
-  /** These forwarders answer for all names. */
+  /** Forwarders for all names. */
   readonly forwarders: readonly OpenForwarder[]
   readonly fallbacks: readonly OpenForwarder[]
   readonly routers: readonly OpenForwarder[]

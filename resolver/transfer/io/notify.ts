@@ -18,7 +18,7 @@ import { readSigned, signMessage, type TsigKey, verify } from '../tsig.ts'
 
 export interface Notification {
   readonly to: { readonly address: string; readonly port: number }
-  /** The secondary knows this server under this address. */
+  /** Address by which the secondary knows this server. */
   readonly from: string
   readonly soa: ResourceRecord
   readonly key: TsigKey
@@ -26,7 +26,7 @@ export interface Notification {
 
 export const defaultWaitsMs: readonly number[] = [2000, 4000, 8000, 16_000, 32_000]
 
-/** The time is that of the wall clock, because the secondary compares it with its own (RFC 8945 §5.2.3). */
+/** Uses the wall clock, because the secondary compares the time with its own (RFC 8945 §5.2.3). */
 const seconds = (): number => Math.floor(Date.now() / 1000)
 
 /**

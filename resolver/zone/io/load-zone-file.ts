@@ -16,10 +16,10 @@ import { rrsetsOf } from '../rrset.ts'
 import { readZoneFile } from './zone-file-with-includes.ts'
 import type { ZoneFile, ZoneVersion } from './zone-files.ts'
 
-/** One thread sends a version to another in this form. */
+/** A version in the form that is sent between threads. */
 export interface PackedVersion extends Omit<ZoneVersion, 'zone' | 'life'> {
   readonly packed: PackedZone
-  /** These are the validities of the signatures that expire first. */
+  /** Validity periods of the signatures that expire first. */
   readonly spans: readonly Validity[]
 }
 

@@ -12,9 +12,9 @@ import { readZone, type ZoneRecords } from '../parse-zone-file.ts'
 import { zoneLimits } from '../zone-limits.ts'
 
 export interface ZoneFileRecords extends ZoneRecords {
-  /** The digest covers the file and all included files. */
+  /** Covers the file and its includes. */
   readonly digest: string
-  /** The paths are absolute. */
+  /** Absolute paths. */
   readonly included: readonly string[]
 }
 

@@ -26,7 +26,7 @@ export interface ZoneVersion {
   readonly warnings: readonly string[]
   /** Returns the remaining lifetime of the signatures at a time in seconds; undefined for an unsigned zone. */
   readonly life: ((nowS: number) => ZoneLifetime) | undefined
-  /** The digest covers the zone file and the files that it includes. */
+  /** Covers the zone file and its includes. */
   readonly digest: string
   readonly included: readonly string[]
 }
@@ -50,9 +50,8 @@ export interface ZoneFiles {
 
 interface Entry extends ZoneFile {
   version: ZoneVersion | undefined
-  /** The zone that is served. */
   zone: Zone
-  /** This state of the signatures was logged last. */
+  /** Last logged state of the signatures. */
   freshness: Freshness | undefined
 }
 

@@ -37,7 +37,7 @@ interface Reading extends PromiseWithResolvers<ZoneVersion | undefined> {
 }
 
 export function createZoneReader(maxOldGenerationSizeMb = memoryMb): ZoneReader {
-  /** The entries are in the order of reading. */
+  /** In reading order. */
   const waiting = new Map<number, Reading>()
   let thread: Worker | undefined
   let lastId = 0
