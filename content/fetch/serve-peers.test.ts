@@ -34,7 +34,7 @@ test('each peer has its own limit of running requests', async () => {
   assert.deepEqual(await relay(here, a, asker('one')), utf8('d'), 'what is here costs nothing')
   assert.equal(meter.read()['fetch.forPeers.refused'], 1)
   const other = relay(c, a, asker('two'))
-  // Its look at what is here comes first.
+  // Let its check of the local store run first.
   await new Promise(setImmediate)
   settle(c).resolve(utf8('c'))
   assert.deepEqual(await other, utf8('c'))

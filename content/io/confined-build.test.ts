@@ -117,7 +117,7 @@ test('links, exports and source maps do not lead out', async () => {
   assert.doesNotMatch(await outcomeOf(mapped), /MARKER|refused/)
 })
 
-test('an error does not tell whether a file of the machine exists', async () => {
+test('an error does not reveal whether a local file exists', async () => {
   const outcomes = ['key', 'non'].map(async name =>
     (await outcomeOf(await siteWith(importing(`../../${name}.json`)))).replace(name, ''),
   )

@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
 
 export const termSchema = v.object({ number: wholeNumber, sequencer: hex(32) })
-/** `sequencer` is the peer key of an edge. */
+/** A sequencer's term of office. `sequencer` is the edge's peer key. */
 export type Term = Infer<typeof termSchema>
 
 export const termEndSchema = v.object({ ...termSchema.entries, lastBlock: wholeNumber })
@@ -49,7 +49,7 @@ export interface Tip {
   readonly edges: readonly ChainEdge[]
 }
 
-/** The key decides between two edges that take over at the same time. */
+/** Breaks ties by key, for two edges that take over at the same time. */
 export function compareTerms(a: Term, b: Term): number {
   return a.number - b.number || Number(a.sequencer > b.sequencer) - Number(a.sequencer < b.sequencer)
 }

@@ -39,7 +39,7 @@ export class CatchUp {
     return this.#heard.has(key)
   }
 
-  /** A sequencer waits for all of these, because any one of them may have the only copy of a confirmed block. */
+  /** Returns the edges that a sequencer must all hear from: any may have the only copy of a confirmed block. */
   awaitedToSeal(): ChainPeer[] {
     if (this.#maySeal) return []
     const awaited = this.#membership().others.filter(({ peerKey }) => !this.#heard.has(peerKey))
@@ -48,8 +48,8 @@ export class CatchUp {
   }
 
   /**
-   * A witness waits for one of these. The sequencer may not know that it was replaced, but every other edge would have
-   * taken part in that take-over.
+   * Returns the edges of which a witness must hear from one. The sequencer may not know that it was replaced, but every
+   * other edge would have taken part in that takeover.
    */
   awaitedToConfirm(): ChainPeer[] {
     if (this.#mayConfirm) return []

@@ -38,7 +38,7 @@ export function encodePeer({ address, httpPort, peerKey }: ChainPeer): Uint8Arra
   return Uint8Array.of(...parseIpv4(address)!, httpPort >> 8, httpPort & 0xff, ...fromHex(peerKey)!)
 }
 
-/** Ignores an incomplete last one. */
+/** Ignores a truncated last entry. */
 export function decodePeers(bytes: Buffer): ChainPeer[] {
   return Array.from({ length: Math.floor(bytes.length / peerBytes) }, (_, i) => {
     const edge = bytes.subarray(i * peerBytes, (i + 1) * peerBytes)

@@ -44,7 +44,7 @@ export interface ChainMarks {
 export const invitationPrefix = 'inxt1_'
 export const secretBytes = 16
 const edgesMax = 3
-/** Of the hash of a block, an invitation has 0x and 16 bytes. */
+/** Length of a block hash in an invitation: 0x and 16 bytes. */
 const hashLength = 34
 const headBytes = 10 + secretBytes
 

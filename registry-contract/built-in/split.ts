@@ -2,7 +2,7 @@
 
 import { type ChainPeer, compareTerms, type Term, type TermEnd } from './blocks.ts'
 
-/** What keeps changes from being made, and the way out. */
+/** What blocks changes, and how to fix it. */
 export interface Obstacle {
   readonly what: string
   readonly hint: string

@@ -43,7 +43,7 @@ export interface Addresses {
   readonly chainId: number
   /** Parent domain of all names: `inxt`, or a domain of several labels. */
   readonly suffix: string
-  /** EIP-137 defines the node. */
+  /** Namehash of the suffix (EIP-137). */
   readonly suffixNode: string
   readonly contracts: Readonly<Record<Exclude<ContractName, OptionalName>, Created>> &
     Readonly<Partial<Record<OptionalName, Created>>>

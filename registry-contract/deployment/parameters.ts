@@ -51,7 +51,7 @@ export interface SaleTerms {
   readonly closesAt: number
   readonly minimumWei: bigint
   readonly capWei: bigint
-  /** A purchase above it gets the larger bonus. */
+  /** Threshold above which a purchase gets the larger bonus. */
   readonly largeWei: bigint
   readonly refundTermS: number
   readonly frozenUntil: number

@@ -14,7 +14,7 @@ export interface Created {
   readonly address: string
   /** keccak256 of the deployed code. */
   readonly codeHash: string
-  /** The SHA-256 of the creation code with its arguments reveals edited contracts and other parameters. */
+  /** SHA-256 of the creation code with its arguments, to detect changed contracts or parameters. */
   readonly creationHash: string
   readonly blockNumber: number
 }

@@ -23,7 +23,7 @@ export interface LogReader {
   read(range: LogRange): Promise<MinedLog[]>
 }
 
-/** Ranges that are requested at the same time. */
+/** Maximum concurrent range requests. */
 const together = 4
 /** Factor by which a range shrinks after a timeout. */
 const timeoutDivisor = 8

@@ -35,7 +35,7 @@ import { nodesFrom } from './request-proof.ts'
 export interface SnapshotOptions {
   readonly endpoints: readonly Rpc[]
   readonly addresses: Addresses
-  /** Edges are given by their URLs. */
+  /** URLs. */
   readonly edges: readonly string[]
   readonly onWarning?: ((host: string, what: string) => void) | undefined
 }

@@ -70,7 +70,6 @@ export function changeOf(event: NameEvent): { change: RowChange; flaw?: string |
   }
 }
 
-/** Changes one name. */
 export function applyNameEvent(table: RegistryState, event: NameEvent): Outcome {
   const found = table.rows.ofNode(event.node)
   const assigned = event.event === 'NameAssigned'
@@ -131,7 +130,6 @@ export interface EdgeContract {
   readonly registry: string
 }
 
-/** Changes one edge. */
 export function applyEdgeEvent(table: RegistryState, contract: EdgeContract, event: EdgeEvent): Outcome {
   const order = table.edgeEvents.next('sequence' in event ? event.sequence : undefined)
   if (order.refused) return order
@@ -221,7 +219,6 @@ function changeEndpoint(
   return table.edges.set(edgeKey(peerKey, owner), entry) ? applied : edgesFull
 }
 
-/** Changes one claim. */
 export function applyClaimEvent(table: RegistryState, event: ClaimEvent): Outcome {
   const order = table.claimEvents.next(event.sequence)
   if (order.refused) return order

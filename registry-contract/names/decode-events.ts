@@ -205,7 +205,7 @@ export function decodePartial(log: LogBody): PartialEvent | undefined {
   }
 }
 
-/** The name of an event, for people. */
+/** Returns the event's name for display. */
 export function eventName(source: Source, log: LogBody): string {
   return planFor(source, log)?.signature.name ?? 'unknown'
 }

@@ -9,7 +9,7 @@ export class Tails {
   readonly #blocks: Uint8Array[] = []
   #end = 0
 
-  /** The rest of the next label goes to this position. `cut` returns to it. */
+  /** Position for the next label's tail. `cut` rewinds to it. */
   get end(): number {
     return this.#end
   }

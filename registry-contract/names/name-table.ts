@@ -100,14 +100,14 @@ export class Rows {
     return this.#count
   }
 
-  /** The stored rests of long labels end here. `cut` takes this value. */
+  /** End of the stored tails of long labels, as `cut` takes it. */
   get labelEnd(): number {
     return this.#tails.end
   }
 
   /** Returns the row, or -1. `node` is 0x and 64 lower-case digits. */
   ofNode(node: string): number {
-    // The events of one registration come one behind the other.
+    // The events of one registration are consecutive.
     if (node === this.#lastNode) return this.#lastRow
     writeHex(this.#wanted, 0, 8, node, 2)
     return this.#byNode.find(hashNode(this.#wanted, 0, this.#seed), this.#isWanted)
@@ -253,7 +253,7 @@ export class Rows {
     if (this.#packed.pack(label)) this.#byLabel.add(this.#packed.hash(this.#seed), row)
   }
 
-  /** Removes the rows from `count` on, and the rests of long labels from `labelEnd` on. */
+  /** Removes the rows from `count` on, and the tails of long labels from `labelEnd` on. */
   cut(count: number, labelEnd: number): void {
     this.#lastNode = ''
     while (this.#count > count) {
@@ -267,7 +267,7 @@ export class Rows {
     this.#tails.cut(labelEnd)
   }
 
-  /** Yields rows, rests of long labels and overflow without copying them. Use them before the next change. */
+  /** Yields rows, tails of long labels and overflow without copying them. Use them before the next change. */
   *rowParts(): Iterable<Uint8Array> {
     for (let row = 0; row < this.#count; row += blockRows) {
       const count = Math.min(blockRows, this.#count - row)

@@ -122,7 +122,7 @@ export class OpenTeams extends Team {
     return this.#changes.length >= this.#changesMax
   }
 
-  /** The constructor makes the same rosters from these. */
+  /** Returns the changes from which the constructor rebuilds the rosters. */
   stored(): readonly StoredChange[] {
     return this.#changes.filter(({ team }) => !this.#dropped.has(team))
   }

@@ -9,7 +9,7 @@ import { Claim, ClaimIndex, claimKey } from './domain-claims.ts'
 import { type RowImage, Rows } from './name-table.ts'
 
 export interface EdgeEntry {
-  /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
+  /** Ed25519 public key, as 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   readonly owner: string
   /** Key that signs the edge's statements (EIP-712). */

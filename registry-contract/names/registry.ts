@@ -70,7 +70,7 @@ export interface Changes {
   readonly gaps: number
 }
 
-/** The reason why a name shows no content is listed here, for people. */
+/** A refused event, kept to explain to users why a name has no content. */
 export interface RefusedEvent {
   readonly block: number
   /** A name such as `ContenthashChanged`, or `unknown`. */

@@ -87,7 +87,7 @@ export class Roster {
     return this.#requiresKeys
   }
 
-  /** The oldest event comes first. */
+  /** Oldest first. */
   get history(): readonly RosterEvent[] {
     return this.#history
   }
@@ -119,7 +119,7 @@ export class Roster {
     return [...this.#members.values()]
   }
 
-  /** Includes those that have ended. */
+  /** Includes expired and revoked keys. */
   keys(): TeamKey[] {
     return [...this.#keys.values()]
   }

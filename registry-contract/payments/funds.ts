@@ -58,7 +58,7 @@ const gasPart = 100n
 const waitedPeriods = 4 * weekPeriods
 /** Long enough that an edge that is down for a day still collects before a withdrawal. */
 const noticePeriods = 8
-/** So many edges may have similar claims to the same balance. */
+/** Assumed number of edges with similar claims to the same balance. */
 const rivals = 20n
 
 export interface Collection extends BillingTime {

@@ -29,7 +29,7 @@ export interface VoucherRules {
 
 type ReportedUse = UsageReport['uses'][number]
 
-/** So many IP prefixes must vote on an edge, and so many others must store a site. */
+/** Minimum numbers of IP prefixes that vote on an edge, and of others that store a site. */
 const [votesMin, holdersMin] = [3, 2]
 const servicesMax = 5
 

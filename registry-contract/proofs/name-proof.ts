@@ -18,9 +18,9 @@ import { commonSlotsOf, type NameRecord, recordOf, slotsOf, type Words } from '.
 
 /** The verifier determines what must be proven. The sender of a proof never does. */
 export interface ProofTarget {
-  /** The address of NameRegistry is 0x and 40 hexadecimal digits. */
+  /** Address of the NameRegistry, as 0x and 40 hexadecimal digits. */
   readonly registry: string
-  /** The keccak256 of the contract's code is checked only if it is given. */
+  /** keccak256 of the contract's code; checked only if given. */
   readonly codeHash?: string
   /** `childNode(suffixNode, label)`. */
   readonly node: string

@@ -11,7 +11,7 @@ import { accountNodesMax } from './proof-codec.ts'
 
 export interface ProofAnswer {
   readonly account: readonly Uint8Array[]
-  /** The paths of all slots follow each other. */
+  /** The paths of all slots, concatenated. */
   readonly storage: readonly Uint8Array[]
 }
 

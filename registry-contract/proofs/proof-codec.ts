@@ -15,9 +15,9 @@ import { nodeBytesMax } from './merkle-trie.ts'
 export interface NameProof {
   /** RLP-encoded (block-header.ts). */
   readonly header: Uint8Array
-  /** The path in the state trie starts at the root. */
+  /** Path in the state trie, from the root. */
   readonly account: readonly Uint8Array[]
-  /** The paths in the contract's storage trie have each node once, in the order of first use. */
+  /** Nodes of the paths in the contract's storage trie, each once, in order of first use. */
   readonly storage: readonly Uint8Array[]
 }
 

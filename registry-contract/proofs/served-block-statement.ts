@@ -12,7 +12,7 @@ import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { signerOfHash } from '../signed/signed-text.ts'
 
 export interface Statement {
-  /** The edge's key is 0x and 64 hexadecimal digits, like all words here. */
+  /** 0x and 64 hexadecimal digits, like all words here. */
   readonly peerKey: string
   /** Number of the edge's entry in the EdgeRegistry. */
   readonly entry: number

@@ -12,7 +12,7 @@ import { signerOfText } from './signed-text.ts'
 export const secretBytesMax = 8192
 /** Purpose under which secrets are sealed for an edge (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
-/** The name of a secret for previews begins with it. Edges of release 0.2.0 drop such a secret. */
+/** Name prefix of secrets for previews. Edges of release 0.2.0 drop such secrets. */
 export const previewMark = 'preview:'
 const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 

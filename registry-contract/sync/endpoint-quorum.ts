@@ -62,7 +62,7 @@ const apartMaxOf = ({ blockMs = 12_000 }: QuorumOptions): number => Math.ceil(ap
 const keyOfHeader = (header: Header | undefined): string =>
   header ? `${header.number} ${header.hash} ${header.parentHash} ${header.minedAt}` : ''
 
-/** The newest block of one endpoint, unless it is of the future. */
+/** Returns an endpoint's newest block, unless its timestamp is in the future. */
 async function latestOf(chain: Chain, now: number, futureMsMax: number): Promise<Header> {
   const header = await chain.block('latest')
   if (!header) throw new Fault('chain/unreachable', `${chain.host} has no latest block.`)

@@ -51,7 +51,7 @@ export interface QuorumOptions {
 
 /** Finality takes up to 95 blocks: the rest of a block's epoch, and two more of 32 slots (Gasper, section 4). */
 const depthDefault = 96
-/** Clocks may differ by a slot; a block further ahead is of the future. */
+/** Allowed clock skew: one slot. */
 const aheadMsMax = 12_000
 /** Cached headers of about 1 KB. */
 const keptMax = 1024

@@ -10,7 +10,7 @@ import type { Random } from '../../base/random.ts'
 export interface ChainMark {
   /** Block that changed a name, an edge or a claim. */
   readonly block: number
-  /** The contract of the text records counts their changes. */
+  /** Change counter of the text records contract. */
   readonly records: number
 }
 

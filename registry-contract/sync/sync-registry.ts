@@ -223,7 +223,7 @@ export class RegistrySync {
     return offered
   }
 
-  /** Puts the draft in use. Returns false if it came from another edge and is false. */
+  /** Activates the draft. Returns false if it came from another edge and fails verification. */
   async #install(draft: Draft, latest: Header): Promise<boolean> {
     const { registry, snapshots } = this.#options
     // The contracts never forget a name.

@@ -87,7 +87,7 @@ describe('teams of an open network', () => {
     await names(stranger).transfer('blog', owner)
   })
 
-  test('every field of a key reaches the roster, also beside bytes that are no text', async () => {
+  test('every field of a key reaches the roster, even next to bytes that are not text', async () => {
     const [{ account, consent }, second] = await Promise.all([joining(10), joining(11)])
     const fields = { name: 'ci', sites: labels, domains: ['example.com'], scopes: keyScopes, untilAt: 8e15 }
     await change(founder, { kind: 'key', account, consent, ...fields })

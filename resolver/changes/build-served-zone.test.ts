@@ -179,7 +179,7 @@ test('a signed zone answers for services, and its denials then cover none of the
   assert.deepEqual([chain[0] === 'dc', ends()[0]], [false, 'dc'])
 })
 
-test('a secret that is no key of its algorithm signs nothing', () => {
+test('a secret that is not a valid key for its algorithm signs nothing', () => {
   for (const [algorithm, bytes] of [
     [13, 32],
     [14, 48],

@@ -14,7 +14,7 @@ export interface Author {
   /** `owner`, or the id of a key. */
   readonly by: string
   readonly certificate?: string | undefined
-  /** A key signs at this place. */
+  /** Where a key signs: at an edge, or in a client. */
   readonly via?: string | undefined
   sign(text: string): Promise<string>
 }

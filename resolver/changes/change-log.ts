@@ -100,7 +100,7 @@ export class ChangeLog {
     return this.#state.sets.get(setKey({ name, type }))?.entries ?? []
   }
 
-  /** The changes from this sequence on stay for the history. */
+  /** First sequence number that is kept for the history. */
   get historyFrom(): number {
     return this.#state.recent.at(-1)?.sequence ?? this.count + 1
   }
@@ -113,7 +113,7 @@ export class ChangeLog {
     return this.#state.compactions.get(series)
   }
 
-  /** The next write to a set names these stamps as seen. */
+  /** Returns the stamps that the next write to a set lists as seen. */
   stampsOf(set: Pick<RecordSet, 'name' | 'type'>): string[] {
     const found = this.loggedSet(set)
     return found === undefined ? [] : stampsOf(found)

@@ -103,13 +103,13 @@ const body = v.object({
   version: v.literal(1),
   /** Higher than that of every change that the author had seen. */
   sequence: v.pipe(wholeNumber, v.minValue(1)),
-  /** The author's clock is shown in the history and decides nothing. */
+  /** The author's clock; shown in the history, and otherwise unused. */
   at: v.pipe(wholeNumber, v.maxValue(8.64e15)),
   /** `owner` means the claimant, or an account of its team. */
   by: v.union([v.literal('owner'), digest]),
   /** A key with a certificate needs no grant. */
   certificate,
-  /** The key made the change at this edge, or in a client. Release 0.3.0 names no place. */
+  /** The edge or client at which the key made the change. Absent in release 0.3.0. */
   via: v.optional(text(16)),
   note: text(200),
   undoes: v.optional(digest),
@@ -170,7 +170,7 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
 const none: readonly never[] = []
 const fitted = <T>(items: readonly T[]): readonly T[] => (items.length === 0 ? none : items.slice())
 
-/** The lists of the parser have room for 17 items. A zone keeps them, and each collection of garbage passes them. */
+/** Trims the parser's arrays, which have capacity for 17 items. A zone retains them, and every GC scans them. */
 function packed(parsed: Write): Write {
   const { before, after, seen } = parsed
   return Object.assign(

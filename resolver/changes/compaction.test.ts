@@ -75,7 +75,7 @@ function join(...edges: readonly Edge[]): void {
     assert.deepEqual([log.digest, log.recordSets()], [read.digest, read.recordSets()])
 }
 
-test('a key adds and removes names without end, and an edge that was away brings none back', t => {
+test('a key adds and removes names indefinitely, and an edge that was down restores none', t => {
   const names = Number(process.env['INXT_NAMES'] ?? 5000)
   const [edge, away] = [new Edge('a'), new Edge('b')]
   edge.change(adding('stays A 192.0.2.2', '0-0 A 192.0.2.1'))
@@ -167,7 +167,7 @@ test('compactions at three edges change no record, whichever old state comes bac
   assert(edges[0]!.peakBytes < keyShares.change * 256 * kib, `${edges[0]!.peakBytes} bytes`)
 })
 
-test('a key whose records fill most of a log goes on changing it', () => {
+test('a key whose records fill most of a log can still change it', () => {
   const edge = new Edge('a', 256 * kib)
   for (let i = 0; i < 1000; i++) edge.change(draft => draft.add(`host-${i}`, 'A', entry))
   edge.churn(300)
@@ -175,7 +175,7 @@ test('a key whose records fill most of a log goes on changing it', () => {
   assert(edge.peakBytes < keyShares.change * 256 * kib, `${edge.peakBytes} bytes`)
 })
 
-test('a log is not compacted early while an edge is away or of release 0.3.0', () => {
+test('a log is not compacted early while an edge is down or runs release 0.3.0', () => {
   const edge = new Edge('a')
   edge.isInStep = false
   edge.churn(300)

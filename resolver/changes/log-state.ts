@@ -23,7 +23,7 @@ export interface LogState {
   readonly settings: ZoneSettings
   /** The change that gave each setting its value. */
   readonly setters: { readonly [Setting in keyof ZoneSettings]?: Change }
-  /** The last complete change ends all writes with a lower sequence. */
+  /** Last complete change, which supersedes all writes with a lower sequence number. */
   readonly complete: Change | undefined
   /** The furthest-reaching compaction of each series. */
   readonly compactions: SortedMap<Change>
@@ -83,7 +83,7 @@ function* filtered(changes: readonly Change[], isWanted: (change: Change) => boo
 const endOf = (change: Change | undefined): number =>
   Math.min(change?.compaction?.ended ?? 0, change?.sequence ?? 0)
 
-/** The writes of a series count from this sequence on. */
+/** Returns the first sequence number at which the writes of a series still apply. */
 export function startOf({ complete, compactions }: LogState, series: string): number {
   return Math.max(complete?.sequence ?? 0, endOf(compactions.get(series)))
 }

@@ -13,7 +13,7 @@ export interface LoggedWrite {
 
 /** A set whose records were all removed stays, without entries. */
 export interface LoggedSet extends RecordSet {
-  /** There is at least one write, and the oldest comes first. */
+  /** Oldest first; never empty. */
   readonly writes: readonly LoggedWrite[]
 }
 
@@ -30,7 +30,7 @@ export function latestStamps(stamps: readonly string[]): string[] {
     .slice(-seenMax)
 }
 
-/** The next write to the set names these stamps as seen. */
+/** Returns the stamps that the next write to the set lists as seen. */
 export function stampsOf({ writes }: LoggedSet): string[] {
   return latestStamps([...writes.at(-1)!.write.seen, ...writes.map(({ change }) => stampOf(change))])
 }

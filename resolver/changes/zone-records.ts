@@ -62,7 +62,7 @@ export type HostAddresses =
 
 export interface NameContent {
   readonly records: readonly ResourceRecord[]
-  /** The addresses of such a host are chosen for each query. */
+  /** Set if the host's addresses are chosen per query. */
   readonly chosen?: HostAddresses | undefined
 }
 

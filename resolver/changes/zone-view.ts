@@ -194,7 +194,7 @@ class Node implements Cut {
   readonly hiddenBy: Node | undefined
   /** The NSEC3 set. */
   readonly hashed: Rrset | undefined
-  /** The records of the name cannot be read. */
+  /** Set if the name's records cannot be read. */
   readonly fault: Error | undefined
   answering: ZoneNode | undefined = this
   readonly #own: readonly Rrset[]

@@ -98,7 +98,7 @@ describe('from the root to the parent', () => {
     assert.ok(!internet.questionLog.slice(before).some(line => line.startsWith('198.')))
   })
 
-  test('a name that is no zone cut is not asked about again for the names below it', () => {
+  test('a name that is not a zone cut is not queried again for the names below it', () => {
     const internet = createInternet(world)
     const cuts = createDelegationCache(rootOf(roots), 100, () => 0)
     const asked = (domain: string): string[] => {

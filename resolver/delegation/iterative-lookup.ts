@@ -45,7 +45,7 @@ export type LookupResult =
       /** The parent's NS set with its glue, sorted by name. */
       readonly hosts: readonly Host[]
       readonly ttlS: number
-      /** The parent's DS set is given as RDATA. It is undefined if the parent's servers disagree. */
+      /** RDATA of the parent's DS set; undefined if the parent's servers disagree. */
       readonly ds: readonly Uint8Array[] | undefined
     }
   | { readonly kind: 'undelegated' }

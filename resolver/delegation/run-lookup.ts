@@ -14,7 +14,7 @@ export type Exchange = (
   onOverdue: () => void,
 ) => Promise<Message | undefined>
 
-/** The servers of one zone were asked the same question. */
+/** One question put to the servers of a zone. */
 interface Poll {
   open: number
   readonly arrived: Received[]

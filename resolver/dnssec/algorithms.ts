@@ -190,7 +190,7 @@ export function publicKeyBytes(key: KeyObject): Uint8Array {
   return concatBytes([Uint8Array.of(exponent.length), exponent, decode(n)])
 }
 
-/** A key with more of them is hardly a random one. */
+/** A random key is very unlikely to have more. */
 const leadingZerosMax = 3
 
 /** Throws an error if `secret` is not a valid private key of the algorithm. */

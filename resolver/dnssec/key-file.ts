@@ -77,7 +77,7 @@ function fileHead(algorithm: Algorithm): string {
   return `Private-key-format: v1.3\nAlgorithm: ${algorithm} (${algorithmText(algorithm)})\n`
 }
 
-/** The fields of an RSA key have one name in BIND's files and another in a JSON Web Key. */
+/** Field names of an RSA key in BIND's files and in a JSON Web Key. */
 const rsaFields = {
   Modulus: 'n',
   PublicExponent: 'e',

@@ -19,7 +19,7 @@ export interface Keyring {
   readonly timing: Timing
   /** Serial of the last signed version. */
   readonly serial?: number
-  /** The time of the last use is in seconds since the epoch. */
+  /** Last use, in seconds since the epoch. */
   readonly usedAtS: number
 }
 

@@ -16,7 +16,7 @@ import { dataOf, nameBytes } from './canonical-form.ts'
 
 export interface ChainName {
   readonly name: Name
-  /** The types do not include RRSIG, NSEC and NSEC3. */
+  /** Excluding RRSIG, NSEC and NSEC3. */
   readonly types: readonly number[]
   /** A delegation without DS has no signed set. */
   readonly isSigned: boolean

@@ -18,7 +18,7 @@ import { type ChainName, nsec3Chain, nsec3Param, nsecChain } from './nsec.ts'
 import { signSet } from './rrsig.ts'
 import { zoneDigest } from './zone-digest.ts'
 
-/** rollover.ts decides what a key is used for in one version of the zone. */
+/** What a key is used for in one version of the zone, as rollover.ts decides. */
 export interface KeyUse {
   readonly key: SigningKey
   /** Whether the key is in the DNSKEY set. */

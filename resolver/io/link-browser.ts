@@ -25,7 +25,7 @@ const tickMs = 1000
 const packetsPerTick = 500
 const knownMax = 20
 
-/** The returned function ends it. Networks that this machine joins later are browsed as well. */
+/** Returns a stop function. Networks that this machine joins later are browsed as well. */
 export function browseLinks({ addresses, port = 5353, onServices }: LinkBrowserOptions): () => void {
   const links = new Map<string, { readonly socket: Socket; readonly browser: LinkBrowser }>()
   const open = (address: string, cidr: string): void => {

@@ -10,7 +10,7 @@ declare const socket: unique symbol
 export type NativeSocket = { readonly [socket]: true }
 
 declare const table: unique symbol
-/** The add-on sends the answers of a table by itself. */
+/** Opaque handle for a table of answers that the add-on sends directly. */
 export type NativeTable = { readonly [table]: true }
 
 declare const upstream: unique symbol

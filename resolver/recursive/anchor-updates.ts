@@ -45,7 +45,7 @@ const anchorState = v.object({
 export type AnchorState = v.InferOutput<typeof anchorState>
 
 export interface AnchorUpdates {
-  /** The array of trusted keys stays, and its entries change. */
+  /** Trusted keys, updated in place. */
   readonly anchors: readonly TrustAnchor[]
   /** Takes the DNSKEY set of a zone that was validated just now. Returns the state if it has changed. */
   observe(zone: Name, set: Rrset, now: number): AnchorState | undefined

@@ -20,7 +20,7 @@ export interface BlockedNames {
   readonly matcher: Matcher | undefined
   readonly allowed: Map<Name, number>
   readonly allowedBelow: Map<Name, number>
-  /** The addresses come from hosts files, and have 4 or 16 octets. */
+  /** Addresses from hosts files, of 4 or 16 octets. */
   readonly hosts: Map<Name, Uint8Array[]>
   readonly rewrites: Map<Name, RewriteRule[]>
   readonly rewritesBelow: Map<Name, RewriteRule[]>
@@ -51,7 +51,7 @@ export function ruleKey(rule: AnyRule): string {
 }
 
 export interface Pattern {
-  /** The parts lie between the asterisks, which stand for any text. */
+  /** Literal parts between the wildcards. */
   readonly parts: readonly string[]
   /** Whether subdomains match too. */
   readonly isBelow: boolean

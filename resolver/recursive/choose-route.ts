@@ -58,7 +58,7 @@ export function chooseRoute(findings: Findings, choices: RouteChoices): Route {
       : `the forwarder ${forwarders} ${first === 'silent' ? 'does not answer' : 'does not forward DNSSEC records'}`
   const since = `Since ${portalHosts === undefined ? cause : 'this network has a log-in page'}, names are resolved by`
   if (fallback === 'works') return { kind: 'fallback', text: `${since} ${fallbacks} ${validated}` }
-  // Who names a forwarder does not want the network to see the names.
+  // A user who sets a forwarder does not want the network to see the names.
   const routerUse = forwarders === '' || choices.routerUse === 'always' ? choices.routerUse : 'never'
   if (router === 'works' && routerUse !== 'never')
     return { kind: 'router', text: `${since} its server ${routers} ${validated}` }

@@ -9,7 +9,7 @@ export class DomainLimit {
   readonly #counts = new Map<Name, number>()
   readonly #full = new Set<Name>()
 
-  /** Cheap while no domain has as many as it may. */
+  /** Cheap while no domain is at its limit. */
   isFull(name: Name): boolean {
     return this.#full.size > 0 && this.#full.has(ancestorOf(name, 2))
   }

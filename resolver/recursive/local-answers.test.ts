@@ -133,7 +133,7 @@ describe('block lists', () => {
       ['true,a list,10', 'true,a list,14', 'false,rules,1', 'true,rules,2'],
     )
   })
-  test('a path in a list for browsers is no regular expression', () => {
+  test('a path in a list for browsers is not a regular expression', () => {
     const list = createBlockedNames('list', createMatcher())
     runToEnd(readBlockList('/ads/\n||service.example^$third-party\n', list))
     for (const name of ['downloads.example', 'service.example'])

@@ -24,7 +24,7 @@ export class PackedCache {
   #buffers: Buffer[] = []
   /** Bytes used in each buffer. */
   #filled: number[] = []
-  /** The indexes of the buffers begin with the oldest. */
+  /** Buffer indexes, oldest first. */
   #order: number[] = []
   /** Hash table with linear probing. A slot holds 0, or an entry's offset across all buffers plus one. */
   #table = new Uint32Array(slotsMin)
@@ -146,7 +146,7 @@ export class PackedCache {
     this.#liveBytes -= bytesAt(this.#bufferAt(offset), offset % bufferBytes)
     this.#count--
     const mask = table.length - 1
-    // Later entries move up, so that none is behind a free slot.
+    // Shift later entries back, so that no probe sequence has a gap.
     let free = slot
     for (let next = (slot + 1) & mask; table[next] !== 0; next = (next + 1) & mask) {
       const wanted = this.#hashAt(table[next]! - 1) & mask

@@ -185,7 +185,7 @@ describe('the cache', () => {
     })
     assert.equal(shown(await ask('alias.plain.test A')), 'insecure NOERROR www.plain.test. 192.0.2.80')
   })
-  test('an error of the program ends one look-up, and the next one begins anew', async () => {
+  test('a bug fails one lookup, and the next one starts afresh', async () => {
     let count = 0
     const upstream = async () => {
       if (++count === 1) throw new Error('a bug')

@@ -28,7 +28,7 @@ export interface Resolution {
   readonly reason?: Reason | undefined
   /** TTL of the whole answer. */
   readonly ttlS: number
-  /** The last step came from here. */
+  /** Source of the last step. */
   readonly source: string
   readonly isCached: boolean
   readonly isStale: boolean
@@ -57,13 +57,12 @@ export interface RecursorOptions extends Omit<TrustOptions, 'lookUp' | 'now'> {
   readonly wallNow: () => number
   /** How long stale answers are served when no server responds; 0 to disable. */
   readonly staleMaxS: number
-  /** No answer is kept for longer. */
   readonly ttlMaxS?: number
-  /** Runs what clients need not wait for. */
+  /** Defers work that clients need not wait for. */
   readonly later: (work: () => void) => void
 }
 
-/** A chain of aliases may have as many steps as in unbound. */
+/** Same limit as in unbound. */
 const aliasesMax = 11
 /** Clients of the C library give up after 5 s. */
 const answerMs = 4500

@@ -64,7 +64,7 @@ export interface LocalResponderOptions {
   /** Lets the sockets repeat answers directly. */
   readonly repeated?: RepeatedAnswers | undefined
   readonly onBug: (error: unknown) => void
-  /** Runs what the client need not wait for. */
+  /** Defers work that the client need not wait for. */
   readonly later: (work: () => void) => void
 }
 
@@ -104,7 +104,7 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
       const { bytes, body, extra } = encode(query, resolution)
       const { rcode, ttlS, security } = resolution
       const isLasting = security !== 'bogus' && !resolution.isStale && rcode !== rcodes.SERVFAIL
-      // Blocked names are counted, so each query takes the long way. With CD, a client gets no address from DNS64.
+      // Blocked names are counted, so each query takes the slow path. With CD, a client gets no address from DNS64.
       const isOwn = resolution.reason?.code === reasons.blocked || (checksDisabled && type === types.AAAA)
       const answeredAt = now()
       options.later(() => {

@@ -26,7 +26,7 @@ export type Trust =
   | (ZoneKeys & { readonly kind: 'secure' })
   | { readonly kind: 'insecure' | 'bogus'; readonly reason?: Reason | undefined }
 
-/** One answer may make the resolver look up only so many zones. Names of ip6.arpa have 34 labels. */
+/** Budget of zone lookups for one answer. Names in ip6.arpa have 34 labels. */
 export interface Steps {
   left: number
 }

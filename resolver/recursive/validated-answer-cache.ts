@@ -31,7 +31,7 @@ export interface StoredAnswer extends ZoneAnswer {
 const kinds = ['answer', 'alias', 'nodata', 'nxdomain'] as const
 const noReason = 0xffff
 const textBytesMax = 255
-/** The facts of a fixed size follow the message, and end with the length of the reason's text. */
+/** Fixed-size metadata after the message, ending with the length of the reason's text. */
 const factsBytes = 20
 const noText = Buffer.alloc(0)
 /** Most answers come from the same server as the last one. */

@@ -31,7 +31,7 @@ export function signerOf({ name, signatures }: Rrset): Name | undefined {
 }
 
 export interface Checked {
-  /** The set must not be used for longer (RFC 4035 §5.3.3). */
+  /** Maximum lifetime of the set (RFC 4035 §5.3.3). */
   readonly ttlS: number
   /** Label count of the valid signature. That of the others is untrusted. */
   readonly labels: number

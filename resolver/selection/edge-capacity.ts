@@ -7,7 +7,7 @@ import { EdgePrice, type Price } from './load-price.ts'
 
 /** Load that an edge reports to its peers. */
 export interface EdgeLoad {
-  /** 1 if the edge cannot do more. */
+  /** 1 at full capacity. */
   readonly load: number
   /** Traffic directed here by all edges, including this one. */
   readonly traffic: number

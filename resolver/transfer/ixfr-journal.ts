@@ -25,7 +25,7 @@ export interface Difference {
 export interface StoredChanges {
   /** Number of records in the full zone. A chain of changes must be shorter. */
   readonly zoneRecords: number
-  /** There is at least one difference, and the oldest comes first. */
+  /** Oldest first; never empty. */
   readonly differences: readonly Difference[]
 }
 

@@ -13,7 +13,7 @@ import { readQuestion } from '../wire/question.ts'
 import { malformed, Reader } from '../wire/reader.ts'
 import { octets16 } from '../wire/writer.ts'
 
-/** The key of an HMAC is its name on the wire (RFC 8945 §6). */
+/** HMAC algorithms by their name on the wire (RFC 8945 §6). */
 export const tsigAlgorithms: ReadonlyMap<Name, { readonly digest: string; readonly macBytes: number }> =
   new Map([
     [parseName('hmac-sha256'), { digest: 'sha256', macBytes: 32 }],

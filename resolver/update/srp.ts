@@ -30,9 +30,9 @@ export interface SrpUpdate {
   /** In lower case, like all names here. */
   readonly zone: Name
   readonly host: Name
-  /** The device's key is in hexadecimal digits. */
+  /** The device's key in hexadecimal. */
   readonly key: string
-  /** A device that leaves has no address. */
+  /** Empty for a device that deregisters. */
   readonly addresses: readonly string[]
   readonly services: readonly SrpService[]
   /** Instances that the device removes. */

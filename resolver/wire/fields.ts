@@ -208,7 +208,7 @@ export const string: Field = {
   parse: words => lengthBefore(stringOctets(words.next('a string'))),
 }
 
-/** One or more strings reach to the end of the data. */
+/** One or more strings, up to the end of the data. */
 export const strings: Field = {
   read(reader, end) {
     const parts: Uint8Array[] = []

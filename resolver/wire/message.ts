@@ -13,7 +13,7 @@ import { messageBytesMax, Writer } from './writer.ts'
 
 export interface Message {
   readonly id: number
-  /** The flags include the opcode and the low four bits of the rcode. */
+  /** Including the opcode and the low four bits of the rcode. */
   readonly flags: number
   readonly questions: readonly Question[]
   readonly answers: readonly ResourceRecord[]

@@ -267,7 +267,7 @@ class Node implements Cut {
     return sets
   }
 
-  /** The next entry begins here. */
+  /** Offset of the next entry. */
   get endAt(): number {
     let at = this.at + 3
     for (let left = this.count; left > 0; left--) at = this.after(at)

@@ -24,7 +24,7 @@ export function withUnsignedServices(zone: Zone, label: string, names: Pick<Name
 }
 
 export interface ServiceZoneOptions {
-  /** The name of the site is in lower case. */
+  /** In lower case. */
   readonly site: Name
   /** The registered name. */
   readonly label: string

@@ -33,7 +33,7 @@ import { encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
 export interface DomainZoneOptions {
   /** Without a trailing dot. */
   readonly domain: string
-  /** The site is given by its label. */
+  /** The site's label. */
   readonly site: string
   readonly names: Names
   /** The parent's NS set, with glue addresses for hosts below the domain. */
@@ -129,7 +129,7 @@ function addressSet(type: number, octets: readonly Uint8Array[], ttlS: number): 
 }
 
 export interface ShownSite {
-  /** The site is given by its label. */
+  /** The site's label. */
   readonly site: string
   /** In lower case. */
   readonly owners: readonly Name[]

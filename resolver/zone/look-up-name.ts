@@ -65,7 +65,7 @@ interface Alias {
   readonly target: Name
 }
 
-/** One look-up keeps its state through all its aliases. */
+/** State of one lookup across all its aliases. */
 class Lookup {
   private readonly zone: Zone
   /** In the letter case of the question. */

@@ -44,7 +44,7 @@ export type ZoneResult =
       /** Alias chain that led to `owner`; undefined if the question named the owner itself. */
       readonly aliases: Records | undefined
       readonly owner: Name
-      /** The machines of a service are chosen in place of edges. */
+      /** Machines of a service to choose from instead of edges. */
       readonly hosts: HostChoice | undefined
       readonly admitted?: ReadonlySet<string> | undefined
       /** A wildcard or DNAME applied, and `authorities` prove it. */
@@ -55,7 +55,7 @@ export type ZoneResult =
       readonly soa: ResourceRecord
       /** Alias chain that ends at the missing name. */
       readonly aliases?: Records
-      /** The signatures of the SOA are followed by NSEC or NSEC3 with their signatures. */
+      /** The SOA's signatures, then NSEC or NSEC3 records with theirs. */
       readonly proof?: Records
       /**
        * The proof of such an `nxdomain` has the form of NODATA, so only clients that set CO receive NXDOMAIN (RFC 9824

@@ -34,7 +34,7 @@ export interface MasterFile {
   readonly positions: readonly Position[]
   /** In file order. */
   readonly errors: readonly Diagnostic[]
-  /** The notes say what was changed or ignored. */
+  /** What was changed or ignored. */
   readonly notes: readonly Diagnostic[]
 }
 

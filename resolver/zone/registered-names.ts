@@ -7,7 +7,7 @@ import type { ZoneNode } from './zone.ts'
 export interface Site {
   /** Undefined until the owner sets one. */
   readonly contentCid: string | undefined
-  /** If it is false, the site has no name `_dnslink`. */
+  /** If false, the site has no `_dnslink` name. */
   readonly hasDnslink?: boolean
   /** Increases with every change. */
   readonly sequence: number

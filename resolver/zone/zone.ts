@@ -14,7 +14,7 @@ import type { Denial } from './denial-proofs.ts'
 import type { EdgeAddress } from './edge-name-servers.ts'
 import type { Rrset } from './rrset.ts'
 
-/** The machines of a service are chosen in place of the edges. */
+/** Chooses among the machines of a service instead of edges. */
 export interface HostChoice {
   readonly ttlS: number
   /** Works like `EdgeSelection.near`. */
@@ -73,7 +73,7 @@ export interface Zone {
   soa(apex: Name): Rrset
   /** Proofs of non-existence; undefined for an unsigned zone. */
   readonly denial?: Denial | undefined
-  /** The data of such a zone could not be loaded, and queries get SERVFAIL. */
+  /** Whether the zone failed to load, so that queries get SERVFAIL. */
   readonly isUnavailable?: boolean
   /** Iterates over all RRsets for a transfer, if the zone has them in advance. */
   sets?(): Iterable<Rrset>

@@ -52,7 +52,7 @@ export class SourceRequests implements Disposable {
       if ([404, 410, 451].includes(status)) throw new Fault('content/missing', `it answers ${status}`)
       const isRedirect = status >= 300 && status < 400 && headers.location !== undefined
       const waitMs = retryAfterMs(response) ?? 1000
-      // A source that asks for a longer pause is passed over.
+      // A source that asks for a longer pause is skipped.
       const mayWait = status === 429 && waitMs <= retryAfterMsMax
       if (repeats === repeatsMax || !(isRedirect || mayWait))
         throw new Fault('net/unreachable', `it answers ${status}`)

@@ -70,7 +70,7 @@ export class ChainCopy {
     return this.#tip
   }
 
-  /** Readers see the chain up to this block. */
+  /** Newest block visible to readers. */
   get confirmed(): Pick<Tip, 'number' | 'edges'> {
     return this.#confirmed
   }

@@ -39,7 +39,7 @@ export interface Selection extends Partial<Pick<NewestFilter, 'senders' | 'subje
 
 export class ChainHistory {
   readonly team: Team
-  /** Released claims are among them. */
+  /** Including released claims. */
   readonly claims: readonly { readonly name: string; readonly site: string }[]
   readonly #rpc: Pick<Rpc, 'request'>
   readonly #addresses: Addresses

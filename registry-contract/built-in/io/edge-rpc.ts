@@ -17,7 +17,7 @@ import { isTextSigned, rpcText } from '../signatures.ts'
 /** Delay before an unanswered read is also sent to the next edge. */
 const hedgeMs = 1000
 const readMs = 10_000
-/** An edge answers a transaction when a second one has it, or has waited for that in vain (replica.ts). */
+/** Send timeout. An edge answers only when a second edge has the transaction, or that wait times out (replica.ts). */
 const sendMs = 50_000
 /** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
 const [limitedPauseMs, limitedTriesMax] = [250, 120]

@@ -60,7 +60,7 @@ export interface ExchangeOptions {
   readonly obstacle: () => Obstacle | undefined
 }
 
-/** So many of the longest blocks fit a request. */
+/** Number of maximum-size blocks that fit in a request. */
 const pushedMax = 5
 
 const sentence = v.pipe(v.string(), v.maxLength(8000))
@@ -120,7 +120,7 @@ export class Exchange {
   readonly catchUp: CatchUp
   /** Another edge has shown that it has later blocks. */
   isBehind = false
-  /** The disk did not take the blocks of another edge. */
+  /** Why another edge's blocks could not be written to disk. */
   unstored: Fault | undefined
   readonly #options: ExchangeOptions
   readonly #copy: ChainCopy
@@ -415,7 +415,7 @@ export class Exchange {
     }
   }
 
-  /** Requests and responses pass each other. A clock that is behind by more than a message can last has restarted. */
+  /** Detects reordered messages. A clock that is behind by more than any message delay has restarted. */
   #isOvertaken(key: string, at: number | undefined): boolean {
     const split = this.#splits.get(key)
     const notedAt = split && this.#splitTimes.get(split)

@@ -232,7 +232,7 @@ export class Replica {
     )
   }
 
-  /** Adds a block without a change if changes can be made, so that the newest block has the present time. */
+  /** Adds an empty block if changes can be made, so that the newest block has the current time. */
   async renewTime(): Promise<void> {
     if (this.#copy.isSequencer && this.#ownObstacle() === undefined) await this.#seal([])
   }

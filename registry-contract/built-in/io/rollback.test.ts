@@ -137,7 +137,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     assert.ok(b.copy.isSequencer)
   })
 
-  test('changes go on while one witness is away, and its removal ends the wait of the other', async () => {
+  test('changes continue while one witness is down, and its removal ends the wait of the other', async () => {
     await b.stop()
     await change(a)
     await c.stop()
@@ -148,7 +148,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await change(c)
   })
 
-  test('a witness with a full disk names it, sends clients away, and goes on by itself', async t => {
+  test('a witness with a full disk reports it, refuses clients, and recovers by itself', async t => {
     await b.stop()
     const full = t.mock.method(c.ledger, 'adopt', () =>
       Promise.reject(unwritten('blocks', { code: 'ENOSPC' })),
@@ -227,7 +227,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     await assertRepairs(await change(a))
   })
 
-  /** Version 0.3.0 went on in its old term. */
+  /** Continues in the old term, as release 0.3.0 did. */
   async function goOnInOldTerm(count: number): Promise<string> {
     for (let i = 0; i < count; i++) await a.copy.seal([])
     await a.replica.takeOver([b.address])

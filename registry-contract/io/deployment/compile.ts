@@ -48,7 +48,7 @@ const settings = {
   metadata: { bytecodeHash: 'none', appendCBOR: false },
 }
 
-/** Both take about the same time. */
+/** Two groups that take about equally long to compile. */
 const shares: readonly (readonly CompiledName[])[] = [
   [
     'NameRegistry',

@@ -36,7 +36,7 @@ export function compiled(): Promise<Artifacts> {
 }
 
 interface Deployed {
-  /** `anvil_dumpState` returns it. */
+  /** Result of `anvil_dumpState`. */
   readonly state: unknown
   readonly addresses: Addresses
   /** Contents of the deployment's file. */

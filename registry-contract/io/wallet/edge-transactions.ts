@@ -29,7 +29,7 @@ export interface EdgeTransactionsOptions {
 
 /** Address and ports of an edge. Ports are positive, except that `httpsPort` is 0 without HTTPS. */
 export interface EdgePlace {
-  /** The Ed25519 public key is 0x and 64 hexadecimal digits. */
+  /** Ed25519 public key, as 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   /** Dotted IPv4 address. */
   readonly address: string
@@ -41,11 +41,11 @@ export interface EdgePlace {
   readonly overlayPort: number
 }
 
-/** The edge's word for its owner, for the contract to pass on (names/edge-owner.ts). */
+/** The edge's attestation of its owner, which the contract passes on (names/edge-owner.ts). */
 export interface OwnerProof {
   /** In seconds since the epoch. */
   readonly signedAt: number
-  /** The edge's Ed25519 key makes it. It is 0x and hexadecimal digits. */
+  /** By the edge's Ed25519 key, in hexadecimal with 0x. */
   readonly signature: string
 }
 

@@ -116,7 +116,7 @@ export class NameTransactions {
     return readPrice(this.#wallet, this.#addresses, label, years)
   }
 
-  /** A commitment can be used from this age on. */
+  /** Returns the minimum age of a usable commitment. */
   async commitmentAgeMs(): Promise<number> {
     return Number(await this.#view('commitmentAgeMin')) * 1000
   }

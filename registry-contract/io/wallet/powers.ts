@@ -29,7 +29,7 @@ export interface Grant {
   readonly holder: string
   /** In seconds since the epoch. */
   readonly startsAt: number
-  /** 0 means that the grant does not end. */
+  /** 0 if the grant never expires. */
   readonly endsAt: number
   /** Nobody can change who holds this power. */
   readonly isLocked: boolean

@@ -19,7 +19,7 @@ const sentTransaction = v.object({
   hash: v.string(),
   /** Raw signed transaction. Resending it is idempotent. */
   signed: v.string(),
-  /** Every attempt at one thing has the same purpose. */
+  /** Idempotency key, shared by all attempts at the same operation. */
   purpose: v.string(),
   sentAt: v.number(),
 })

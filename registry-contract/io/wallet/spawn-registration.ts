@@ -24,7 +24,7 @@ export interface EdgeRegistration {
   readonly owner?: string | undefined
   /** In INXT wei. */
   readonly stake: bigint
-  /** `WalletOptions` explains it. */
+  /** See `WalletOptions`. */
   readonly sentFolder?: string | undefined
 }
 

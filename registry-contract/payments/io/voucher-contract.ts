@@ -32,7 +32,7 @@ export type ReportSource = (from: number, until: number) => Reports | Promise<Re
 const spanS = 30 * 86_400
 /** With more accounts, the smallest bills are left out. */
 const billsMax = 500
-/** The reports of so many edges are joined, so that one edge cannot hide any. */
+/** Number of edges whose reports are merged, so that one edge cannot hide any. */
 const askedMax = 5
 const sentMax = 40
 const pagesMax = 200

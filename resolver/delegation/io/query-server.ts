@@ -48,7 +48,7 @@ type OnReply = (reply: Message | 'doubtful' | undefined) => void
 
 const retriesMax = 2
 const serversMax = 20_000
-/** Servers are repaired and replaced. */
+/** Limited, because servers get repaired and replaced. */
 const rememberedMs = 30 * 60_000
 /** Spread in the arrival of answers to queries that were sent together. */
 const jitterMs = 100

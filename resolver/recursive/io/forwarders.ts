@@ -73,7 +73,7 @@ function targetIn(text: string): Target | undefined {
     /^(?:\[([^\]]+)\]|([^:@]+))(?:[:@](\d{1,5}))?$/.exec(authority) ?? []
   const address = isIP(authority) === 6 ? authority : (bracketed ?? plain)
   const port = digits === undefined ? standardPorts[kind] : Number(digits)
-  // A single word is rather a mistake than a host.
+  // A single word is more likely a mistake than a host.
   const isHost = isIP(address) !== 0 || (bracketed === undefined && hostPattern.test(address))
   if (!isHost || port === 0 || port > 65_535) return undefined
   return { label: text, kind, address, port, host: name ?? address, path }

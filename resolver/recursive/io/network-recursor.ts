@@ -208,7 +208,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     return this.#usual.flush(matches) + this.#direct.flush(matches)
   }
 
-  /** Believes the servers of the network for some minutes; 0 ends that. Throws Fault `net/unreachable`. */
+  /** Trusts the network's servers for some minutes; 0 cancels that. Throws Fault `net/unreachable`. */
   logIn(minutes: number): LogIn | null {
     const { servers } = this.link
     if (minutes > 0 && servers.length === 0) {
@@ -259,7 +259,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     const used = this.#upstreams
     const { problem } = this.#route
     const rule = used.ruleFor(name)
-    // A log-in page or a router that answers in place of the name servers must not fill the cache.
+    // A captive portal or a router that intercepts DNS must not fill the cache.
     const { first, router, portalHosts } = this.#findings
     const isImitated = first === 'redirected' && (router === 'unsigned' || portalHosts !== undefined)
     if (!rule && problem !== undefined && this.#needsSignatures && isImitated) return Promise.resolve(problem)
@@ -356,7 +356,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     this.#admitLocalNames(this.#round).catch(error => this.#logBug(error))
   }
 
-  /** A search domain or a log-in page may not take the place of a name that is signed in the public DNS. */
+  /** Keeps search domains and captive portals from shadowing a name that is signed in the public DNS. */
   async #admitLocalNames(round: number): Promise<void> {
     const { portalHosts, router } = this.#findings
     const isStopped = this.#route.kind === 'none' || this.#route.kind === 'unvalidated'

@@ -8,14 +8,12 @@ import { Fault, type FaultCode } from '../../../base/fault.ts'
 import { openVersion, type PackedVersion } from './load-zone-file.ts'
 import type { ReadZone, ZoneFile, ZoneVersion } from './zone-files.ts'
 
-/** A request goes to the thread. */
 export interface ReadRequest {
   readonly id: number
   readonly zone: ZoneFile
   readonly known: string | undefined
 }
 
-/** A response comes from the thread. */
 export interface ReadResponse {
   readonly id: number
   readonly version?: PackedVersion | undefined
