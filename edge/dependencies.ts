@@ -128,7 +128,7 @@ export interface SiteFunctions {
     site: FunctionVersion,
     request: { readonly signal: AbortSignal },
   ): FunctionTable | undefined | Promise<FunctionTable | undefined>
-  /** It is absent where the functions run elsewhere. */
+  /** Absent if the functions run elsewhere. */
   readonly secretsOf?: SecretsOf
   /** `route` is that of the match. Faults function/*; rejects with the reason of the signal. */
   request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer>
@@ -188,5 +188,5 @@ export interface Route {
   answer(request: RouteRequest): Promise<RouteAnswer>
 }
 
-/** The keys are method and path, such as 'GET /inxt/holders/<cid>'. */
+/** Keyed by method and path, such as 'GET /inxt/holders/<cid>'. */
 export type Routes = Readonly<Record<string, Route>>

@@ -66,7 +66,7 @@ export interface IngressOptions {
   /** Names and addresses of the edge itself, without port; 'others' for every host that names no CID. */
   readonly ownHosts: readonly string[] | 'others'
   readonly sites: Sites
-  /** This step replaces the look-up of a host among `sites` and among CIDs. */
+  /** Replaces the look-up of a host among `sites` and CIDs. */
   readonly findSite?: IngressStep
   readonly content: Content
   /** A caller that refuses content later passes its own, and clears it then. */

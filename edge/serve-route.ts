@@ -43,7 +43,7 @@ export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
   readonly caller: Identity
 }
 
-/** A Uint8Array is JSON that was encoded before. */
+/** A Uint8Array is pre-encoded JSON. */
 type Result<R> =
   | (R extends { response: Schema } ? ResponseOf<R> | Uint8Array : never)
   | (R extends { response: 'text/plain' }

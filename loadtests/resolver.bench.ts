@@ -39,7 +39,7 @@ function written(name: string, text: string): string {
   return file
 }
 
-/** Each round asks for the same names in another letter case, as other resolvers and some stubs do. */
+/** Repeats the names in a different letter case each round, as other resolvers and some stubs do. */
 function questions(file: string, prefix: string, count: number, rounds = 1): string {
   const random = seededRandom(1)
   const spelled = (name: string) =>

@@ -2,7 +2,7 @@
 
 /** The streams of both directions are open. */
 export const answerRoundTrips = 1
-/** Each direction must choose the protocol of its new stream. */
+/** One protocol negotiation for the new stream of each direction. */
 export const streamRoundTrips = 2
 /** TCP, the choice of Noise, and its handshake. */
 export const connectionRoundTrips = 3

@@ -7,9 +7,9 @@ import { rendezvous } from '../base/rendezvous-hash.ts'
 import type { PeerId } from './peer-id.ts'
 
 export interface Draw {
-  /** The seed is the hash of a block. */
+  /** A block hash. */
   readonly seed: string
-  /** These edges were registered before the seed was known. */
+  /** Edges that were registered before the seed was known. */
   readonly entrants: ReadonlySet<PeerId>
 }
 

@@ -16,8 +16,8 @@ export type FrameBudgetOptions = {
   /** A member normally sends about four frames a second: probes, their answers, and updates. */
   memberFramesPerS?: number
   /**
-   * This limits one network without verified members. Five times as many frames may arrive at once, because peers that
-   * start together can share a network.
+   * Rate limit for a network without verified members. The burst is five times as high, because peers that start
+   * together can share a network.
    */
   networkFramesPerS?: number
 }

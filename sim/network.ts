@@ -7,13 +7,13 @@
 import type { Random } from '../base/random.ts'
 
 export type Weather = {
-  /** This is the one-way delay without the jitter. */
+  /** One-way delay without jitter. */
   latencyMs: number
-  /** The jitter is exponential with this mean. */
+  /** Mean of the exponentially distributed jitter. */
   jitterMs: number
   lossShare: number
   duplicateShare: number
-  /** This share of the frames arrives `lateMs` later. */
+  /** Share of frames that are delayed by `lateMs`. */
   lateShare?: number
   lateMs?: number
   /** Returns the round trip between two peers, which replaces twice `latencyMs`. */

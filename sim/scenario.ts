@@ -9,10 +9,7 @@ export type Figure = {
   readonly min: number
   readonly max: number
   readonly paper?: string
-  /**
-   * The figure is a mean of random values. With several seeds, only the mean over all of them must be within the
-   * bounds.
-   */
+  /** Marks a mean of random values. With several seeds, only the overall mean must be within the bounds. */
   readonly isMean?: true
 }
 
@@ -20,7 +17,7 @@ export type Outcome = { readonly figures: readonly Figure[]; readonly hash: stri
 
 export type Scenario = {
   readonly name: string
-  /** The description is one sentence. */
+  /** One sentence. */
   readonly description: string
   /** Groups with more than `sizeMax` members are left out: a large one takes most of the time. */
   simulate(seed: number, sizeMax?: number): Outcome

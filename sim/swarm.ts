@@ -35,12 +35,12 @@ export type Peer = {
   readonly held: (() => void)[]
   isBlocked: boolean
   readonly inbox: { frame: Frame; from: Peer }[]
-  /** The peer has contacted these on its own since it started. All others are strangers. */
+  /** Peers that this one has contacted on its own since it started. All others are strangers. */
   readonly contacted: Set<Peer>
   /** The peer pinged these strangers within a reply. A peer that answers is no longer a stranger. */
   readonly pinged: Set<Peer>
   wakeSetAt: number
-  /** The peer has announced no higher incarnation. */
+  /** Highest incarnation that the peer has announced. */
   incarnationMax: number
   sentFrames: number
   sentBytes: number
@@ -74,7 +74,7 @@ const verify = (): boolean => true
 export class Swarm extends VirtualTime {
   readonly peers: Peer[]
   readonly network: Network
-  /** It is called for every event of a state machine. */
+  /** Called for every event of a state machine. */
   onEvent: (event: SimulatedEvent) => void = () => {}
   readonly #tuning: MembershipTuning
   readonly #coordinates: CoordinatesTuning | undefined

@@ -4,7 +4,7 @@ import { Heap } from '../base/heap.ts'
 import { type Random, seededRandom } from '../base/random.ts'
 
 export class VirtualTime {
-  /** The unit is milliseconds. */
+  /** In milliseconds. */
   now = 0
   readonly #heap = new Heap<() => void>()
 
@@ -42,7 +42,7 @@ export class VirtualTime {
   }
 }
 
-/** Each peer has its own random numbers, so that a change at one peer leaves the others as they were. */
+/** Gives each peer its own generator, so that a change at one peer does not affect the others. */
 export function randomOfPeer(seed: number, index: number): Random {
   return seededRandom(Math.imul(seed, 0x9e3779b1) ^ Math.imul(index + 1, 0x85ebca77))
 }

@@ -50,7 +50,7 @@ export class PaymentNetwork implements AsyncDisposable {
   readonly edges: BillingEdge[] = []
   /** The edges see these owners of names. */
   readonly owners = new Map<string, string>()
-  /** The time is in seconds, and always an hour into a period. */
+  /** In seconds; always an hour into a period. */
   now = 0
   chain!: Devchain
   contracts!: PaymentContracts

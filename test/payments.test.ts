@@ -505,7 +505,7 @@ describe('payments', () => {
     })
     for (const one of edges) await one.loseDisk()
     for (const one of edges) await one.start({ addresses })
-    /** Each edge earns 0.5 INXT. It returns the start of the period. */
+    /** Lets each edge earn 0.5 INXT, and returns the start of the period. */
     const servePeriod = async (): Promise<number> => {
       for (const one of edges) one.serve('veteran', 50)
       await network.endPeriod(edges)

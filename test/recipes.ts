@@ -89,7 +89,7 @@ describe('the recipes', () => {
     assert.match(stderr, error)
   }
 
-  /** Each call of `type` runs the next block of the recipe. */
+  /** Prepares a recipe; each call of `type` runs its next block. */
   function recipe(
     title: string,
     check: (type: (input?: string) => Promise<string>) => Promise<unknown>,

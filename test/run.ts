@@ -22,8 +22,8 @@ import { useBuild } from './use-build.ts'
 
 const testMs = 600_000
 /**
- * Each core has one process. More start only while the cores are idle for this share of a few seconds: every running
- * network uses CPU time, also while its test waits, so on busy cores a further one makes the whole run longer.
+ * Idle share of the cores, over a few seconds, above which more than one process per core starts. A running network
+ * uses CPU time even while its test waits, so on busy cores another one makes the whole run longer.
  */
 const idleShareMin = 0.15
 const processesPerCoreMax = 3

@@ -21,7 +21,7 @@ export type AcmeRequest = (question: {
 
 export interface HttpReply {
   readonly status: number
-  /** The names are lower case. */
+  /** Keyed by lower-case name. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly body: string
 }

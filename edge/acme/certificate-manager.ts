@@ -27,13 +27,13 @@ export interface StoredCertificate extends Certificate, Validity {
 /** An order that an earlier run started. */
 export interface EarlierOrder {
   readonly host: string
-  /** This is a time of the system clock. */
+  /** Wall-clock time. */
   readonly at: number
   /** Consecutive orders without a certificate, including this one; 0 if it succeeded. */
   readonly tries: number
-  /** The authority has the order, so it can be continued. */
+  /** Whether the authority has the order, so that it can be resumed. */
   readonly isPlaced: boolean
-  /** It is undefined unless the order failed. */
+  /** Set only if the order failed. */
   readonly reason?: string | undefined
 }
 
@@ -78,9 +78,9 @@ export type Adoption = 'taken' | 'held' | 'refused'
 interface ManagedHost {
   certificate: StoredCertificate | undefined
   renewAt: number
-  /** This random number in [0, 1) says where in the window the certificate is renewed. */
+  /** Random position of the renewal within its window, in [0, 1). */
   renewalPosition: number
-  /** The window is requested again at this time. */
+  /** When to fetch the renewal window again. */
   checkAt: number
   failures: number
   /** So many of the failures were orders. */

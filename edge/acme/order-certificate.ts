@@ -24,7 +24,7 @@ export class ChallengeFault extends Fault {
 /** The authority must find this text at the host. It is no secret. */
 export interface Challenge {
   readonly type: ChallengeType
-  /** This is the name as it was ordered, which may be a wildcard. */
+  /** The name as ordered, possibly a wildcard. */
   readonly host: string
   readonly token: string
   /** `token.thumbprint`: the body of HTTP-01 (RFC 8555 §8.3). */
@@ -32,7 +32,7 @@ export interface Challenge {
 }
 
 export interface OrderOptions {
-  /** The DNS names are in lower case. A wildcard needs DNS-01. */
+  /** Lower-case DNS names. A wildcard needs DNS-01. */
   readonly names: readonly string[]
   /** PKCS #10 for exactly these names, DER. */
   readonly csr: Uint8Array
@@ -49,7 +49,7 @@ export interface OrderOptions {
   readonly onPlaced: (orderUrl: string) => Promise<void>
   readonly now: () => number
   readonly pause: (ms: number) => Promise<void>
-  /** This limits the time from the call until the certificate chain has arrived. */
+  /** Timeout of the whole order, including the download of the chain. */
   readonly totalMs: number
 }
 

@@ -59,9 +59,9 @@ export async function challengeCertificate(
 export interface CertificateInfo {
   readonly notBefore: number
   readonly notAfter: number
-  /** Its identifier in ARI (RFC 9773 §4.1); undefined if it has no authority key identifier. */
+  /** ARI identifier (RFC 9773 §4.1); undefined without an authority key identifier. */
   readonly certId: string | undefined
-  /** The names are lower case. */
+  /** In lower case. */
   readonly names: readonly string[]
 }
 

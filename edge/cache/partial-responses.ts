@@ -16,7 +16,7 @@ interface PartialExchange {
     readonly fields: readonly Field[]
     readonly sizeBytes: number | undefined
   }
-  /** Both times are in ms. */
+  /** In milliseconds. */
   readonly times: { readonly requestedAt: number; readonly receivedAt: number }
 }
 

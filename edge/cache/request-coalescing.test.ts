@@ -8,7 +8,7 @@ import { type Answer, bytes, cacheable, createTestCache, respond } from './testi
 const personal = () => respond('page', ['Cache-Control', 'private'])
 const withCookie = (i: number): Field[] => [['Cookie', `_ga=${i}`]]
 
-/** Each response takes 20 s. */
+/** Creates a cache whose origin takes 20 s per response. */
 function slowCache(answer: Answer) {
   let gate = Promise.withResolvers<void>()
   const cache = createTestCache(request => gate.promise.then(() => answer(request)))

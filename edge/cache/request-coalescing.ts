@@ -82,7 +82,7 @@ type Missed = 'failed' | 'late' | readonly string[]
 
 /** Limits of waits that may be in vain. The short one is that of nginx's proxy_cache_lock. */
 const waitMs = { short: 5000, long: 30_000 }
-/** A request is forwarded after it has waited in vain for this many others. */
+/** Unsuccessful waits for other requests before a request goes to the origin itself. */
 const waitsMax = 3
 
 export class RequestCoalescer {

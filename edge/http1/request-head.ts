@@ -10,7 +10,7 @@ import type { Field } from '../semantics/message.ts'
 import { RecentFields } from '../semantics/recent-fields.ts'
 
 export interface RequestHead {
-  /** It is latin1, and ends with the empty line. */
+  /** Latin-1, including the final empty line. */
   readonly text: string
   readonly host: string
   /** The length of the body in bytes, 0 for none, or `chunked`. */

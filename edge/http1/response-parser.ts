@@ -20,7 +20,7 @@ const emptyLine = Buffer.from('\r\n\r\n')
 const noFields: readonly Field[] = []
 
 export class ResponseParser {
-  /** That of the final response. */
+  /** Head of the final response. */
   head: ResponseHead | undefined
   isComplete = false
   isSloppy = false

@@ -195,7 +195,7 @@ export class Decoder {
   }
 }
 
-/** These differ in nearly every response, so an entry would evict others and never be used again. */
+/** Fields that differ in nearly every response: their entries would evict others and never be reused. */
 const notIndexed = new Set([
   'age',
   'content-length',

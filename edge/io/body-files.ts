@@ -14,10 +14,10 @@ import type { SpoolFile } from '../proxy/spool.ts'
 
 const [readAsync, writeAsync] = [promisify(read), promisify(writev)]
 const filesMax = Math.min(2048, openFilesMax() / 8)
-/** This share of the disk stays free for the blocks of sites. */
+/** Share of the disk that stays free for the blocks of sites. */
 const spareShareDefault = 0.2
 
-/** A file has this name until it is unlinked. Backups know the prefix (daemon/backup/data-files.ts). */
+/** Names a file until it is unlinked. Backups know the prefix (daemon/backup/data-files.ts). */
 const newPathIn = (folder: string): string => join(folder, `inxt-response-${randomUUID()}`)
 
 export function createBodyFiles(

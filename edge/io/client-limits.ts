@@ -91,7 +91,7 @@ export function clientNetwork(address: string): string {
 export interface Remote {
   /** IP address as text. */
   readonly address: string
-  /** It is a trusted load balancer, whose requests name their own clients. */
+  /** Whether the peer is a trusted load balancer, whose requests carry the client's address. */
   readonly isForwarder: boolean
 }
 

@@ -12,7 +12,7 @@ import { fileArguments, nativeTcp } from '../../base/io/native-tcp.ts'
 const bufferBytes = 512 * 1024
 /** 16 MiB. */
 const buffersMax = 32
-/** This many unused buffers are kept. */
+/** Maximum number of pooled buffers. */
 const freeMax = 4
 
 const free: Buffer[] = []

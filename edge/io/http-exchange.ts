@@ -42,7 +42,7 @@ export class Exchange {
   #chunks: Chunks | undefined
   #final: IngressResponse | undefined
   readonly begunAt: number
-  /** This is a promise only if the handler has to wait. It never rejects. */
+  /** A promise only if the handler has to wait. Never rejects. */
   readonly response: IngressResponse | Promise<IngressResponse>
 
   constructor(context: ServerContext, remote: Client, request: ReceivedRequest) {

@@ -11,7 +11,7 @@ export interface HttpLimits {
   readonly fieldsMax: number
   /** From the first byte of the request line to the last header field; also for a TLS handshake. */
   readonly headTimeoutMs: number
-  /** This limits the time of a whole request body, however steadily it arrives. */
+  /** Timeout of a whole request body, however steadily it arrives. */
   readonly bodyTimeoutMs: number
   /** For the first byte of the response to GET and HEAD. Beyond it the response is 504. */
   readonly answerTimeoutMs: number
@@ -32,7 +32,7 @@ export interface HttpLimits {
   readonly ipv4Bits: 24 | 32
   readonly requestsPerClientPerS: number
   readonly requestsPerClientBurst: number
-  /** This rate applies to each loopback address, and is its burst too. */
+  /** Rate and burst for each loopback address. */
   readonly requestsPerLocalClientPerS: number
   readonly handshakesPerClientPerS: number
   readonly handshakesPerClientBurst: number
@@ -44,7 +44,7 @@ export interface HttpLimits {
   readonly streamsMax: number
   /** The limits count the clients that these load balancers name, instead of the load balancers. */
   readonly trustedProxies: readonly IpNetwork[]
-  /** They name a client by the PROXY protocol, instead of X-Forwarded-For. */
+  /** Whether load balancers identify clients by the PROXY protocol instead of X-Forwarded-For. */
   readonly usesProxyProtocol: boolean
   /** Responses over TLS offer HTTP/3 at this port, unless it is 0. */
   readonly http3Port: number

@@ -17,7 +17,7 @@ export type StreamHandler = (request: StreamRequest) => Answer
 
 const keepAliveMs = 60_000
 const idleMs = 600_000
-/** The limit is above that of `http.headBytesMax`, because the edge that forwards a request adds fields. */
+/** Higher than `http.headBytesMax`, because the forwarding edge adds fields. */
 const headBytesMax = 256 * 1024
 
 export class StreamServer {

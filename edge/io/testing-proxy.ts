@@ -56,7 +56,7 @@ export async function startOrigin(t: TestContext, answer: RequestListener, port 
 export interface TestSite {
   /** The origin of all paths, unless `files` has a `_redirects`. */
   readonly origin?: string
-  /** The origin is listed in `_proxy.json` with these settings. */
+  /** The origin's settings in `_proxy.json`. */
   readonly settings?: object
   readonly cache?: readonly object[]
   readonly access?: readonly object[]

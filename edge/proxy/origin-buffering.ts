@@ -40,7 +40,7 @@ type Outcome = OriginAnswer | OriginFailure
 
 /** A reader who takes this much in each interval is served without the disk. */
 const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
-/** A spool is dropped if nothing is read from it in such an interval. */
+/** Idle time after which an unread spool is dropped. */
 const unreadMsMax = 600_000
 /** Messages of these types are meant to be read as they arrive. */
 const streamTypes = /^(text\/event-stream|application\/connect\+|multipart\/x-mixed-replace)/i

@@ -22,7 +22,7 @@ import type { OriginState } from './origin-state.ts'
 
 /** A larger body is a download, and is sent as it is. */
 const sizeBytesMax = 8 * 1024 * 1024
-/** Each takes up to 2 MB of memory. Further responses are sent uncompressed. */
+/** Concurrent compressors, of up to 2 MB each. Further responses are sent uncompressed. */
 const runningMax = 128
 
 export class OriginCompression {

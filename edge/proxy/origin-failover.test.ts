@@ -7,7 +7,7 @@ import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
 import { allocateOriginMemory, OriginState } from './origin-state.ts'
 
-/** Each server is down, or answers pages and checks with a status. */
+/** Simulates servers that are down, or answer pages and health checks with a given status. */
 function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
   const states: Record<string, 'down' | { page: number; check?: number }> = {
     a: { page: 200 },

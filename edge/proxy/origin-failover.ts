@@ -34,7 +34,7 @@ interface Server {
   readonly knownNote: string
 }
 
-/** An unhealthy server is checked this often. */
+/** Interval between checks of an unhealthy server. */
 const turnMs = 1000
 const timerSlackMs = 20
 const checkTimeoutMs = 5000

@@ -32,7 +32,7 @@ export interface OriginRequest {
   /** The IP address of the visitor. */
   readonly client: string
   readonly trace?: IngressRequest['trace']
-  /** The visitor has passed the site's access rules with this Authorization field. Only another edge may get it. */
+  /** The Authorization field that passed the site's access rules. Forwarded only to other edges. */
   readonly password?: string | undefined
   /** Set for a function that may pass the request on to an origin. */
   readonly visit?: Visit | undefined
@@ -49,7 +49,7 @@ export interface OriginAnswer {
   readonly body: AsyncIterable<Uint8Array>
   /** The whole body, if all of it has arrived already. */
   readonly whole?: Uint8Array | undefined
-  /** The trailers are empty until the body has been read. */
+  /** Empty until the body has been read. */
   readonly trailers: () => readonly Field[]
   /** Only a response with status 101 has one. */
   readonly tunnel?: Tunnel
@@ -67,7 +67,7 @@ export interface OriginFailure {
   readonly what: string
   /** TLS failed for the host that this visitor named, so the server may work for others. */
   readonly isOfHost?: boolean
-  /** The origin is an application that its owner has stopped. */
+  /** Whether the origin is an application that its owner has stopped. */
   readonly isStopped?: boolean
 }
 
@@ -107,7 +107,7 @@ export function pathOf(target: string): string | undefined {
   return rest === undefined || rest.startsWith('/') ? rest : `/${rest}`
 }
 
-/** These are removed in addition to the fields that Connection lists (RFC 9110 §7.6.1). */
+/** Hop-by-hop fields, removed in addition to those that Connection lists (RFC 9110 §7.6.1). */
 const connectionFields = new Set([
   'connection',
   'keep-alive',

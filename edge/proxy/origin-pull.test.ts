@@ -22,7 +22,7 @@ const rulesOf: Readonly<Record<string, string>> = {
   private: '/* https://private.example/:splat 200!',
 }
 
-/** Each site has index.html and about.html beside its rules; a root is a label with a version. */
+/** Sites with index.html, about.html and their rules. A root is a label with a version. */
 const content: Content = {
   async resolve(root, path) {
     const text = textOf(`${root}:${path}`)

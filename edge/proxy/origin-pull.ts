@@ -65,7 +65,7 @@ function notForwarded(what: string): IngressResponse {
 }
 
 const sitesMax = 1000
-/** An edge that is cut off uses a response for this long. It may be the last one, so it still spares the origin. */
+/** Maximum age of responses on a partitioned edge. It may be the last edge left, so it still shields the origin. */
 const cutOffAgeS = 10
 
 export function createOriginPull(options: OriginPullOptions): OriginPull {

@@ -17,7 +17,7 @@ import {
 export interface ConnectionSettings {
   /** The server's certificate must be valid for this name or address. By default, it is that of the Host field. */
   readonly tlsName?: string | undefined
-  /** These certificates, as PEM, replace the trusted authorities. */
+  /** PEM certificates that replace the trusted authorities. */
   readonly ca?: string | undefined
   /** Returns the chain and the key in one PEM text. */
   readonly clientCertificate?: (() => string | undefined) | undefined

@@ -46,7 +46,7 @@ export function allocateOriginMemory(
   }
 }
 
-/** Each thread has one, over the same memory. */
+/** One instance per thread, all over the same shared memory. */
 export class OriginState {
   readonly counts: SharedCounts
   readonly compressed: SharedCache

@@ -261,7 +261,7 @@ describe('a large file', () => {
   const bytesOf = (start: number, end: number, version = 0) =>
     Buffer.from(pattern(version + start, version + end))
 
-  /** Its bytes are shifted by the number of its version. */
+  /** Serves a file whose bytes are shifted by its version number. */
   function film(state = { version: 0 }): RequestListener {
     return ({ headers, method }, to) => {
       const [, first = 0, last] = /^bytes=(\d+)-(\d*)$/.exec(headers.range ?? '') ?? []

@@ -37,7 +37,7 @@ export interface SiteOriginsOptions
   readonly connectionsMax: number
   /** Called when a request is refused because its site has too many. */
   readonly onFull: (site: string) => void
-  /** A single server has none. */
+  /** Undefined on a single server. */
   readonly otherEdges?: OtherEdges | undefined
 }
 

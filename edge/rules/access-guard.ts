@@ -191,7 +191,7 @@ function budgetKey(context: RequestContext, purpose: string, { count, periodS }:
   return `${required(context, 'site').label} ${purpose} ${count}/${periodS} ${networkOf(context.request.client, 32)}`
 }
 
-/** Each line of `secret` is "user:password", or a password without a colon, which any user name may use. */
+/** Checks credentials against the lines of `secret`: "user:password", or a password without a colon for any user. */
 function isAccepted(sent: string, secret: string): boolean {
   const digest = (text: string): Buffer => hash('sha256', text.normalize('NFC'), 'buffer')
   const [withUser, alone] = [digest(sent), digest(sent.slice(sent.indexOf(':') + 1))]

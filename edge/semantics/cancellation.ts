@@ -8,7 +8,7 @@ export interface Watcher {
 }
 
 export interface Cancellation {
-  /** It is undefined until the request is cancelled. */
+  /** Undefined until the request is cancelled. */
   readonly reason: unknown
   readonly signal: AbortSignal
   /** A cancellation that has happened already is not reported. */

@@ -8,7 +8,7 @@ import { memoized } from './memoized.ts'
 import { fieldLines, type IngressRequest } from './message.ts'
 
 export interface Authority {
-  /** The host is lower case and has no final dot. An IPv6 address keeps its brackets. */
+  /** In lower case, without a trailing dot. An IPv6 address keeps its brackets. */
   readonly host: string
   readonly port: number | undefined
 }

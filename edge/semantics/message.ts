@@ -49,7 +49,7 @@ export interface IngressRequest {
   readonly isFromEdge?: boolean
   /** Fields that the edge vouches for, such as a user's name. Origins and functions get them, bypassing the cache. */
   readonly addedFields?: readonly Field[] | undefined
-  /** It is set once `target` is the one at an origin. */
+  /** Set once `target` has been rewritten for an origin. */
   readonly proxied?: Proxied
   /** A function asks its own version, so no rules of access apply. `filesRoot` may include the private files. */
   readonly filesOf?: {
@@ -86,7 +86,7 @@ export interface Proxied {
   /** Tells apart the paths of the site that lead to the same one at the origin. */
   readonly alias: string
   readonly bypassesCache?: boolean
-  /** This lifetime replaces that of the origin. */
+  /** Overrides the origin's cache lifetime. */
   readonly lifetimeS?: number | undefined
   readonly staleOnErrorMs?: number | undefined
 }
@@ -128,7 +128,7 @@ export interface PreparedFields {
   readonly fields: readonly Field[]
   /** Holds what follows from `fields`. Each part is computed when it is first needed. */
   readonly derived: {
-    /** These two are the fields as each protocol writes them, in Latin-1. */
+    /** The fields as serialised for each protocol, in Latin-1. */
     http1: string | undefined
     http2: string | undefined
     /** Has a bit for each of the fields that `finishResponse` would add. */

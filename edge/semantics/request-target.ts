@@ -12,11 +12,11 @@ export interface Target {
   readonly form: 'origin' | 'absolute' | 'asterisk'
   /** Only the absolute form has one, and it replaces Host (RFC 9112 §3.2.2). */
   readonly authority: Authority | undefined
-  /** The segments are decoded. An empty one stands between two slashes. */
+  /** Percent-decoded. Two consecutive slashes give an empty segment. */
   readonly segments: readonly string[]
   /** Whether the path ends in '/'. */
   readonly directory: boolean
-  /** The query is as it was sent, with its '?'. It is empty if there is none. */
+  /** The raw query with its '?', or empty. */
   readonly query: string
   /** The path and the query are as they were sent. */
   readonly text: string

@@ -17,7 +17,7 @@ import { codedTag, varyByCoding } from './coded-tags.ts'
 
 export type QuickCoding = 'br' | 'gzip'
 
-/** This level compresses some 100 MB a second, to a quarter more bytes than the best one. */
+/** Compresses about 100 MB/s; the output is a quarter larger than at the best level. */
 const level = 4
 /** A window of 256 KiB bounds the memory of a stream. */
 const params = { [constants.BROTLI_PARAM_QUALITY]: level, [constants.BROTLI_PARAM_LGWIN]: 18 }
@@ -43,7 +43,7 @@ export function compressBytes(bytes: Uint8Array, coding: QuickCoding): Promise<U
   return coding === 'br' ? promisify(brotliCompress)(bytes, { params }) : promisify(gzip)(bytes, { level })
 }
 
-/** Each chunk is flushed, so that a page which is sent in parts is shown in parts. */
+/** Creates a compressor that flushes every chunk, so that streamed pages render progressively. */
 export function createCompressor(coding: QuickCoding): Transform {
   if (coding === 'gzip') return createGzip({ level, flush: constants.Z_SYNC_FLUSH })
   return createBrotliCompress({ params, flush: constants.BROTLI_OPERATION_FLUSH })

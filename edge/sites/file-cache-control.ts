@@ -13,7 +13,7 @@ export const immutable = 'public, max-age=31536000, immutable'
 /** Folders in which every file name contains a hash: SvelteKit, Next.js, Astro. */
 const hashedFolders = ['_app/immutable/', '_next/static/', '_astro/']
 
-/** These are requested by fixed names. */
+/** Extensions of files that are requested by fixed names. */
 const neverImmutable = new Set(['html', 'htm', 'xhtml', 'webmanifest', 'json', 'xml', 'txt'])
 
 /** Whether the file name contains a hash of the content; `segments` are decoded. */

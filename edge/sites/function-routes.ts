@@ -13,11 +13,11 @@ import { Fault } from '../../base/fault.ts'
 import { splitAtEncodedSlashes } from '../semantics/request-target.ts'
 import { type Invokes, routesFile } from './routes-file.ts'
 
-/** Each part is a text, a parameter, or the rest of the path. */
+/** A literal, a parameter, or the rest of the path. */
 type Part = { readonly kind: 'text' | 'one' | 'rest'; readonly name: string }
 
 export interface FunctionRoute {
-  /** The path is relative to the site. */
+  /** Path relative to the site. */
   readonly module: string
   readonly parts: readonly Part[]
 }
@@ -29,15 +29,15 @@ export interface RouteMatch {
 }
 
 export interface RoutingOptions {
-  /** The functions are those of a project of Cloudflare Pages. */
+  /** Whether the functions come from a Cloudflare Pages project. */
   readonly pages: boolean
   /** The worker also answers the paths outside `_routes.json` that have no file. */
   readonly answersRest: boolean
-  /** It is undefined if the site has no `_routes.json`. */
+  /** Undefined if the site has no `_routes.json`. */
   readonly invokes: Invokes | undefined
 }
 
-/** A site has functions if it has this file. */
+/** The file that marks a site as having functions. */
 export const optionsFile = '_functions.json'
 /** Cloudflare Pages, and frameworks that build for it, give this name to a program for the whole site. */
 export const workerName = '_worker.js'
@@ -82,7 +82,7 @@ export class FunctionRoutes {
     )
   }
 
-  /** These paths are enough to construct the same routes again. */
+  /** Module paths from which the same routes can be rebuilt. */
   get entries(): string[] {
     return this.worker === undefined
       ? [...this.routes, ...this.middleware].map(one => one.module)

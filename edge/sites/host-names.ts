@@ -13,7 +13,7 @@ export type HostTarget =
 /** One label: letters, digits, hyphens, 1 to 63 characters (RFC 1034 §3.5). */
 const label = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/
 
-/** Each request gets the same string for its label, which the tables of later steps find without comparing text. */
+/** Memoised, so that a label is always the same string and later look-ups need not compare text. */
 const targetOf = memoized(
   (name): HostTarget => (label.test(name) ? { kind: 'site', label: name } : { kind: 'unknown' }),
 )

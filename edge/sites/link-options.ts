@@ -8,7 +8,7 @@ export interface LinkOptions {
   readonly buckets?: Readonly<Record<string, string>> | undefined
   /** Maps names in `env` to the functions that they call. */
   readonly services?: Readonly<Record<string, ServiceTarget>> | undefined
-  /** Each of these names in `env` describes the database server whose URL is the secret of the same name. */
+  /** Hyperdrive bindings in `env`. The secret of the same name holds the database URL. */
   readonly hyperdrive?: readonly string[] | undefined
 }
 

@@ -34,7 +34,7 @@ export interface Source {
 /** The requested URL as far as rules depend on it. */
 export interface Requested {
   readonly segments: readonly string[]
-  /** The host is lower case and has no port. */
+  /** In lower case, without a port. */
   readonly host?: string
   readonly scheme?: 'http' | 'https'
 }

@@ -16,7 +16,7 @@ import { internalOrigin, type LineError } from './redirects.ts'
 export const proxyFileName = '_proxy.json'
 export const proxyFileBytesMax = 64 * 1024
 
-/** Each request is compared with every path. */
+/** Limited because every request is matched against every path. */
 const rulesMax = 100
 const pathsMax = 20
 const fallbacksMax = 7

@@ -65,5 +65,5 @@ function settingsOf(url: string, entry: OriginEntry): OriginSettings {
 const matcherOf = (patterns: readonly Pattern[]): Matcher =>
   createMatcher(patterns.map(pattern => ({ pattern })))
 
-/** The path is valid. */
+/** Parses a path that has already been validated. */
 export const patternOf = (path: string): Pattern => parsePattern(path) as Pattern

@@ -79,7 +79,7 @@ export interface RequestedAddress extends Pick<Target, 'directory' | 'query'>, R
 
 export interface Redirects {
   readonly rules: readonly Redirect[]
-  /** Each origin appears once. */
+  /** Without duplicates. */
   readonly origins: readonly string[]
   /** Whether a rule depends on the domain or scheme of the request. */
   readonly isByDomain: boolean
@@ -128,7 +128,7 @@ export const redirectsBytesMax = 512 * 1024
 const staticMax = 10_000
 const dynamicMax = 500
 const lineCharactersMax = 2000
-/** Each origin needs connections and memory at every edge. */
+/** Limited because every origin needs connections and memory on every edge. */
 const originsMax = 8
 
 /** A rule file may have a byte-order mark, and the line ends of any system. */

@@ -7,7 +7,7 @@ import { matchesParts } from '../../base/text/wildcard.ts'
 export const routesFile = '_routes.json'
 export const routesBytesMax = 64 * 1024
 
-/** The limit is above Cloudflare's, which is 100 rules of 100 characters. */
+/** Above Cloudflare's limit of 100 rules of 100 characters. */
 const rulesMax = 1000
 
 /** Whether functions run for a path such as `/api/hello`. */

@@ -33,7 +33,7 @@ export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders, 
 /** Page at the root of a site that is shown while its origin fails. A plain `502.html` may be a protected page. */
 export const failurePageName = '_502.html'
 
-/** They are at the root of a site and are not served. */
+/** Located in the root of a site, and never served. */
 export const ruleFiles = ['_redirects', '_headers', proxyFileName] as const
 export type RuleFile = (typeof ruleFiles)[number]
 

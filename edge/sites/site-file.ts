@@ -34,7 +34,7 @@ export class SiteFile {
   readonly cid: string
   readonly sizeBytes: number
   readonly isCompressible: boolean
-  /** The site says that the file is stored compressed, so it is always sent as it is. */
+  /** Whether the site declares the file as precompressed, so that it is always sent unchanged. */
   readonly isEncoded: boolean
   /** The uncompressed file, for a response that depends on nothing but its URL. */
   readonly plain: Representation

@@ -9,9 +9,9 @@ import type { Content, Resolved, Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { memoryBytesOf, type SiteFile } from './site-file.ts'
 
-/** This holds some 10,000 files. */
+/** Enough for about 10,000 files. */
 const filesBytesMax = 24 * 1024 * 1024
-/** This holds some 8,000 paths. */
+/** Enough for about 8,000 paths. */
 const pathsBytesMax = 4 * 1024 * 1024
 /** Longer paths are resolved for each request. */
 const keyCharactersMax = 512

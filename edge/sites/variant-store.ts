@@ -29,7 +29,7 @@ export interface CompressedFile {
 
 type Known = Record<Coding, Variant | 'worthless' | undefined>
 
-/** A value is these hexadecimal digits of its hash, and then the bytes. That of a worthless variant is empty. */
+/** Hex digits of the hash that precedes a value's bytes. A variant that saves nothing has an empty value. */
 const hashLength = 8
 /** Room for some 10,000 files. */
 const knownBytesMax = 8 * 1024 * 1024

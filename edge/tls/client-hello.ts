@@ -7,7 +7,7 @@
 export type Hello =
   /** More bytes are needed. */
   | 'more'
-  /** The bytes are no ClientHello. */
+  /** Not a ClientHello. */
   | 'other'
   | { readonly serverName: string | undefined; readonly protocols: readonly string[] }
 

@@ -31,7 +31,7 @@ const everyMs = 250
 const crowdEveryMs = 25
 const requestsPerSMax = 30
 const liesEvery = 100
-/** Each phase has the pages of all readers in half a minute. */
+/** Pages per phase: what all readers load in half a minute. */
 const pagesEach = (size * 30_000) / everyMs
 const deadlineMs = 240_000
 const { rtts } = testbedRtts(size)

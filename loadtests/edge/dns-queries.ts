@@ -8,13 +8,13 @@ export interface DnsQuery {
   readonly name: string
   readonly type: number
   readonly dnssecOk: boolean
-  /** The client cookie is followed by that of the server. */
+  /** Client cookie, followed by the server cookie. */
   readonly cookie: Uint8Array | undefined
-  /** These are the first three octets of the client's IPv4 address (RFC 7871). */
+  /** First three octets of the client's IPv4 address (RFC 7871). */
   readonly subnet: Uint8Array | undefined
 }
 
-/** Each letter of a name gets a random case, as from resolvers that use it against forged answers. */
+/** Encodes queries with random letter case, as resolvers do against spoofing (DNS 0x20). */
 export function encodeQueries(queries: readonly DnsQuery[], random: Random): Buffer {
   return Buffer.concat(queries.map(query => withLength(encodeQuery(query, random))))
 }

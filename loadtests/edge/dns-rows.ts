@@ -16,7 +16,7 @@ import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 
 const run = promisify(execFile)
-/** The questions are repeated after this many, which is more than any table of the edge holds. */
+/** Queries before the list repeats; more than any table of the edge holds. */
 const queryCount = 200_000
 const subnetCount = 20_000
 const hostCount = 1000

@@ -17,7 +17,7 @@ import type { Contender, Row } from './row.ts'
 import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
 import { measuredRules } from './site-rules.ts'
 
-/** The names of the row `sites` share this many versions, because a publication takes a second. */
+/** Versions shared by the names of the row `sites`. Few, because a publication takes a second. */
 const versionCount = 10
 
 interface Target {

@@ -36,7 +36,7 @@ const warmUpS = { min: 4, max: 16, step: 2 }
 /** Share of V8's background threads in the CPU time, below which it has finished compiling. */
 const warmEngineShare = 0.06
 
-/** Each thread compiles its own code, so a fixed time would count that once-only cost against more threads. */
+/** Keeps JIT compilation out of the measurement. It runs per thread, so a fixed time would penalise more threads. */
 async function warmUp(contender: Contender): Promise<void> {
   for (let s = warmUpS.step; s <= warmUpS.max; s += warmUpS.step) {
     const [engineBefore, allBefore] = [engineTimeUs(contender), ownTimeUs(contender)]

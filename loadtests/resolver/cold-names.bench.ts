@@ -21,7 +21,7 @@ import { labMissing } from '../../test/conformance/tools.ts'
 const rounds = 10
 const namesPerRound = 50
 const roundTripMs = 10
-/** These rounds run between the first names and the later ones. */
+/** Rounds between the first names and the later ones. */
 const warmUpRounds = 40
 const measured: readonly [what: string, below: string, firstRound: number][] = [
   ['servers on loopback, just started', 'wild.live.lab', 0],

@@ -23,7 +23,7 @@ const owners = 16
 const [turns, turnMs] = [6, 1500]
 const pauseMs = 50
 
-/** Each is asked again and again, also after it exceeded a limit. `port` is that of a server of this benchmark. */
+/** Functions that are called continuously, even after exceeding a limit. `port` is a server of this benchmark. */
 const hostileFunctions = (port: number): Readonly<Record<string, string>> => ({
   loop: 'export default () => { for (;;); }',
   memory: 'export default () => { const all = []; for (;;) all.push(new Uint8Array(1e6).fill(1)) }',

@@ -56,7 +56,7 @@ function requestsOf(commands: readonly (typeof set)[]): Buffer[] {
   )
 }
 
-/** Each connection sends the commands together, and waits for all replies. The result counts these round trips. */
+/** Counts round trips, in which a connection pipelines the commands and waits for all replies. */
 async function measure(url: string, commands: readonly (typeof set)[]): Promise<Figures> {
   const { hostname: host, port, username, password } = new URL(url)
   const requests = requestsOf(commands)

@@ -15,11 +15,11 @@ const patienceMs = 3000
 
 const waitSince = (dueUs: number): Wait => ({ dueUs, ms: (nowUs() - dueUs) / 1000 })
 const [dns, http, own]: [Wait[], Wait[], Wait[]] = [[], [], []]
-/** The values are the times at which the open queries and requests were due. */
+/** Due times of the pending queries and requests. */
 const queries = new Map<number, number>()
 const requests = new Map<object, number>()
 
-/** This OPT record asks for signatures. */
+/** OPT record with the DO bit. */
 const dnssecOk = '\0\0\x29\x04\xd0\0\0\x80\0\0\0'
 
 function packetFor(name: string, opt = ''): Buffer {

@@ -27,7 +27,7 @@ export interface Waits {
   readonly http: readonly Wait[]
   /** The probe itself sent each query this much too late. That time is a part of the waits. */
   readonly own: readonly Wait[]
-  /** These got a wrong answer or none. They count with the time until the probe gave up. */
+  /** Requests with a wrong answer or none. Their wait lasts until the probe gave up. */
   readonly lost: number
 }
 

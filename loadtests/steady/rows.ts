@@ -13,7 +13,7 @@ import { type PrivateNetwork, rootAddress, until } from './private-network.ts'
 import { nowUs, type Target } from './probe.ts'
 import { registerMany } from './register-many.ts'
 
-/** It may return further figures. `endUs` is the end of the work, if it has gone on to wait for more. */
+/** May return extra figures. `endUs` marks the end of the work if the function kept waiting afterwards. */
 type Work = () => Promise<Readonly<Record<string, number>> | undefined>
 
 export interface Row {

@@ -3,9 +3,9 @@
 import type { ClusterTuning } from './clusters.ts'
 
 export type CoordinatesTuning = ClusterTuning & {
-  /** Each stored coordinate takes about 400 bytes. */
+  /** Maximum number of stored coordinates, of about 400 bytes each. */
   peersMax: number
-  /** Each position is fitted to this many references. 48 were no better. */
+  /** References to which a position is fitted. 48 were no better. */
   referencesMax: number
   /** With 490 peers, fitting twice as often was no better. */
   samplesPerFit: number

@@ -47,7 +47,7 @@ export type CoordinatesFigures = {
 }
 
 export class Coordinates {
-  /** These are the results of the last fit. The published coordinate follows with a delay (smooth-coordinate.ts). */
+  /** Results of the last fit. The published coordinate follows with a delay (smooth-coordinate.ts). */
   #base: Position
   #local: Position
   #own: Coordinate
@@ -58,9 +58,7 @@ export class Coordinates {
   readonly #clusters: Clusters
   /** The peer known longest is replaced first; live peers are received again. */
   readonly #known = new Map<PeerId, Known>()
-  /**
-   * This ring holds the peers measured last. Only a measurement adds a peer, so a peer cannot enter by pinging often.
-   */
+  /** Ring buffer of recently measured peers. Only a measurement adds a peer, so pinging often does not get one in. */
   readonly #measured: Known[] = []
   /** In this peer's own cluster, the next peer to measure comes first. */
   readonly #byLabel = new Map<Label, Set<PeerId>>()
@@ -301,7 +299,7 @@ export class Coordinates {
   }
 }
 
-/** This is enough for both sets of references and for the positions of four clusters. */
+/** Enough for both sets of references and the positions of four clusters. */
 const measuredMax = 128
 
 function isMeasured(known: Known): known is Measured {

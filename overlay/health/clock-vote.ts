@@ -10,7 +10,7 @@
 export const clockToleranceMs = 30_000
 
 export interface TieEvidence {
-  /** This clock was set, and has disagreed with another one ever since. */
+  /** Whether the local clock was stepped and has disagreed with another one ever since. */
   readonly hasJumped?: boolean
   /** All edges that disagree have withdrawn because of their clocks. */
   readonly areOthersWrong?: boolean

@@ -27,7 +27,7 @@ interface Pace {
 
 const portsPace: Pace = { healthyMs: 9000, faultyMs: 2000, settledMs: 9000 }
 const sitePace: Pace = { healthyMs: Number.POSITIVE_INFINITY, faultyMs: 4000, settledMs: 20_000 }
-/** These probes transfer 32 KiB each. */
+/** Pace of the speed probes, which transfer 32 KiB each. */
 const speedPace: Pace = { healthyMs: 120_000, faultyMs: 20_000, settledMs: 60_000 }
 
 /** Longer than a restart of a front, a pause of the process, or the usual lag behind the chain. */

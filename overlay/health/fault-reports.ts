@@ -38,7 +38,7 @@ export interface FaultReportsOptions {
   readonly now: () => number
 }
 
-/** A report is repeated for edges that have restarted, and ends if its sender has. */
+/** Reports are repeated for restarted edges, and expire if their sender has restarted. */
 const repeatMs = 20_000
 const expiryMs = 90_000
 /** Large networks repeat less often, because an edge sends only so many reports in a turn. */

@@ -7,7 +7,7 @@ type Entry = { incarnation: number; dueAt: number; pauseMs: number; isRead: bool
 
 const readsMax = 16
 const retryMs = 1000
-/** A member that is no edge, or an edge of an earlier release, never answers. */
+/** Members that are not edges, and edges of earlier releases, never answer. */
 const retryMsMax = 600_000
 /** The regular reads find a clock that drifts. */
 const regularMs = 10_000

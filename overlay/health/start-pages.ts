@@ -23,7 +23,7 @@ const suspectsMax = 128
 const failingShare = 0.2
 /** Errors must recur within this range, so that a restart of an application causes no request. */
 const recurMs = { min: 5000, max: 300_000 }
-/** Each comparison runs the owner's code. */
+/** Pauses between comparisons, which run the owner's code. */
 const pauseMs = { newFailure: 10_000, other: 60_000 }
 const newFailureMs = 120_000
 const comparedPerTurn = 4

@@ -12,7 +12,7 @@ export interface ChannelStream extends Duplex {
 
 export class MuxedStream extends Duplex implements ChannelStream {
   readonly #stream: Libp2pStream
-  /** The peer has ended its side. Without this, the end of the data means that the connection broke. */
+  /** Whether the peer closed its side cleanly. Otherwise the end of the data means a broken connection. */
   #isComplete = false
   #isFull = false
   #isResuming = false

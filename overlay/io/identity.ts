@@ -16,7 +16,7 @@ import type { Sign } from '../signature.ts'
 
 export type Identity = {
   readonly id: PeerId
-  /** These are the 32 raw bytes. */
+  /** 32 raw bytes. */
   readonly publicKey: Uint8Array
   readonly key: KeyObject
   readonly privateKey: ReturnType<typeof privateKeyFromRaw>

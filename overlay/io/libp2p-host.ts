@@ -22,7 +22,7 @@ export type HostOptions = Address & {
   /** The host listens here if `host` is the address of a NAT in front of this machine. */
   listenHost?: string
   connectionsMax?: number
-  /** This limits inbound connections from one /24 or /56. The default is an eighth of all. */
+  /** Maximum inbound connections from one /24 or /56. Defaults to an eighth of the total. */
   connectionsPerNetworkMax?: number
   /** Runs before the host accepts connections, so that no peer finds a protocol missing. */
   prepare?: (node: Libp2p, port: OverlayPort) => Promise<void>

@@ -67,7 +67,7 @@ type Connection = Awaited<ReturnType<Libp2p['dial']>>
 const protocol = '/inxt/channel/1'
 /** Yamux allows 1,000 streams in each direction. Further streams get another connection. */
 const streamsMax = 900
-/** All peers that are no edges share these streams by their network. Each stream can buffer some megabytes. */
+/** Streams shared, by network, among all peers that are not edges. Each can buffer several megabytes. */
 const publicStreamsMax = 128
 /** Registered edges share these, so that one of them cannot make this edge buffer without limit. */
 const edgeStreamsMax = 4096
@@ -81,7 +81,7 @@ export class PeerChannel {
   readonly #options: PeerChannelOptions
   readonly #services = new Map<string, ChannelService>()
   readonly #dials = createSingleFlight<Connection>()
-  /** An edge that is upgraded starts again, and so gets a new connection. */
+  /** Connections to edges without the channel. An upgraded edge restarts, and so gets a new connection. */
   readonly #earlier = new WeakSet<Connection>()
   readonly #broken = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)

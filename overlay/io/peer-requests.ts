@@ -13,7 +13,7 @@ export interface RequestService {
   readonly name: string
   /** The limit applies to a request and to a response. */
   readonly bytesMax: number
-  /** The time counts from the moment when the stream is open. */
+  /** Counted from when the stream is open. */
   readonly timeoutMs: number
   /** Whether the requests are large or many enough for a TLS connection of their own. */
   readonly isBulk?: boolean
@@ -22,7 +22,7 @@ export interface RequestService {
   readonly onBug: (error: unknown) => void
 }
 
-/** This many requests of one stream are answered at the same time. Further ones wait. */
+/** Concurrent requests per stream. Further ones are queued. */
 const runningMax = 256
 /** A peer that reads nothing cannot make this edge keep more bytes for it. */
 const queuedBytesMax = 32 * 1024 * 1024

@@ -21,11 +21,11 @@ export type PeerStreams = {
 
 export type PeerStreamsOptions = {
   node: Libp2p
-  /** An example is `/inxt/queries/1`. */
+  /** For example `/inxt/queries/1`. */
   protocol: string
   /** The connection authenticates the sender. */
   onFrame: (from: PeerId, frame: Uint8Array) => void
-  /** It is called for each peer that could not be dialled. */
+  /** Called for each peer that could not be dialled. */
   onUnreachable?: (peer: PeerId) => void
   meter: Meter
   /** The limit applies to each peer. */

@@ -34,7 +34,7 @@ export type PgridRecordsOptions = {
   isLive: (peer: PeerId) => boolean
   /** The peer checks at this interval whether it must store records again. */
   repairMs?: number
-  /** This peer publishes at most this many keys. */
+  /** Maximum number of keys that this peer publishes. */
   publicationsMax?: number
   /** Requests beyond this number of open ones return an empty result. */
   openMax?: number

@@ -22,7 +22,7 @@ export type PublishingOptions = {
    */
   store: (record: SignedRecord) => Promise<readonly PeerId[]>
   isLive: (peer: PeerId) => boolean
-  /** This peer publishes at most this many keys. */
+  /** Maximum number of keys that this peer publishes. */
   publicationsMax: number
 }
 

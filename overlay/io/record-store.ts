@@ -19,13 +19,13 @@ import type { Listed, RecordStore } from '../records/row-store.ts'
 export type RecordFileOptions = {
   readonly folder: string
   /**
-   * This limits the database file; the write-ahead log takes up to 2 MB more. Twice the limit of the partition store
+   * Size limit of the database file; the write-ahead log takes up to 2 MB more. Twice the limit of the partition store
    * leaves room for half-empty pages beside large records.
    */
   readonly bytesMax: number
   /** With it, records also survive a power cut, at the cost of a disk flush before each answer. */
   readonly fsync: boolean
-  /** These records are flushed also without `fsync`. */
+  /** Selects records that are flushed even without `fsync`. */
   readonly isLasting?: (record: SignedRecord) => boolean
   readonly meter: Meter
   readonly onBroken: DatabaseOptions['onBroken']

@@ -11,7 +11,7 @@ import { type PeerId, publicKeyOf } from '../peer-id.ts'
 import type { Sign, Verify } from '../signature.ts'
 
 export type Accusation = {
-  /** This member is accused. */
+  /** The accused member. */
   readonly id: PeerId
   readonly incarnation: number
   readonly accuser: PeerId

@@ -16,7 +16,7 @@ import type { Awareness } from './local-health.ts'
 import type { MemberState } from './member-state.ts'
 import type { MembershipOptions, MembershipTuning } from './membership-options.ts'
 
-/** The timeout is this many predicted round trips plus slack for the event loops of both peers. */
+/** Probe timeout in predicted round trips, before slack for the event loops of both peers. */
 const rttFactor = 2
 const rttSlackMs = 30
 /** Share of its own timeout after which a helper reports that it has no answer; as in the paper. */
@@ -33,7 +33,7 @@ type Probe = {
   readonly nacks: Set<PeerId>
   /** A `skipped` probe had no answer, but helpers were not asked, so it does not count. */
   state: 'open' | 'answered' | 'failed' | 'skipped'
-  /** This process paused during the probe, so the measured round trip is invalid. */
+  /** Whether the process paused during the probe, which invalidates the round trip. */
   isInvalid: boolean
 }
 

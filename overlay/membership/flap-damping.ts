@@ -16,9 +16,9 @@ import type { PeerId } from '../peer-id.ts'
 import type { Accusation } from './accusation.ts'
 
 export type DampingTuning = {
-  /** A member is damped from this number of distinct accusers, after decay. */
+  /** Number of distinct accusers, after decay, at which a member is damped. */
   dampingHigh: number
-  /** It is restored below this number. */
+  /** Number below which it is restored. */
   dampingLow: number
   dampingHalfLifeMs: number
 }
@@ -30,7 +30,7 @@ const accusersMax = 32
 
 export class Damping {
   readonly #tuning: DampingTuning
-  /** The outer key is the accused member, and the inner key is the accuser. */
+  /** Keyed by the accused member, then by the accuser. */
   readonly #accusers = new Map<PeerId, Map<PeerId, LastAccusation>>()
   readonly #damped = new Set<PeerId>()
 

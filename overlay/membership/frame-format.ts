@@ -24,15 +24,15 @@ import type { Accusation } from './accusation.ts'
 import { accusersMax, type Member, statuses, type Update } from './member.ts'
 
 type Frame = {
-  /** Its status is `alive` or `left`. */
+  /** With status `alive` or `left`. */
   readonly sender: Member
   /** Peers at other addresses refuse the frame. */
   readonly to: Address
-  /** The stamp has 48 bits. It increases with every frame of the sender, and is at least the sender's clock in ms. */
+  /** 48 bits. Increases with every frame of the sender, and is at least the sender's clock in ms. */
   readonly stamp: number
   /** The requester chooses these 32 bits, and the answer repeats them. */
   readonly sequence: number
-  /** The updates are about other members. */
+  /** Gossip about other members. */
   readonly updates: readonly Update[]
 }
 
@@ -259,7 +259,7 @@ function padding(message: Message): Uint8Array {
   return new Uint8Array(absent * memberBytes)
 }
 
-/** An update is immutable and is sent many times. */
+/** Cached, because updates are immutable and sent many times. */
 const encoded = new WeakMap<Update, Uint8Array>()
 
 function encodeUpdate(update: Update): Uint8Array {

@@ -14,9 +14,9 @@ export type ApplyResult = { before: Member | undefined; member: Member } | 'know
 
 export class MemberTable {
   readonly #members = new Map<PeerId, Member>()
-  /** The map has the dead and departed members, oldest first. */
+  /** Dead and departed members, oldest first. */
   readonly #lostAt = new Map<PeerId, number>()
-  /** These members answered a request at their current address, which is therefore not spoofed. */
+  /** Members that answered a request at their current address, which is therefore not spoofed. */
   readonly #verified = new Map<PeerId, string>()
   /** Several verified members can run behind one address, so they are counted. */
   readonly #verifiedAddresses = new Map<string, number>()

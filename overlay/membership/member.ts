@@ -21,7 +21,7 @@ export const incarnationMax = 0xffff_ffff
 
 export type Member = Address & {
   readonly id: PeerId
-  /** It has 32 bits, starts at the seconds since 1970, and increases with each refutation. */
+  /** 32 bits. Starts at the Unix time in seconds, and increases with each refutation. */
   readonly incarnation: number
   readonly status: MemberStatus
   /** The member signs all other fields. Of the status, it signs only whether it has left. */
@@ -34,7 +34,7 @@ export type Update = Member & {
   readonly accusers?: readonly number[]
 }
 
-/** The count has four bits. */
+/** Fits in four bits. */
 export const accusersMax = 15
 
 /** 32 bits of the key, enough to tell accusers apart. */

@@ -7,24 +7,22 @@ import type { Sign, Verify } from '../signature.ts'
 import type { DampingTuning } from './flap-damping.ts'
 
 export type MembershipTuning = DampingTuning & {
-  /**
-   * Each member probes one other per interval. Detection time and load (2 frames per interval) scale with it.
-   */
+  /** Time between a member's probes. Detection time and load (2 frames per interval) scale with it. */
   probeIntervalMs: number
   /**
    * Helpers are asked after this time if the round trip is unknown. Use at least a high percentile of the round trips,
    * and at most half of the interval: the indirect probe (two round trips and a nack) must end before the period does.
    */
   probeTimeoutMs: number
-  /** The timeout is never shorter, whatever round trip is predicted. */
+  /** Lower bound, whatever round trip is predicted. */
   probeTimeoutMinMs: number
-  /** This is k of SWIM. Each helper divides the probability of a false suspicion by about (1 - p⁴). */
+  /** SWIM's k. Each helper divides the probability of a false suspicion by about (1 - p⁴). */
   helpersMax: number
   /** The minimum suspicion timeout is α·log10(n) intervals (Lifeguard). 0 declares a silent member dead at once. */
   suspicionAlpha: number
   /** The maximum suspicion timeout is β times the minimum (Lifeguard). */
   suspicionBeta: number
-  /** This many further accusers reduce the timeout from its maximum to its minimum (K of Lifeguard). SWIM has 0. */
+  /** Further accusers that reduce the timeout from its maximum to its minimum (Lifeguard's K; 0 in SWIM). */
   confirmationsMax: number
   /**
    * The health score reaches at most this (S of Lifeguard). Interval and timeout are multiplied by the score plus one.
@@ -39,13 +37,13 @@ export type MembershipTuning = DampingTuning & {
    * early.
    */
   isExtended: boolean
-  /** Each member sends an update λ·ceil(ln(n + 1)) times. The paper has λ = 3. */
+  /** λ: a member sends an update λ·ceil(ln(n + 1)) times. The paper uses 3. */
   transmitFactor: number
-  /** The paper has 6. */
+  /** The paper uses 6. */
   updatesPerFrameMax: number
   /** The peer compares its table with that of a random member at this interval. */
   syncIntervalMs: number
-  /** This share of the comparisons goes to a dead member or a bootstrap address, so that partitions heal. */
+  /** Share of syncs that go to a dead member or a bootstrap address, so that partitions heal. */
   syncLostShare: number
   /** The peer tries to join at this interval while it knows no member. */
   joinRetryMs: number
@@ -54,7 +52,7 @@ export type MembershipTuning = DampingTuning & {
   /** Dead members count too. Each takes about 500 bytes. */
   membersMax: number
   bootstrapsMax: number
-  /** This limits the open pings outside the probe order: those for others, for admission, and for measurement. */
+  /** Maximum pending pings outside the probe order: on behalf of others, for admission, and for measurement. */
   indirectPingsMax: number
 }
 
@@ -65,13 +63,13 @@ export type MembershipOptions = {
   random: Random
   sign: Sign
   verify: Verify
-  /** Each ping and ack carries these 0 to 64 bytes. */
+  /** Returns 0 to 64 bytes to piggyback on every ping and ack. */
   coordinate?: () => Uint8Array
   /** The predicted round trip determines the probe timeout. */
   predictRttMs?: (id: PeerId) => number | undefined
 }
 
-/** This suits up to some thousands of members in different data centres. */
+/** For up to a few thousand members in different data centres. */
 export const wideTuning: MembershipTuning = {
   probeIntervalMs: 1000,
   probeTimeoutMs: 300, // above the longest round trip on Earth, about 250 ms

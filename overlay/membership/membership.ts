@@ -45,7 +45,7 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
   readonly #detector: FailureDetector
   readonly #antiEntropy: AntiEntropy
   #isExcused = false
-  /** This peer may announce a refutation again from this time on. */
+  /** Earliest time at which the next refutation may be announced. */
   #announceAt = 0
 
   constructor(options: MembershipOptions, now: number) {

@@ -6,7 +6,7 @@ import type { SignedRecord } from '../records/record.ts'
 import { countryPrefix, decodeOffer, leastLevels, type Needs, type Offer, offerPrefix } from './offer.ts'
 import { rangesFrom } from './z-order.ts'
 
-/** It works like `Records.between`. */
+/** Like `Records.between`. */
 export type ReadOffers = (first: string, last: string, countMax: number) => Promise<readonly SignedRecord[]>
 
 export interface FoundOffer extends Offer {

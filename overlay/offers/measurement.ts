@@ -14,7 +14,7 @@ import { JsonValue } from '../records/json-value.ts'
 import { shortId } from './offer.ts'
 
 const schema = v.object({
-  /** It is measured with a large block over an open connection. */
+  /** Measured with a large block over an open connection. */
   bytesPerS: wholeNumber,
   /** The machine was alive for this share of the time, as far as the publisher knows. */
   uptime: v.pipe(v.number(), v.minValue(0), v.maxValue(1)),

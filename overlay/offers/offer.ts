@@ -20,11 +20,11 @@ import { type Levels, letters, lettersOf, levelMax, zKey } from './z-order.ts'
 const amount = v.pipe(v.number(), v.minValue(0), v.ltValue(2 ** 50))
 
 const machineOffer = v.object({
-  /** This many CPUs are free, for example 1.5. */
+  /** Free CPUs, for example 1.5. */
   processors: amount,
-  /** This much memory is free. */
+  /** Free memory. */
   memoryBytes: v.pipe(amount, v.integer()),
-  /** The prices are for one CPU and an hour, and for 10⁹ bytes of memory and a month of 730 hours. */
+  /** Prices per CPU-hour, and per 10⁹ bytes of memory for a month of 730 hours. */
   cpuHourInxt: amount,
   gbMonthInxt: amount,
 })
@@ -36,9 +36,8 @@ const wholeOffer = v.object({
   diskBytes: amount,
   /** An application may use this bandwidth in each direction. */
   bytesPerS: amount,
-  /** The name is that of container images, such as `amd64`. */
+  /** As named in container images, such as `amd64`. */
   architecture: v.pipe(v.string(), v.regex(/^[a-z0-9]{1,16}$/)),
-  /** It is two capital letters, or empty. */
   country: v.pipe(v.string(), v.regex(/^([A-Z]{2})?$/)),
 })
 export type Offer = Infer<typeof wholeOffer>

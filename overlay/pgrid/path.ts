@@ -6,9 +6,9 @@
 // 128, so packed integers would save little. Levels count from 1 as in the paper: the references of level l
 // share l - 1 bits with this path and differ in bit l.
 
-/** A path has up to `pathBitsMax` characters '0' and '1'. The empty path is responsible for everything. */
+/** Up to `pathBitsMax` characters '0' and '1'. The empty path is responsible for everything. */
 export type Path = string
-/** A grid key has up to `keyBitsMax` characters '0' and '1'. */
+/** Up to `keyBitsMax` characters '0' and '1'. */
 export type GridKey = string
 
 export const pathBitsMax = 64

@@ -12,7 +12,7 @@ import type { Reference } from './view.ts'
 
 type Position = {
   readonly reference: Reference
-  /** This peer reported the position, which may be its own. */
+  /** The peer that reported the position, which may be its own. */
   readonly informant: PeerId
   readonly distanceMs: number
 }
@@ -24,9 +24,9 @@ export class PositionCache {
   readonly #positions = new Map<PeerId, Position>()
   /** The least recently used partition comes first. */
   readonly #partitions = new Map<Path, Position[]>()
-  /** This counts the partitions by the length of their paths. */
+  /** Number of partitions by path length. */
   readonly #lengths = new Uint16Array(pathBitsMax + 1)
-  /** This counts the positions that each informant reported about other peers. */
+  /** Number of positions that each informant reported about other peers. */
   readonly #reported = new Map<PeerId, number>()
 
   /** A partition takes about 600 bytes. */

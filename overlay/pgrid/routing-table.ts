@@ -25,11 +25,11 @@ type Entry = {
   isFirsthand: boolean
   /** Any peer's report counts. */
   reportedAt: number
-  /** This counts consecutive requests without an answer. */
+  /** Consecutive unanswered requests. */
   misses: number
-  /** The response time is smoothed, and undefined before the first answer. */
+  /** Smoothed response time; undefined before the first answer. */
   tookMs: number | undefined
-  /** This is the predicted round trip, or `tookMs` if there is none. */
+  /** Predicted round trip, or `tookMs` without a prediction. */
   distanceMs: number
 }
 
@@ -37,11 +37,11 @@ type Group = {
   /** 0 stands for replicas, -1 for peers above or below on the same path, and other numbers for a level. */
   readonly number: number
   readonly entries: Entry[]
-  /** This counts the entries of each quarter. */
+  /** Entries per quarter. */
   readonly counts: number[]
   /** The best reference comes first. A change resets the list to undefined. */
   sorted: readonly Reference[] | undefined
-  /** Each quarter has the distance of the nearest peer that was refused since the last change. */
+  /** Per quarter, the distance of the nearest peer refused since the last change. */
   readonly refusedMs: number[]
 }
 
@@ -51,7 +51,7 @@ export type TableBounds = {
   replicasMax: number
   /** A relative is a peer whose path is a prefix of this peer's path, or the other way round. */
   relativesMax: number
-  /** A peer is dropped after this many unanswered requests. */
+  /** Unanswered requests after which a peer is dropped. */
   missesMax: number
   /** The peers of this many partitions are remembered beside the references. */
   partitionsMax: number

@@ -30,7 +30,7 @@ export type TriePeer = {
 
 export type TrieOptions = {
   seed: number
-  /** Each peer has one path. */
+  /** One path per peer. */
   paths: readonly Path[]
   tuning: QueryTuning
   gridKeyOf: (key: string) => GridKey
@@ -39,7 +39,7 @@ export type TrieOptions = {
   rttMs?: (a: number, b: number) => number
   lossShare?: number
   noticeMs?: number
-  /** Each peer knows the two nearest peers of every partition, as after many exchanges. */
+  /** Whether peers know the two nearest peers of every partition, as after many exchanges. */
   isInformed?: boolean
   /** Every frame is encoded and decoded, which is slower. */
   isCoded?: boolean

@@ -24,14 +24,13 @@ const between = (min: number, max: number) =>
 const schema = v.object({
   /** People see this name of the instance. It has 1 to 63 bytes of UTF-8. */
   name: passing(isName),
-  /** The machine has 1 to 4 IP addresses. */
   hosts: v.pipe(v.array(passing(isIpAddress)), v.minLength(1), v.maxLength(4)),
   port: between(1, 0xffff),
   /** Equally near machines with this name share the clients by weight (RFC 2782). */
   weight: between(0, 0xffff),
-  /** An example is `_printer`. */
+  /** For example `_printer`. */
   subtypes: v.pipe(v.array(matching(/^[!-~]{1,63}$/)), v.maxLength(16)),
-  /** This is the data of the TXT record in base64url: strings with their lengths. */
+  /** TXT record data (length-prefixed strings) in base64url. */
   text: passing(isText),
   /** Edges check the service by `none`, `tcp`, `udp`, or `http:` with a path. */
   check: matching(/^(none|tcp|udp|http:\/[!-~]{0,200})$/),
@@ -39,9 +38,9 @@ const schema = v.object({
   allow: v.pipe(v.array(passing(isNetwork)), v.maxLength(8)),
   /** The machine reports this itself. Only `passing` services appear in answers. */
   state: v.picklist(['passing', 'critical', 'maintenance']),
-  /** This is the peer id of the edge nearest to the machine, or empty. */
+  /** Peer id of the edge nearest to the machine, or empty. */
   edge: matching(/^([1-9A-HJ-NP-Za-km-z]{52})?$/),
-  /** That edge found the service on its local network, so the service can be reached only while the edge lives. */
+  /** Whether `edge` found the service on its local network, so that it is reachable only while that edge is up. */
   isTied: v.boolean(),
   /** The owner permits the publisher to register the service (services/discovery/discovery-admission.ts). */
   admission: v.object({ untilAt: between(1 - 8.64e15, 8.64e15 - 1), signature: hex(65) }),
@@ -64,7 +63,7 @@ const problems: Readonly<Record<string, string>> = {
 export interface RegistrationKey {
   /** The domain lacks the suffix, as in `lab.mysite`. */
   readonly domain: string
-  /** An example is `_http._tcp`. */
+  /** For example `_http._tcp`. */
   readonly type: string
   readonly id: string
 }

@@ -45,9 +45,9 @@ export type Space = {
   readonly valueBytesMax: number
   /** A record expires at most this long from now. */
   readonly ttlMsMax: number
-  /** A key holds at most this many records. */
+  /** Maximum number of records per key. */
   readonly perKeyMax: number
-  /** The space is guaranteed this share of a full store. The shares add up to 1. */
+  /** Guaranteed share of a full store. The shares add up to 1. */
   readonly share: number
   /** Records need a registry proof, and can only be withdrawn on the chain. */
   readonly isProved?: true

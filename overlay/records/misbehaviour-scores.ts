@@ -8,7 +8,7 @@
 import type { PeerId } from '../peer-id.ts'
 
 export type ScoreOptions = {
-  /** A peer is banned at this score, which is above what an honest peer with a bug reaches. */
+  /** Score at which a peer is banned; higher than an honest peer with a bug reaches. */
   limit?: number
   halfLifeMs?: number
   banMs?: number

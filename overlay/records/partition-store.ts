@@ -45,7 +45,7 @@ interface Entry extends IndexKey, Charged, Linked<Entry>, Pick<SignedRecord, 'se
  * therefore limits count and memory too: 64 MiB hold at most about 98,000 records.
  */
 const entryBytes = 500
-/** Each removal takes about 10 µs. */
+/** A removal takes about 10 µs. */
 const removedAtOnceMax = 500
 
 export class PartitionStore implements Partition {

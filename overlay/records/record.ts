@@ -14,7 +14,7 @@ import { type PeerId, peerIdOf, publicKeyBytes, publicKeyOf } from '../peer-id.t
 import { type Sign, signatureBytes, type Verify } from '../signature.ts'
 
 export type SignedRecord = {
-  /** A key is printable ASCII. The grid preserves its order, so prefix and range queries are possible. */
+  /** Printable ASCII. The grid preserves key order, which allows prefix and range queries. */
   readonly key: string
   /** An empty value withdraws the record. */
   readonly value: Uint8Array

@@ -11,7 +11,7 @@ export type Row = { readonly row: number; readonly record: SignedRecord; readonl
 /** The fields of a row that the index needs. */
 export type Listed = Pick<SignedRecord, 'key' | 'publisher' | 'sequence' | 'expiresAt'> & {
   readonly row: number
-  /** This is the size of the encoded record. */
+  /** Size of the encoded record. */
   readonly sizeBytes: number
   readonly attribution: Attribution
 }

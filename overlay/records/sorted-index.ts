@@ -20,7 +20,7 @@ export function packGridKey(bits: GridKey): string {
 
 const codes = new Uint8Array(keyBitsMax / 8 + 1)
 
-/** This is about the square root of 100,000, so that finding the array and moving entries in it cost the same. */
+/** About the square root of 100,000, so that finding the array and moving entries in it cost the same. */
 const chunkMax = 512
 
 type Position = { chunk: number; at: number }

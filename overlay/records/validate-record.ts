@@ -16,8 +16,8 @@ import { type DateOf, oneClock } from './wall-clock.ts'
 
 export type Attribution = {
   /**
-   * This is the height of the proving block. It is 1 if the chain vouches for the publisher, and 0 if only the
-   * publisher vouches for the record.
+   * Height of the proving block; 1 if the chain vouches for the publisher, and 0 if only the publisher vouches for the
+   * record.
    */
   readonly proofHeight: number
   /** The record uses the quota of this owner. */
@@ -46,7 +46,7 @@ export type ValidationOptions = {
   /** Records of a publisher that the chain knows, such as an edge with a stake, are evicted after those of others. */
   isKnownPublisher?: (publisher: PeerId) => boolean
   dateOf?: DateOf
-  /** Each remembered valid record takes about 200 bytes. */
+  /** Size of the cache of valid records, at about 200 bytes each. */
   rememberedMax?: number
 }
 

@@ -20,29 +20,29 @@ import { type PeerId, peerIdOf, publicKeyBytes, publicKeyOf } from '../peer-id.t
 
 export type ProviderValue = {
   readonly provider: PeerId
-  /** It is false while the provider is still fetching the content. */
+  /** False while the provider is still fetching the content. */
   readonly isComplete: boolean
   /** `coordinates/` encodes it. It is empty or absent before the provider has a position. */
   readonly coordinate?: Uint8Array
 }
 export type ClientValue = {
-  /** The address prefix is written as bits: at most 32 for IPv4 and 128 for IPv6. */
+  /** Address prefix as a bit string: at most 32 bits for IPv4 and 128 for IPv6. */
   readonly prefix: string
-  /** This is the shortest round trip that the publisher measured to these clients, from 0.1 to 6553.5 in tenths. */
+  /** Shortest round trip that the publisher measured to these clients; 0.1 to 6553.5 in steps of 0.1. */
   readonly rttMs: number
   /** `coordinates/` encodes the publisher's coordinate. */
   readonly coordinate: Uint8Array
 }
 
 export type PeerReport = {
-  /** This counts the answers whose data was verified. */
+  /** Number of answers whose data was verified. */
   readonly verified: number
   readonly unanswered: number
-  /** This counts the answers with wrong data, up to 3. */
+  /** Number of answers with wrong data, capped at 3. */
   readonly wrong: number
-  /** Each bit stands for a port that clients need and cannot reach (`reputation/port-observers.ts`). */
+  /** Bit mask of the ports that clients need and cannot reach (`reputation/port-observers.ts`). */
   readonly closedPorts: number
-  /** The result is hidden at first (`reputation/audit-rounds.ts`). */
+  /** Committed first and revealed later (`reputation/audit-rounds.ts`). */
   readonly audit?: AuditResult | undefined
 }
 
@@ -51,7 +51,7 @@ export const auditBytes = 12
 
 export type AuditResult = {
   readonly kind: (typeof auditKinds)[number]
-  /** The bytes are the hash of a commitment, or the nonce of a result. */
+  /** Hash of a commitment, or nonce of a result. */
   readonly bytes: Uint8Array
 }
 
@@ -127,7 +127,7 @@ export function decodeAddress(bytes: Uint8Array): Address {
 }
 
 export type PeerValue = Address & {
-  /** The code has two letters (ISO 3166-1). */
+  /** ISO 3166-1 alpha-2 code. */
   readonly country?: string
 }
 

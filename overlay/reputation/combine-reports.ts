@@ -20,9 +20,9 @@ export interface Report extends PeerReport {
 }
 
 export interface CombinedReport {
-  /** The score is from 0 to 1. An edge that nobody knows has 0.6. */
+  /** From 0 to 1; 0.6 for an unknown edge. */
   readonly score: number
-  /** These count the edges that report wrong data, and those that miss answers. */
+  /** Numbers of edges that report wrong data, and unanswered requests. */
   readonly wrongReports: number
   readonly unansweredReports: number
 }

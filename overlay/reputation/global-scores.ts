@@ -13,7 +13,7 @@ export interface GlobalScores {
   /** The scores add up to 1. */
   readonly scores: Float64Array
   readonly powerNodes: readonly number[]
-  /** Each iteration is a step with look-ahead. */
+  /** Number of look-ahead steps. */
   readonly iterations: number
 }
 

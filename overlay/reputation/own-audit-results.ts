@@ -13,7 +13,7 @@ interface Result {
   isRevealed: boolean
 }
 
-/** This is the part of a report about an audit. Wrong answers are not published before the result is. */
+/** The audit fields of a report. Wrong answers are not published before the result is. */
 type PublishedResult = Pick<PeerReport, 'audit' | 'wrong'>
 
 export interface OwnResults {

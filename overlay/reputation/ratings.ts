@@ -4,10 +4,10 @@
 // and a pass over all ratings takes about a millisecond.
 
 export interface Ratings {
-  /** The peers are numbered from 0. */
+  /** Number of peers, which are indexed from 0. */
   readonly size: number
   readonly starts: Int32Array
-  /** These are the rated peers. */
+  /** The rated peers. */
   readonly targets: Int32Array
   /** The rater states these amounts of satisfactory and of unsatisfactory transactions. */
   readonly good: Float64Array
@@ -41,7 +41,7 @@ export function createRatings(size: number, forEach: RatingSource): Ratings {
 
 /** Works in place. */
 function withoutDuplicates({ size, starts, targets, good, bad }: Ratings): Ratings {
-  /** This holds the index of each target in the current row. */
+  /** Index of each target in the current row. */
   const indexes = new Int32Array(size).fill(-1)
   let end = 0
   for (let i = 0; i < size; i++) {

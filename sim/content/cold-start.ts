@@ -11,7 +11,7 @@ import { VirtualClock } from './virtual.ts'
 export type Start = {
   readonly firstByteMs: number
   readonly wholeMs: number
-  /** This counts the requests to providers until the file was complete. */
+  /** Requests to providers until the file was complete. */
   readonly requests: number
 }
 

@@ -36,7 +36,7 @@ export type SimulatedProvider = {
   /** 1,250 is 10 Mbit/s. */
   readonly bytesPerMs: number
   readonly isWarm: boolean
-  /** It can change during a run. */
+  /** May change during a run. */
   behaviour: Behaviour
 }
 

@@ -11,9 +11,9 @@ export type Predict = (i: number, j: number) => number | undefined
 
 export type Accuracy = {
   median: number
-  /** It is taken over all pairs. The papers call it NPRE. */
+  /** Over all pairs; NPRE in the papers. */
   p90: number
-  /** This is the median over pairs below 50 ms, or NaN if there are none. */
+  /** Median over pairs below 50 ms, or NaN if there are none. */
   short: number
   hit20: number
 }

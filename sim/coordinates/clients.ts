@@ -16,10 +16,10 @@ export const methods = ['queried edge', 'nearest observer', 'fit'] as const
 export type Method = (typeof methods)[number]
 
 export type Choice = {
-  /** This share of the clients gets a first answer within 10 ms of the best edge. */
+  /** Share of clients whose first answer is within 10 ms of the best edge. */
   good: number
   best: number
-  /** The first answer is this much farther than the best edge, at the median. The next field is the 90th percentile. */
+  /** Extra latency of the first answer over the best edge: median and 90th percentile. */
   medianMs: number
   p90Ms: number
 }
@@ -28,8 +28,8 @@ const goodMs = 10
 const lieMs = 1
 
 /**
- * Each client is measured by `observers` of `edgeCount` edges, of which `liars` claim a round trip of 1 ms.
- * Returns the figures of each method over all clients.
+ * Returns the figures of each method over all clients. A client is measured by `observers` of `edgeCount` edges, of
+ * which `liars` claim a round trip of 1 ms.
  */
 export function chooseFor(
   matrix: Matrix,

@@ -27,7 +27,7 @@ export const systems = {
   pharos: (matrix, seed) => evaluated(matrix, seed, pharos(matrix, seed)),
   pcoord: (matrix, seed) => evaluated(matrix, seed, pcoord(matrix, seed)),
   pharosPcoordFixed: (matrix, seed) => evaluated(matrix, seed, pharosPcoord(matrix, seed)),
-  /** This is the product with all its parts, clusters included. */
+  /** The product's full algorithm, including clusters. */
   pharosPcoord: (matrix, seed) => {
     const peersMax = Math.min(wideTuning.peersMax, Math.floor(pairsMax / matrix.size))
     const group = new CoordinateGroup({ matrix, seed, tuning: { ...wideTuning, peersMax }, periodMs })

@@ -38,13 +38,13 @@ export interface Attack {
   readonly bills: (typeof styles)[number]
 }
 
-/** The amounts are for 30 days. */
+/** Amounts over 30 days. */
 export interface Outcome extends Attack {
   readonly allowedEdges: number
   readonly takenInxt: number
   /** The owner's caps for the attacker's edges add up to this. */
   readonly capsInxt: number
-  /** This is the interest that the stakes would earn elsewhere. */
+  /** Interest that the stakes would earn elsewhere. */
   readonly costInxt: number
   readonly gainInxt: number
 }

@@ -28,13 +28,13 @@ import type { Section } from './section.ts'
 
 type Peer = {
   path: Path
-  /** This many peers are at its path. It is an estimate while the group is too large to be known completely. */
+  /** Number of peers at the same path; an estimate while the group is too large to be known completely. */
   peers: number
   readonly keys: Set<GridKey>
   readonly references: Set<Peer>[]
-  /** These are its replicas, and the peers above and below on the same path. */
+  /** Replicas, and the peers above and below on the same path. */
   readonly near: Set<Peer>
-  /** This many rounds lie between its exchanges. The next field is the round of the next one. */
+  /** Rounds between exchanges; `due` is the round of the next one. */
   gap: number
   due: number
 }
@@ -188,7 +188,7 @@ class Grid {
     this.#learn(peer, near)
   }
 
-  /** Each peer keeps the keys of its path if the other peer or a reference takes the rest. */
+  /** Leaves each peer with the keys of its path, provided that the other peer or a reference takes the rest. */
   #exchangeKeys(a: Peer, b: Peer): void {
     for (const [peer, other] of [
       [a, b],

@@ -69,10 +69,7 @@ export function recordOf(i: number, publisher: string): SignedRecord {
   return { key: keys[i % 4]!, value: new Uint8Array(16), publisher, sequence: 1, expiresAt: 2e14, signature }
 }
 
-/**
- * Each minute 10 % of the peers stop for 30 s. They restart with the records on their disk, one in four with
- * none.
- */
+/** Stops 10 % of the peers for 30 s every minute. They restart with their stored records, one in four with none. */
 function churned(
   world: StructureWorld,
   records: readonly SignedRecord[],

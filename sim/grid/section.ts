@@ -17,9 +17,9 @@ export type Headline = {
 
 export type Section = {
   readonly name: string
-  /** The description is one sentence. */
+  /** One sentence. */
   readonly description: string
-  /** It provides some of the figures for `--json`; other sections do not run then. */
+  /** Whether the section provides figures for `--json`, which skips the others. */
   readonly isHeadline?: true
   simulate(seed: number, size: Size): { figures: readonly Figure[]; headline?: Partial<Headline> }
 }

@@ -6,7 +6,7 @@ import { cumulative, pick } from '../trust/graph.ts'
 export const exponent = 0.91
 
 export class ZipfRanks {
-  /** Each element is the sum of the weights up to its rank. */
+  /** Cumulative weights by rank. */
   readonly #sums: Float64Array
   readonly #random: Random
 

@@ -3,7 +3,7 @@
 import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
 
 export type AssignmentGrowth = {
-  /** This many roots are assigned to one edge. */
+  /** Roots assigned to one edge. */
   readonly assigned: number
   /** The assignment takes this long to compute after one edge has left. */
   readonly changeMs: number

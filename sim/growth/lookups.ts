@@ -35,13 +35,13 @@ export type LookupFigures = {
 
 export type LookupGrowth = {
   readonly partitions: number
-  /** The smallest partition has this many peers. The next field is for the largest. */
+  /** Sizes of the smallest and the largest partition. */
   readonly peersMin: number
   readonly peersMax: number
   /** A peer sent this many frames while the network grew. */
   readonly framesPerPeer: number
   readonly healthy: LookupFigures
-  /** These figures cover the half minute after a tenth of the peers failed. */
+  /** Figures for the half minute after a tenth of the peers failed. */
   readonly reduced: LookupFigures
 }
 
@@ -49,7 +49,7 @@ const firstPeers = 64
 const doublingMs = 60_000
 /** After this, peers know most positions that changed while the network grew. */
 const settleMs = 600_000
-/** Each peer has this rate. */
+/** Per peer. */
 const lookupsPerS = 0.05
 /** Popular records are copied according to the requests of a few minutes. */
 const warmUpMs = 180_000

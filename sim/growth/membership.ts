@@ -20,7 +20,7 @@ export type GrowthOptions = {
 export type MembershipGrowth = {
   readonly framesPerS: number
   readonly bytesPerS: number
-  /** This many healthy members were suspected by any other. The next field counts those declared dead. */
+  /** Healthy members that any other suspected; `lost` counts those declared dead. */
   readonly suspected: number
   readonly lost: number
 }

@@ -39,7 +39,7 @@ export type SimulatedPeer = {
   readonly queries: Queries
   isRunning: boolean
   wakeSetAt: number
-  /** This counts the frames of the structure only. */
+  /** Frames of the structure protocol only. */
   sentFrames: number
 }
 
@@ -52,7 +52,7 @@ export class PgridWorld extends VirtualTime {
   readonly peers: SimulatedPeer[]
   readonly random: Random
   onEvent: (peer: SimulatedPeer, event: QueryEvent) => void = () => {}
-  /** This counts frames. */
+  /** Counted in frames. */
   sentQueries = 0
   readonly #options: PgridWorldOptions
   readonly #connections: Connections | undefined

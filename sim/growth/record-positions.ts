@@ -12,9 +12,9 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 const bitsMax = 52
 
 export class RecordPositions {
-  /** These are the first bits of all grid keys, as fractions of the key space. */
+  /** Leading bits of all grid keys, as fractions of the key space. */
   readonly #positions: Float64Array
-  /** Each position stands for this many records. */
+  /** Records per position. */
   readonly #weight: number
   readonly #counts = new Map<Path, number>()
   readonly #gridKeys = new Map<string, GridKey>()

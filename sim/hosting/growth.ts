@@ -12,20 +12,20 @@ export interface GrowthOptions {
   readonly countMax: number
   /** One machine can answer this many requests a second. */
   readonly capacity: number
-  /** This many requests a second arrive before and after the peak, which has ten times as many. */
+  /** Requests per second before and after the peak, which is ten times as high. */
   readonly requests: number
 }
 
 export interface GrowthResult {
   readonly most: number
   readonly atEnd: number
-  /** This counts the starts and stops of machines. */
+  /** Number of machine starts and stops. */
   readonly changes: number
   /** For this long, more requests came than the machines could answer. */
   readonly overloadedS: number
-  /** This share of all requests exceeded the capacity. */
+  /** Share of requests that exceeded the capacity. */
   readonly unanswered: number
-  /** Each element is the number of machines in one minute. */
+  /** Number of machines in each minute. */
   readonly minutes: readonly number[]
 }
 

@@ -8,11 +8,11 @@ import { measurersOf, measuringOrder, summaryOf } from '../../overlay/offers/mea
 import { misfit } from '../../services/hosting/placement.ts'
 
 export interface LiarsResult {
-  /** This share of the machines that fit by their own declaration is too slow. */
+  /** Share of too slow machines among those that qualify by their own declaration. */
   readonly declared: number
-  /** This share of the machines that fit by the measurements of others is too slow. */
+  /** Share of too slow machines among those that qualify by others' measurements. */
   readonly measured: number
-  /** This share of the machines that are fast enough does not fit by the measurements of others. */
+  /** Share of fast enough machines that others' measurements disqualify. */
   readonly wronged: number
 }
 

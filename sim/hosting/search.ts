@@ -27,13 +27,13 @@ export interface SearchOptions {
 }
 
 export interface SearchCost {
-  /** This counts the requests and answers of a query. */
+  /** Requests and answers per query. */
   readonly messages: number
-  /** This counts round trips that follow each other. */
+  /** Sequential round trips. */
   readonly roundTrips: number
   /** The client received this many offers. */
   readonly offers: number
-  /** This share of the wanted machines was found. */
+  /** Share of the matching machines that were found. */
   readonly found: number
 }
 

@@ -40,7 +40,7 @@ function rowOf(scenario: Parameters<typeof simulateAudit>[0], count: number) {
   return {
     ...scenario,
     excludedPercent: (100 * times.length) / count,
-    /** This is the median. */
+    /** Median. */
     excludedAfterS: times[times.length >> 1] ?? null,
     records: mean('records'),
     bytes: mean('bytes'),

@@ -16,12 +16,12 @@ const lossShare = 0.8
 const flapMs = 20_000
 
 export type Views = {
-  /** This many healthy members route through exactly the healthy members. */
+  /** Number of healthy members that route through exactly the healthy members. */
   readonly exact: number
   readonly observers: number
   readonly sizeLeast: number
   readonly sizeMost: number
-  /** This many healthy members were left out of the routing view of a healthy member at some time. */
+  /** Number of healthy members that were ever missing from a healthy member's routing view. */
   readonly wronglyRemoved: number
   /** The last healthy routing view became exact for good at this time. It is `Infinity` if one never did. */
   readonly settledMs: number

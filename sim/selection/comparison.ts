@@ -28,7 +28,7 @@ const crowdFactor = 10
 
 export interface Assignment {
   readonly costMs: number
-  /** This is the largest distance from a limit, as a share of all traffic. */
+  /** Largest distance from a limit, as a share of all traffic. */
   readonly splitError: number
 }
 
@@ -80,7 +80,7 @@ export function compare(matrix: Matrix, seed: number, tolerance: number): Compar
 }
 
 export interface Reaction {
-  /** The traffic is within the limits again after this many rounds. */
+  /** Rounds until the traffic is within the limits again. */
   readonly deadEdge: number
   readonly crowd: number
 }

@@ -12,7 +12,7 @@ import { jitter } from '../coordinates/jitter.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
 import type { Trace } from './trace.ts'
 
-/** An answer has this many addresses, of which the first is random. Owners sign sets of up to three. */
+/** Addresses per answer, of which the first is random. Owners sign sets of up to three. */
 const addresses = 3
 const nearRatio = 1.2
 

@@ -5,7 +5,7 @@ import { assert } from '../../base/fault.ts'
 import type { ClientGroup } from '../../resolver/selection/balance-load.ts'
 import type { TrafficLimits } from '../../resolver/selection/load-price.ts'
 
-/** Its types describe the CommonJS version. */
+/** Loaded with `require`, because the package's types describe its CommonJS build. */
 const loadHighs: typeof import('highs').default = createRequire(import.meta.url)('highs')
 const highs = await loadHighs()
 

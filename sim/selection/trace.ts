@@ -9,12 +9,12 @@ import type { ClientGroup } from '../../resolver/selection/balance-load.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
 
 export interface Trace {
-  /** The edges are hosts of the matrix. */
+  /** Hosts of the matrix. */
   readonly edges: readonly number[]
   readonly clients: readonly number[]
   /** The groups stand in the order of the clients. Their demands add up to 1. */
   readonly groups: readonly ClientGroup[]
-  /** Each element lists the groups that ask one edge. */
+  /** For each edge, the groups that query it. */
   readonly nodes: readonly (readonly number[])[]
 }
 

@@ -24,22 +24,19 @@ export interface BrowsingOptions {
   readonly seed: number
   readonly proxies: number
   readonly services: number
-  /** This share of the services is replaced each minute. */
+  /** Share of the services replaced each minute. */
   readonly churnPerMinute: number
   readonly queries: number
 }
 
 export interface BrowsingResult {
-  /** This counts the requests and answers of one query for all services of a type in a domain. */
+  /** Requests and answers of one query for all services of a type in a domain. */
   readonly messages: number
-  /** This counts those of a query for all services of a site, which has ten domains. */
+  /** The same for all services of a site with ten domains. */
   readonly siteMessages: number
   readonly partitions: number
   readonly medianMs: number
-  /**
-   * This share of the services was missed two seconds after they came. The next field is for those still shown after
-   * they went.
-   */
+  /** Share of services not listed two seconds after they appeared; `outdated` is for those listed after they left. */
   readonly missed: number
   readonly outdated: number
   /** A query found this many services of the type on average. The next field is for the subtype `_color`. */

@@ -6,7 +6,7 @@ export type State = string | undefined
 export interface Operation {
   readonly text: string
   readonly startAt: number
-  /** It is infinite if the client got no reply. The operation may then take effect at any later time, or never. */
+  /** Infinite if the client got no reply. The operation may then take effect at any later time, or never. */
   readonly endAt: number
   /** Returns the next state, or false if the recorded reply is impossible in this one. */
   readonly apply: (state: State) => State | false

@@ -9,18 +9,18 @@ export interface SpreadingOptions {
   readonly seed: number
   readonly edges: number
   readonly services: number
-  /** This share of the services is replaced each minute. */
+  /** Share of the services replaced each minute. */
   readonly churnPerMinute: number
   readonly seconds: number
 }
 
 export interface SpreadingResult {
-  /** This counts registrations and withdrawals. */
+  /** Number of registrations and withdrawals. */
   readonly changes: number
   /** After this time 99 % of the edges know a change, at the median. The next field is the longest time. */
   readonly medianMs: number
   readonly longestMs: number
-  /** This share of all pairs of a change and an edge was never delivered. The P-Grid delivers these. */
+  /** Share of (change, edge) pairs that were never delivered, and are left to the P-Grid. */
   readonly missed: number
   readonly messagesPerEdgeAndS: number
   readonly changesPerMessage: number

@@ -21,7 +21,7 @@ export interface HistoryResult {
 
 const keys = ['a', 'b', 'c', 'd']
 
-/** Each function begins a fault, and returns the function that ends it. */
+/** Functions that inject a fault and return a function that clears it. */
 const faults: readonly ((world: StoreWorld, victim: number) => () => void)[] = [
   ({ network, random, edges }, victim) => {
     const side = [victim, ...sample(random, [...edges.keys()], integerBelow(random, 2))]

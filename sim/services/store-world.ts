@@ -37,7 +37,7 @@ export class StoreEdge {
   stores: SiteStores | undefined
   logs!: SqliteLogs
   isFull = false
-  /** The system clock is off by this, and the monotonic one runs at this rate. */
+  /** Offset of the system clock; `rate` is the speed of the monotonic one. */
   offsetMs = 0
   rate = 1
   isAdmitted = true
@@ -89,7 +89,7 @@ export class StoreWorld {
   readonly edges: readonly StoreEdge[]
   readonly bugs: unknown[] = []
   messages = 0
-  /** Each edge tries its engine until this time, and an engine takes `startMs` to load its values. */
+  /** When the edges finish testing their engines. An engine takes `startMs` to load its values. */
   triedAt = 0
   startMs = 0
   /** Duration of a request with SQL, which has no other effect here. */

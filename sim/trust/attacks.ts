@@ -16,7 +16,7 @@ export interface World {
   readonly isMalicious: readonly boolean[]
   /** A transaction with each peer is satisfactory with this probability. */
   readonly quality: Float64Array
-  /** These honest peers are known in advance, for example by their stake and age. */
+  /** Honest peers known in advance, for example by their stake and age. */
   readonly vetted: readonly number[]
 }
 

@@ -48,10 +48,10 @@ interface Edge {
   readonly rounds: AuditRounds
   readonly results: OwnResults
   readonly isLazy: boolean
-  /** It is undefined until the edge has a result. */
+  /** Undefined until the edge has a result. */
   isWrong: boolean | undefined
   readAt: number
-  /** Its audit ends at this time. */
+  /** When the edge's audit finishes. */
   readyAt: number | undefined
 }
 

@@ -11,7 +11,7 @@ import {
 
 export interface Result {
   readonly scores: Float64Array
-  /** The scores are final after this many rounds of messages. */
+  /** Rounds of messages until the scores converge. */
   readonly iterations: number
   readonly powerNodes?: readonly number[]
 }

@@ -13,9 +13,9 @@ export interface Figures {
   readonly rankingError: number
   /** Malicious peers have this share of all reputation. */
   readonly maliciousSharePercent: number
-  /** This share of the tenth of all peers with the highest scores is malicious. */
+  /** Malicious peers among the tenth with the highest scores. */
   readonly maliciousTopTenthPercent: number
-  /** This share of the downloads by honest peers delivers correct data. */
+  /** Downloads by honest peers that deliver correct data. */
   readonly successPercent: number
 }
 

@@ -13,7 +13,7 @@ export interface Graph {
   readonly size: number
   readonly from: Int32Array
   readonly to: Int32Array
-  /** Each count is 1 to `transactionsMax`, and negative if `from` was not satisfied. */
+  /** Counts from 1 to `transactionsMax`; negative if `from` was not satisfied. */
   readonly transactions: Int16Array
 }
 

@@ -17,7 +17,7 @@ const homes = 3
 export interface DistantSite {
   readonly name: string
   readonly root: string
-  /** This is the content of `page.html`. */
+  /** Content of `page.html`. */
   readonly page: Buffer
   /** The edges at these addresses store the site. */
   readonly holders: readonly string[]

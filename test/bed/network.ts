@@ -49,7 +49,7 @@ export async function openTestbedChain(
 }
 
 export interface TestbedNetwork extends Network {
-  /** Each edge has a funded wallet. Publishing several sites at the same time needs several wallets. */
+  /** One funded wallet per edge. Concurrent publications need separate wallets. */
   readonly walletFiles: readonly string[]
 }
 

@@ -10,13 +10,13 @@ import { ran, until } from '../harness/processes.ts'
 import type { Testbed } from './testbed.ts'
 
 export interface OutsideWorld {
-  /** These are the addresses of the root server and of unbound. */
+  /** Addresses of the root server and of unbound. */
   readonly root: string
   readonly resolver: string
   readonly directoryUrl: string
-  /** This certificate, in PEM, verifies Pebble's own address. */
+  /** PEM certificate that verifies Pebble's own endpoint. */
   readonly authorityFile: string
-  /** This certificate, in PEM, verifies those that Pebble issues. */
+  /** PEM certificate that verifies those that Pebble issues. */
   readonly issuer: string
   /** Starts another unbound, and returns its address. */
   addResolver(machine: number): Promise<string>

@@ -18,13 +18,13 @@ export interface ReaderTask {
 }
 
 export interface PageLoad {
-  /** The unit is milliseconds since the epoch. */
+  /** Milliseconds since the epoch. */
   readonly at: number
   /** The DNS answer had these addresses, in this order. */
   readonly named: readonly string[]
-  /** These addresses failed before one sent the page. */
+  /** Addresses that failed before one sent the page. */
   readonly failed: readonly string[]
-  /** A page is `lost` if no address sent it, and `wrong` if it had other bytes. */
+  /** `lost` if no address sent the page, `wrong` if its bytes differed. */
   readonly result: 'good' | 'wrong' | 'lost'
 }
 

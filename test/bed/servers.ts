@@ -53,7 +53,7 @@ restart) stop $unit; stop hosting; start_$unit ;;
 esac
 `
 
-/** The arguments are the folder of the installation, the resolver, the host name, the disk and the folder for logs. */
+/** Arguments: installation folder, resolver, host name, disk and log folder. */
 const boot = `set -e
 mount -n --bind "$0" /usr/local
 for folder in /run /var/lib /var/log; do mount -n -t tmpfs -o mode=755 tmpfs $folder; done
@@ -117,7 +117,7 @@ export interface Server {
 export interface ServerOptions {
   /** The image of a file system for /var/lib and /etc. Without one, they are in memory. */
   readonly disk?: string
-  /** This folder becomes /var/log. */
+  /** Folder that becomes /var/log. */
   readonly logs?: string
   /** Assignments such as `NAME=value`, for all commands and the service. */
   readonly variables?: readonly string[]

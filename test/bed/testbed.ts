@@ -16,9 +16,9 @@ import type { Rtts } from './matrix.ts'
 
 /** Machines are numbered from 1; machine k has row and column k - 1 of the matrix. */
 export interface Testbed {
-  /** This process has this address, without delay or loss. A chain can listen here for all machines. */
+  /** Address of the test process, reachable without delay or loss. A chain can listen here for all machines. */
   readonly hub: string
-  /** This process forwards every packet. */
+  /** The process that forwards every packet. */
   readonly relayPid: number
   address(machine: number): string
   /** Replaces the address of the machine, and returns the new one. Nothing answers at the old one. */

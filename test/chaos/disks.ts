@@ -46,7 +46,7 @@ const atOnce = 16
 /** `canFailToRead` adds read errors to the kinds of damage. */
 export function createDisks(edges: readonly EdgeDisk[], canFailToRead: boolean): Disks {
   const waysHere = canFailToRead ? ways : ways.filter(way => way !== makeUnreadable)
-  /** These blocks of each edge were damaged and have not been seen intact since. */
+  /** Per edge, the blocks that were damaged and have not been seen intact since. */
   const damaged = new Map<EdgeDisk, Set<string>>(edges.map(edge => [edge, new Set()]))
   const fileOf = (edge: EdgeDisk, block: string): string =>
     join(edge.shardsFolder, block.slice(-3, -1), block)

@@ -110,7 +110,7 @@ export function createFaultInjector({ network, sites, plan, writeLog }: FaultInj
   }
 }
 
-/** Each address has the last interruption of the edge's readers, and its end. */
+/** The last outage of each edge and its end, by address. */
 type Downs = Map<string, { readonly how: 'killed' | 'frozen'; readonly untilAt: number }>
 
 function takesDown({ kind }: PlannedFault): boolean {

@@ -42,8 +42,8 @@ if (values.neighbours) {
   )
 }
 /**
- * This is enough for the assigned sites, three eighths on average, but not for all that readers request. So edges evict
- * and fetch all the time.
+ * Enough for the assigned sites, three eighths on average, but not for all that readers request, so edges evict and
+ * fetch all the time.
  */
 const storeShare = 0.9
 const interruption = new AbortController()

@@ -41,7 +41,7 @@ import { type Site, type SiteFile, writeSite } from './sites.ts'
 
 export const suffix = 'inxt'
 const ports = { dnsPort: 5391, httpPort: 8091, httpsPort: 8491, overlayPort: 4092, relayPort: 8092 }
-/** An edge that is not assigned keeps an upload only this long, because the stores are small. */
+/** How long an unassigned edge keeps an upload; short, because the stores are small. */
 const uploadGraceMs = 30_000
 /**
  * The same for the edge that keeps every new version: longer than the slowest publication and the time to the next.
@@ -79,17 +79,17 @@ export interface Published extends Site {
 }
 
 export interface PublishOptions {
-  /** It is called when two edges hold the version, before the name points at it. */
+  /** Called when two edges hold the version, before the name points at it. */
   readonly onNamed?: (replica: Replica) => void
-  /** The reference edge is made to hold the version before that. */
+  /** Whether to store the version on the reference edge first. */
   readonly isOnReference?: boolean
-  /** Each wait of the publication has this deadline, 30 s by default. */
+  /** Timeout of each wait in the publication; 30 s by default. */
   readonly deadlineMs?: number | undefined
 }
 
 export interface TestedNetwork {
   readonly edges: readonly TestedEdge[]
-  /** This is the edges' certificate authority, in PEM. */
+  /** The edges' certificate authority, in PEM. */
   readonly authority: string
   /** Without it no disk can be filled. */
   readonly hasDisks: boolean
@@ -102,7 +102,7 @@ export interface TestedNetwork {
 export interface NetworkOptions {
   readonly edges: number
   readonly storeBytesMax: number
-  /** It is called when an edge ended without being killed. The edge is started again. */
+  /** Called when an edge exits without being killed. The edge is restarted. */
   readonly onCrash: (edge: number, how: string) => void
 }
 

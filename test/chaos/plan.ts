@@ -20,7 +20,7 @@ export const faultKinds = {
 export type FaultKind = keyof typeof faultKinds
 
 export interface PlannedFault {
-  /** The time counts from the first fault. */
+  /** Relative to the first fault. */
   readonly atMs: number
   readonly durationMs: number
   readonly kind: FaultKind
@@ -31,7 +31,7 @@ export interface PlannedFault {
 }
 
 export interface Plan {
-  /** These edges lie at times. They never count as healthy providers. */
+  /** Edges that sometimes lie, and never count as healthy providers. */
   readonly liars: readonly number[]
   /** The earliest fault comes first. */
   readonly faults: readonly PlannedFault[]

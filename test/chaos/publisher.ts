@@ -33,7 +33,7 @@ export interface Publishing {
 export interface Publications {
   changes: number
   freshSites: number
-  /** This counts failed attempts by the code of their Fault. */
+  /** Failed attempts by Fault code. */
   readonly failed: Record<string, number>
   readonly tookMs: number[]
 }
@@ -50,9 +50,9 @@ export interface ChangingSite extends Published {
 
 interface Version {
   readonly files: readonly SiteFile[]
-  /** It is set as soon as the name may point at this version. */
+  /** Set as soon as the name may point at this version. */
   replica?: Replica
-  /** Its successor was confirmed at this time. */
+  /** When the next version was confirmed. */
   supersededAt: number
 }
 

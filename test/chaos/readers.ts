@@ -19,14 +19,14 @@ export interface Figures {
   readonly failures: string[]
   wrongBytes: number
   bytes: number
-  /** This counts the addresses that refused the connection. */
+  /** Number of addresses that refused the connection. */
   vain: number
-  /** This counts the requests that started again at another address, because their edge was killed or frozen. */
+  /** Requests retried at another address because their edge was killed or frozen. */
   moved: number
-  /** This counts the kept connections that ended before the response. */
+  /** Keep-alive connections that closed before the response. */
   reopened: number
   readonly byManner: Record<Manner, number>
-  /** Each time ends with the headers of the right response, and includes the DNS query and failed attempts. */
+  /** Times to the headers of the correct response, including the DNS query and failed attempts. */
   readonly headMs: number[]
 }
 

@@ -8,7 +8,7 @@ import type { Connections, Manner } from '../harness/connections.ts'
 
 export interface Wanted {
   readonly manner: Manner
-  /** The host has no port. */
+  /** Without a port. */
   readonly host: string
   readonly path: string
   readonly sizeBytes: number
@@ -124,7 +124,7 @@ interface Head {
 }
 
 interface BodyCheck {
-  /** This says what is wrong with the response. */
+  /** What is wrong with the response. */
   readonly wrong: string | undefined
   bytes(): number
   /** Returns false if the bytes belong to no version. */

@@ -23,7 +23,7 @@ export interface RunSetup {
   readonly sites: Published[]
   /** The publisher changes this site during the run. */
   readonly changing: ChangingSite
-  /** Each entry has the last log lines of an edge that ended without being killed. */
+  /** Last log lines of each edge that exited without being killed. */
   readonly crashes: readonly string[]
 }
 
@@ -55,7 +55,7 @@ export interface FaultRunOptions {
 export interface ChaosReport {
   readonly plan: Plan
   readonly phases: Readonly<Record<'before' | 'faults' | 'after', Figures>>
-  /** This counts the faults by kind. */
+  /** Number of faults by kind. */
   readonly injector: Readonly<Record<string, number>>
   readonly errors: readonly string[]
   readonly watch: Watch

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
 
 export interface SiteFile {
-  /** The path has no leading slash. */
+  /** Without a leading slash. */
   readonly path: string
   readonly bytes: Buffer
 }

@@ -8,14 +8,14 @@ import { delay } from '../../base/io/clock.ts'
 import { type TestedEdge, viewOf } from './network.ts'
 
 export interface Sample {
-  /** The time counts from the start of the run. */
+  /** Relative to the start of the run. */
   readonly atMs: number
   readonly pid: number
   readonly residentBytes: number
 }
 
 export interface Watch {
-  /** The keys are the numbers of the edges. */
+  /** Keyed by edge number. */
   readonly samples: ReadonlyMap<number, readonly Sample[]>
   /** Returns the sums over all edges and all their processes. */
   totals(): Readonly<Record<string, number>>

@@ -19,7 +19,7 @@ export interface ProxyOptions {
   readonly keyFile: string
   /** Returns the renewalInfo response for a certificate (RFC 9773 §4.1). */
   readonly renewalInfo: (certId: string) => Info | Promise<Info>
-  /** It is called before a request is forwarded, with its path and the payload of a POST. */
+  /** Called before a request is forwarded, with its path and the payload of a POST. */
   readonly onRequest: (path: string, payload: Readonly<Record<string, unknown>>) => void
 }
 

@@ -239,7 +239,7 @@ export const differences: readonly Difference[] = [
 
 export interface Comparison {
   readonly alike: number
-  /** This counts the responses that each reason of `differences` explains. */
+  /** Number of responses that each reason in `differences` explains. */
   readonly explained: ReadonlyMap<string, number>
   readonly unexplained: readonly string[]
 }

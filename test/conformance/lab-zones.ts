@@ -139,7 +139,7 @@ www A 192.0.2.90
 export interface LabZones {
   /** The tested server loads these files. The keys are the names of the zones. */
   readonly subject: ReadonlyMap<string, string>
-  /** These zones are signed in wrong or unusual ways, for validating resolvers. */
+  /** Wrongly or unusually signed zones, for validating resolvers. */
   readonly broken: ReadonlyMap<string, string>
   /** The tested server signs these zones itself, with the keys in `keyFolder`. */
   readonly online: ReadonlyMap<string, string>

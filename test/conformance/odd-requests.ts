@@ -5,7 +5,7 @@ export interface OddRequest {
   readonly method: string
   readonly target: string
   readonly fields: readonly string[]
-  /** It is sent as it is, so a chunked one includes its framing. */
+  /** Sent verbatim, so a chunked body includes its framing. */
   readonly body?: string
   readonly version?: string
   readonly differs?: Difference
@@ -150,7 +150,7 @@ const differing: readonly Partial<OddRequest>[] = [
   { fields: ['X.Dot: a'], differs: { in: 'x.dot', why: 'nginx drops names with a dot.' } },
 ]
 
-/** Each has a URL of its own, so that no request changes how the cache treats another one. */
+/** Requests with distinct URLs, so that none changes how the cache treats another. */
 export const oddRequests: readonly OddRequest[] = [
   ...paths.map(target => ({ target })),
   ...queries.map(query => ({ target: `/search${query}` })),

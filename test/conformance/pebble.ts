@@ -19,7 +19,7 @@ import { ran, until } from '../harness/processes.ts'
 
 export interface Pebble {
   readonly directoryUrl: string
-  /** This authority, in PEM, signed the certificate of Pebble's own HTTPS address. */
+  /** The CA of Pebble's own HTTPS endpoint, in PEM. */
   readonly authorities: string
   /** A proxy in front of Pebble can use the certificate and key of Pebble's HTTPS address too. */
   readonly own: { readonly certificateFile: string; readonly keyFile: string }
@@ -37,11 +37,11 @@ export interface Pebble {
 }
 
 export interface PebbleOptions {
-  /** This percentage of the nonces is rejected. */
+  /** Percentage of nonces to reject. */
   readonly badNonces: number
-  /** Each certificate is valid for this long. */
+  /** Lifetime of issued certificates. */
   readonly validityS?: number
-  /** These lines are added to the zone `example.test`. */
+  /** Extra lines for the zone `example.test`. */
   readonly records?: string
   /** Pebble sends its queries for DNS-01 challenges to this address, as if their names were delegated. */
   readonly challengeServer?: { readonly address: string; readonly port: number }

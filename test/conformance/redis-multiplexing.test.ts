@@ -25,7 +25,7 @@ const folder = await mkdtemp(join(tmpdir(), 'inxt-shared-'))
 stack.defer(() => removeFolder(folder))
 const program = process.env['INXT_TEST_ENGINE'] ?? (await linkRedisServer(folder))
 
-/** Each command has one reply. `@` stands for the client's own prefix. */
+/** Commands with one reply each. `@` stands for the client's own prefix. */
 const usual = [
   'INCR @n',
   'GET @n',

@@ -3,7 +3,7 @@
 import { symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Its name decides what the program does. */
+/** Links the program under the server's name, which selects its mode. */
 export async function linkRedisServer(folder: string): Promise<string> {
   const path = join(folder, 'redis-server')
   await symlink('/usr/bin/redis-check-rdb', path)

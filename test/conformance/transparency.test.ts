@@ -21,8 +21,8 @@ import { type OddRequest, oddRequests } from './odd-requests.ts'
 type Seen = Readonly<Record<string, string | undefined>>
 
 /**
- * These differ for every request. Each proxy frames a body and manages its connections by itself, and nginx buffers
- * uploads. Only the edge names itself (RFC 9110 §7.6.3, RFC 8586) and writes Forwarded (RFC 7239).
+ * Fields that always differ. Each proxy frames bodies and manages connections by itself, and nginx buffers uploads.
+ * Only the edge names itself (RFC 9110 §7.6.3, RFC 8586) and writes Forwarded (RFC 7239).
  */
 const ofEachProxy = /^(connection|content-length|transfer-encoding|via|cdn-loop|forwarded)$/
 

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
-/** The image is made of some of these programs, and the others run containers. */
+/** Programs that go into the image or run containers. */
 export const containerTools = [
   'podman',
   'runc',
@@ -21,7 +21,7 @@ printf 'Content-Type: text/plain\\r\\nCache-Control: no-store\\r\\n\\r\\n'
 REDISCLI_AUTH=$(cat /run/secrets/password) redis-cli -h db -p 8000 incr visits
 `
 
-/** It starts as the official images of databases do: as root, which hands its folders to a user and becomes that. */
+/** Starts like the official database images: as root, which chowns the folders and then drops privileges. */
 const startRedis = `#!/bin/sh
 set -e
 mkdir -p /var/log/redis && chown redis /data /var/log/redis

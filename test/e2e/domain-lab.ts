@@ -21,7 +21,7 @@ export const resolverAddress = '10.0.0.1'
 /** Edges ask servers at private addresses, such as each other, only if they know a root server with one. */
 export const privateRoot = '10.0.0.9'
 const [parentAddress] = labAddresses
-/** The records are cached this long, so that the steps of a move need not wait for hours. */
+/** Short, so that the steps of a move need not wait for hours. */
 export const ttlS = 2
 
 const soa = (serial: number): string =>

@@ -9,11 +9,11 @@ import { dig, digShort } from './tools.ts'
 
 export interface EdgeView extends NetworkEdge {
   readonly peer: string
-  /** The edge holds these roots completely. */
+  /** Roots that the edge holds completely. */
   readonly holds: readonly string[]
   readonly counts: Readonly<Record<string, number>>
   readonly aliveAddresses: readonly string[]
-  /** The edge names these addresses in DNS. */
+  /** Addresses that the edge lists in DNS. */
   readonly serving: readonly string[]
 }
 

@@ -12,7 +12,7 @@ export type EndpointState = 'working' | 'over quota' | 'silent' | 'frozen'
 
 export interface FreePlan {
   readonly url: string
-  /** This counts the requests by method, and those that were refused. */
+  /** Number of requests by method, and of refused ones. */
   readonly counts: ReadonlyMap<string, number>
   setState(state: EndpointState): Promise<void>
   close(): Promise<void>

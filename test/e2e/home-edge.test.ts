@@ -40,7 +40,7 @@ describe('an edge that nobody can connect to', { skip: testbedMissing() }, () =>
   let folder: string
   let version = 0
 
-  /** Its status as a program on the same machine reads it. */
+  /** Reads the home edge's status from its own machine. */
   async function homeStatus() {
     const [program, ...words] = testMachines.inside(home.number)
     const { stdout } = await ran(program!, [...words, 'curl', '-sS', `http://${home.address}/inxt/status`])

@@ -9,7 +9,7 @@ import { until } from '../harness/processes.ts'
 import { type DomainLab, privateRoot, providerAddress } from './domain-lab.ts'
 
 export const authorityAddress = '50.1.1.2'
-/** An authority has its own resolver. That of readers may deny a new name from its cached NSEC records (RFC 8198). */
+/** The CA's own resolver. The readers' resolver may deny a new name from cached NSEC records (RFC 8198). */
 export const authorityResolver = '10.0.0.3'
 export const webHost = 'shop.example.com'
 

@@ -112,7 +112,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   let lab: DomainLab
   let watcher: Watcher
   let guide: string
-  /** The parent has these records after the move. */
+  /** Records in the parent zone after the move. */
   let [delegation, ds] = ['', '']
   /** Returns the line of the guide that begins with these words. */
   const step = (words: string): string => new RegExp(`^ *(inxt ${words}.*)`, 'm').exec(guide)![1]!

@@ -30,7 +30,7 @@ const refusal = new RegExp(
     'lacks the scope|is not for|expired on|was revoked|needs a member|a deploy key cannot',
   ].join('|'),
 )
-/** These protocols have no room for a cause. */
+/** Refusals of protocols that cannot carry a reason. */
 const protocolRefusal = /WRONGPASS|update failed: (REFUSED|NOTAUTH)/
 
 const files = {

@@ -23,7 +23,7 @@ import { toolsMissing } from '../tools.ts'
 const address = '127.0.91.1'
 
 interface Listening extends Started {
-  /** Each protocol, such as `HTTPS`, has the `address:port` of its first listener. */
+  /** `address:port` of the first listener of each protocol, such as `HTTPS`. */
   readonly listeners: Readonly<Record<string, string>>
 }
 

@@ -16,7 +16,7 @@ export interface SharedDevnet {
   readonly network: Network
   /** Commands take this folder as `--data`. */
   readonly data: string
-  /** The suite has this empty folder to itself. */
+  /** An empty folder for this suite alone. */
   readonly folder: string
 }
 

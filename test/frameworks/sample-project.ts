@@ -15,7 +15,7 @@ export interface SampleRequest {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
-  /** It must match the text of `answerText`. */
+  /** Matched against `answerText`. */
   readonly expected: RegExp
 }
 

@@ -9,7 +9,7 @@ import { type Profiler, Session } from 'node:inspector'
 
 /** A stretch of source without a branch, as far as V8 has distinguished it. */
 export interface Block {
-  /** This names the file and the position of the block's function. */
+  /** File and position of the block's function. */
   readonly where: string
   readonly start: number
   ran: boolean

@@ -33,9 +33,8 @@ export interface Outcome {
 export interface LoopOptions {
   readonly random: Random
   readonly coverage: Coverage
-  /** It is called before each batch with the number of inputs so far. */
+  /** Called before each batch with the number of inputs so far. */
   readonly goesOn: (executions: number) => boolean
-  /** It is called for each finding at once. */
   readonly onFinding?: (finding: Finding) => void
 }
 

@@ -19,7 +19,7 @@ export interface Question {
   readonly manner: Manner
   readonly address: string
   readonly port: number
-  /** The host has no port. */
+  /** Without a port. */
   readonly host: string
   readonly path: string
   readonly headers: Readonly<Record<string, string>>

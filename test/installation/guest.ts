@@ -104,7 +104,7 @@ export async function bootContainer(root: string): Promise<Guest> {
   }
 }
 
-/** Each guest starts with the prepared disk. One runs at a time. */
+/** Boots a guest from the prepared disk. Only one runs at a time. */
 export async function bootGuest(root: string): Promise<Guest> {
   const [disk, log] = [`${root}.img`, `${root}.log`]
   const options = {

@@ -15,7 +15,6 @@ import { clusterPrograms } from './downloads.ts'
 export const registry = '127.0.0.1:5000'
 export const privateRegistry = '127.0.0.1:5001'
 export const login = 'edge:secret'
-/** This is the login with bcrypt. */
 const hashedLogin = 'edge:$2b$04$NogeKGysIYimDPoBtyIC1.j.X/tOp2fLe62RY2QsuKKvgmxORk0ai'
 export const helperImage = `${registry}/busybox:1`
 const nodeAddress = '10.88.0.1'

@@ -19,7 +19,7 @@ export interface Target {
 
 export interface Count {
   readonly kind: string
-  /** The keys are `right`, `lost`, the codes of errors, and wrong answers. */
+  /** Keyed by `right`, `lost`, error code or wrong answer. */
   readonly outcomes: Record<string, number>
   longestMs: number
 }

@@ -14,10 +14,10 @@ import type { Right } from './table.ts'
 
 export interface Caller {
   readonly name: string
-  /** A member has none, but the test makes one from the member's key, for the protocols that take tokens. */
+  /** For a member, derived from the member's key, for the protocols that take tokens. */
   readonly token: string
   readonly isMember: boolean
-  /** This is the text of a key file for nsupdate. */
+  /** Content of a key file for nsupdate. */
   readonly tsig?: string | undefined
   /** Returns what the table says. */
   has(right: Right): boolean
@@ -85,7 +85,7 @@ export class Callers implements Disposable {
     await until('the key has expired', 20_000, async () => Date.now() > expiresAt! || undefined)
   }
 
-  /** It takes the place of the sites' present deploy key. */
+  /** Replaces the sites' current deploy key. */
   async deployKey(hasScopes: boolean): Promise<Caller> {
     const name = hasScopes ? 'deploy-key-with-scopes' : 'deploy-key'
     const scopes = hasScopes ? 'all' : 'publish'

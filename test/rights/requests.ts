@@ -43,7 +43,7 @@ export interface Place {
   readonly network: TeamNetwork
   readonly chain: OpenChain
   readonly channel: PrivateEdges
-  /** This is the live version of `shop`. */
+  /** Live version of `shop`. */
   readonly cid: string
 }
 

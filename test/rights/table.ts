@@ -29,7 +29,7 @@ export interface Right {
   readonly roles: readonly TeamRole[]
   /** A key needs one of these. */
   readonly scopes: readonly KeyScope[]
-  /** A deploy key has the right always, or with a scope of this name. */
+  /** Whether a deploy key always has the right, or needs the scope of the same name. */
   readonly deployKey?: 'yes' | 'scope'
   /** The right is the same for a member or key of other sites. */
   readonly isForNetwork?: true

@@ -33,7 +33,7 @@ let visitors = 0
 
 type Begin = (path: string, headers?: object, method?: string) => ClientRequest
 
-/** Each request has its own address. Its deadline is shorter than the 30 s after which gunicorn kills a worker. */
+/** Sends each request from its own address, with a timeout below the 30 s after which gunicorn kills a worker. */
 const through =
   (proxy: keyof typeof addresses, site: keyof typeof origins): Begin =>
   (path, headers, method = 'GET') =>

@@ -229,7 +229,7 @@ function changeState(
   return fact.change(input, () => soak.as(soak.actorFor(site), set, { input }))
 }
 
-/** Each row is a fact of its own, so none may be lost. Its padding takes pages beyond those of the table. */
+/** Writes a row as a separate fact, so that none may be lost. Its padding needs overflow pages. */
 export function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
   const value = soak.unique('text')
   const input =

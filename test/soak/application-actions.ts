@@ -73,7 +73,7 @@ function deploy(soak: Soak): Promise<Outcome> {
   )
 }
 
-/** Each note is a fact of its own, so none may be lost. */
+/** Writes a note as a separate fact, so that none may be lost. */
 function writeNote(soak: Soak): Promise<unknown> {
   const note = soak.unique('note')
   return factOf(soak, `the ${note} of ${name}`, `get?${note}`).change('stored', async () => {

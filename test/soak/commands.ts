@@ -6,9 +6,9 @@ import { type Result, Violation } from './model.ts'
 
 export interface Outcome<T = unknown> {
   readonly result: Result
-  /** This is what a successful command printed. */
+  /** Output of a successful command. */
   readonly json: T
-  /** It is empty after a success. */
+  /** Empty on success. */
   readonly error: string
 }
 
@@ -16,7 +16,7 @@ interface Printed {
   readonly error?: { code: string; message: string; meaning: string; hint: string }
 }
 
-/** The manual says of these codes that nothing was changed. After any other, the change may have been made. */
+/** Codes for which the manual promises that nothing changed. After any other, the change may have been made. */
 const refusals =
   /^(publish\/(too-few-copies|refused)|chain\/(reverted|disputed)|access\/denied|input\/|name\/|store\/full)/
 

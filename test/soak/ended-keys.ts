@@ -40,7 +40,7 @@ export function probe(edge: Host, { privateKey, site }: Credential): Promise<'ac
 
 interface Ended extends Credential {
   readonly at: number
-  /** These edges have denied the key, last at this time. A later rollback may undo that. */
+  /** When each edge last rejected the key. A later rollback may undo that. */
   readonly knownTo: Map<Host, number>
 }
 

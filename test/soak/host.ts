@@ -54,7 +54,7 @@ export class Host {
     return `${this.#on.root}/var/lib`
   }
 
-  /** It is undefined unless the service was started since the last boot. */
+  /** Undefined unless the service was started since the last boot. */
   get edgePid(): number | undefined {
     try {
       return Number(readFileSync(`${this.#on.root}/run/edge.pid`, 'utf8'))
@@ -168,7 +168,7 @@ export class Host {
     return () => renameSync(copy, this.#image)
   }
 
-  /** It applies to the edge and to commands, within 200 ms. */
+  /** Shifts the clock of the edge and of commands, within 200 ms. */
   shiftClock(shiftMs: number): void {
     const file = join(this.#premises.prefix, 'soak', `${this}.clock`)
     writeFileSync(`${file}.new`, `${shiftMs}`, { mode: 0o644 })

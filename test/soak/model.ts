@@ -15,9 +15,9 @@ export class Fact {
   /** Edges may differ for ever after a command without a clear answer, as their caches do. */
   readonly mayDiffer: boolean
   possible: ReadonlySet<string> = new Set([absent])
-  /** It also has the replaced values, which an edge that is cut off may still serve. */
+  /** Includes replaced values, which a partitioned edge may still serve. */
   readonly everPossible = new Set([absent])
-  /** A command has tried to change the fact since its last check. */
+  /** Whether a command has tried to change the fact since its last check. */
   isTouched = false
   /** The commands for these values ended without a clear answer, and no reader has seen them yet. */
   readonly #open = new Set<string>()
@@ -28,7 +28,7 @@ export class Fact {
     this.mayDiffer = mayDiffer
   }
 
-  /** It is undefined while several values are possible. */
+  /** Undefined while several values are possible. */
   get value(): string | undefined {
     return this.possible.size === 1 ? [...this.possible][0] : undefined
   }

@@ -58,9 +58,8 @@ export class Network {
   /** Machines have this folder as /usr/local. */
   readonly prefix: string
   readonly laptop: Host
-  /** These servers are edges of the network. */
   edges: Host[] = []
-  /** These servers are off. */
+  /** Servers that are powered off. */
   readonly spares: Host[]
   sequencer: Host
   /** So many servers have left the network, or have changed their key or address. */

@@ -29,7 +29,7 @@ export interface Use {
 export class Resources {
   /** Number of the sites of `--sites`. */
   addedSites = 0
-  /** These are the highest values of any edge. */
+  /** Highest values of any edge. */
   peak: Use = { memoryBytes: 0, descriptors: 0, diskBytes: 0 }
   /** The CPU time of one publication in each batch, in ms for each edge. */
   readonly #costsMs: number[] = []

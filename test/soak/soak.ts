@@ -41,7 +41,7 @@ export interface SoakSetup {
 
 /** A second fault strikes during this share of the work. */
 const secondFaultShare = 0.2
-/** Each check covers the changed facts, and so many others. */
+/** Unchanged facts that each check covers besides the changed ones. */
 const untouchedChecked = 24
 /** Most commands take less than this time. */
 const commandMs = 2500
@@ -104,7 +104,7 @@ export class Soak {
     return this.pick(this.team.members.filter(member => mayChange(member, name)))!
   }
 
-  /** These edges have no fault now. */
+  /** Edges without a current fault. */
   get spared(): Host[] {
     return this.network.edges.filter(edge => !this.troubles.strikes(edge))
   }
@@ -258,7 +258,7 @@ export class Soak {
 }
 
 interface CommandOptions {
-  /** This word is the standard input. */
+  /** One word for standard input. */
   readonly input?: string
   readonly expected?: readonly FaultCode[]
 }

@@ -14,10 +14,10 @@ export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
 export interface Site {
   readonly name: string
   readonly kind: SiteKind
-  /** The value is the version. For a proxy, it is that of the origin. */
+  /** The live version; for a proxy, the origin's version. */
   readonly live: Fact
   uploads: number
-  /** These versions were confirmed, the newest last. */
+  /** Confirmed versions, newest last. */
   readonly versions: { readonly version: string; readonly root: string }[]
 }
 
@@ -108,7 +108,7 @@ export class Team {
   /** The author of each preview, by the name of its fact. */
   readonly previews = new Map<string, Actor>()
   lastEnded: Actor | undefined
-  /** This is a value of `performance.now`. */
+  /** From `performance.now`. */
   rightsChangedAt = 0
   readonly #browser: Browser
 

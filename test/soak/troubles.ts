@@ -9,9 +9,9 @@ export interface Trouble {
   readonly codes: readonly FaultCode[]
   /** No other fault strikes these servers meanwhile. */
   readonly hosts: readonly Host[]
-  /** These servers must still serve readers. */
+  /** Whether the affected servers must still serve readers. */
   readonly isServing?: boolean
-  /** These servers cannot reach the others. */
+  /** Whether the affected servers are partitioned from the others. */
   readonly isCutOff?: boolean
 }
 

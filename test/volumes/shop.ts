@@ -21,7 +21,7 @@ export const deadlineMs = 300_000
 const pauseMs = 1000
 
 export class Shop implements AsyncDisposable {
-  /** The client has seen these rows confirmed. */
+  /** Rows that were confirmed to the client. */
   readonly rows: Row[] = []
   readonly #folder: string
   readonly #edges: readonly NetworkEdge[]

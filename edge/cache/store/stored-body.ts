@@ -11,7 +11,7 @@ import type { Entries } from './entries.ts'
 import { entry, state } from './layout.ts'
 import { type Runs, readRuns } from './pages.ts'
 
-/** A body is sent or read in parts of this size. */
+/** Chunk size for sending and reading a body. */
 const partBytes = 256 * 1024
 const partsMax = 64
 /** Nothing tells that a body will never be read, as after HEAD. So it waits only this long for its first read. */

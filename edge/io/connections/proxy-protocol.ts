@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
 import { addressText, isIpAddress } from '../../../base/ip-address.ts'
 
 export interface ProxyHeader {
-  /** It is undefined for a connection of the load balancer itself, such as a health check. */
+  /** Undefined for the load balancer's own connections, such as health checks. */
   readonly client: string | undefined
   readonly sizeBytes: number
 }
@@ -14,7 +14,7 @@ const textStart = Buffer.from('PROXY ')
 const textBytesMax = 107
 const binaryStart = Buffer.from('\r\n\r\n\0\r\nQUIT\n')
 const binaryHeadBytes = 16
-/** Each address family has this many octets in an address. */
+/** Address length by address family. */
 const addressBytes: Readonly<Record<number, number>> = { 1: 4, 2: 16 }
 
 /** Returns 'more' for the beginning of a header. */

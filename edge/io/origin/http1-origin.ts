@@ -24,7 +24,7 @@ const distrustMs = 60_000
 /** All pools of a thread keep this many unused connections together. Beyond it, the largest pool loses its oldest. */
 export const unusedMax = 1024
 let unusedCount = 0
-/** These have connections. */
+/** Pools with open connections. */
 const pools = new Set<Http1Origin>()
 
 export class Http1Origin implements Pool {
@@ -36,7 +36,7 @@ export class Http1Origin implements Pool {
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
   #distrustedUntil = 0
-  /** It is set once the pool is closing. */
+  /** Set once the pool is closing. */
   #closed: PromiseWithResolvers<void> | undefined
 
   constructor(connector: Connector, timeouts: Timeouts) {

@@ -25,7 +25,7 @@ interface Connection {
 /** RFC 9113 §6.5.2 recommends that servers allow at least this many. */
 const streamsAssumed = 100
 const streamsMax = 1000
-/** The origin has to wait when nobody has read this many bytes of a response. */
+/** Unread bytes of a response at which backpressure starts. */
 const unreadBytesMax = 256 * 1024
 const windowBytes = 16 * 1024 * 1024
 const unusedMs = 30_000
@@ -34,7 +34,7 @@ export class Http2Origin {
   readonly #url: URL
   readonly #connector: Connector
   readonly #timeouts: Timeouts
-  /** These take new requests. */
+  /** Connections that accept new requests. */
   readonly #usable = new Set<Connection>()
   readonly #sessions = new Set<ClientHttp2Session>()
 
@@ -113,7 +113,7 @@ export class Http2Origin {
     throw new ProtocolMissing('it does not offer HTTP/2')
   }
 
-  /** Its running requests finish. */
+  /** Stops using a connection for new requests, and lets the running ones finish. */
   #retire(connection: Connection): void {
     this.#usable.delete(connection)
     connection.session.then(

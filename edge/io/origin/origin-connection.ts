@@ -18,7 +18,7 @@ export interface Pool {
 /** Node.js, Apache and workerd close an unused connection after five seconds. */
 const unusedMs = 4000
 const unusedMsMax = 600_000
-/** A connection is closed this long before its server would close it. */
+/** How long before the server's idle timeout a connection is closed. */
 const marginMs = 2000
 const never = Number.POSITIVE_INFINITY
 const ignore = (): void => {}
@@ -35,11 +35,11 @@ export class OriginConnection implements Line {
   #exchange: OriginExchange | undefined
   /** Ends the attempt to connect. A request that is over has no slot, so nothing else would limit such attempts. */
   #opening: AbortController | undefined = new AbortController()
-  /** It came from the pool, and has received nothing since. */
+  /** Whether the connection came from the pool and has received nothing since. */
   #mayBeStale = false
   #isClosed = false
   #dueAt = never
-  /** The timer is set again only for an earlier time, so most requests do not touch it. */
+  /** Rescheduled only for an earlier deadline, so most requests do not touch it. */
   #timer: NodeJS.Timeout | undefined
   #timerAt = never
 

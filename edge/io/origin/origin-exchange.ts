@@ -42,9 +42,9 @@ export interface Line {
   close(): void
 }
 
-/** The origin has to wait when nobody has read this many of its bytes. */
+/** Unread bytes at which backpressure starts. */
 const unreadBytesMax = 256 * 1024
-/** Each piece counts this much more: it is an object, and keeps the size line of its chunk in memory. */
+/** Memory overhead of a piece: its object, and the chunk's size line that it retains. */
 const pieceBytes = 256
 const never = Number.POSITIVE_INFINITY
 const noBytes = new Uint8Array(0)
@@ -71,7 +71,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
   #onEnd: (() => void) | undefined
   #unreadBytes = 0
   #isPaused = false
-  /** This 101 came before the body was sent, which the new protocol has to follow (RFC 9110 §7.8). */
+  /** A 101 that arrived before the body was sent. The new protocol starts after the body (RFC 9110 §7.8). */
   #earlySwitch: ResponseHead | undefined
 
   constructor(request: OriginRequest, head: RequestHead, cancellation: Cancellation, timeouts: Timeouts) {

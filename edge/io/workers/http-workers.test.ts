@@ -19,7 +19,7 @@ const [address, count] = ['127.0.0.1', 2]
 const meter = createMeter()
 const pipeline = createTestIngress(meter)
 
-/** These paths show how a connection of a thread reaches the main thread; all others take the pipeline. */
+/** Serves paths that show how a thread's connection reaches the main thread; all others go through the pipeline. */
 const ingress: Handler = request => {
   if (request.target === '/tunnel') {
     const fields = [

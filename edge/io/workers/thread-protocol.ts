@@ -22,7 +22,7 @@ export interface ListenRequest extends ListenAddress {
 
 export type RoundTrip = readonly [server: number, client: string, rttMs: number]
 
-/** The answer is the port. */
+/** Answered with the port. */
 export const listen = topic<ListenRequest, number>('http.listen')
 export const setLimits = topic<{ server: number; limits: Partial<HttpLimits> }>('http.limits')
 export const closeServer = topic<{ server: number; deadlineMs: number }>('http.close')

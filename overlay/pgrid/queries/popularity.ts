@@ -38,15 +38,15 @@ const recordsPerCopyMax = 32
 const copiesPerRequest = 8
 /** A key with fewer requests per interval is never popular. */
 const rateSpreadMin = 2
-/** A key is forgotten below this rate, which equals one look-up three intervals ago. */
+/** Rate below which a key is forgotten; equals one look-up three intervals ago. */
 const rateMin = 0.1
 
 export class Popularity {
   readonly #context: QueryContext
   readonly #cache: HotRecordCache
-  /** This counts the requests of the interval. At its end, those for this peer's own keys are added to `#popular`. */
+  /** Requests in the current interval. At its end, those for this peer's own keys are added to `#popular`. */
   readonly #counts = new Map<string, number>()
-  /** This peer decides how these keys are replicated. */
+  /** Keys whose replication this peer controls. */
   readonly #popular = new Map<string, KeyPopularity>()
   readonly #changed = new Set<string>()
   readonly #budget: RateLimiter

@@ -24,7 +24,7 @@ export type HopFields = {
   readonly id: number
   /** The receiver must share this many leading bits of the key, or of the subtree of a range. */
   readonly matched: number
-  /** This many frames may still be sent for the query. The field has 16 bits. */
+  /** Frames that may still be sent for the query; 16 bits. */
   readonly budget: number
   /** The requester waits for this long. The field has 16 bits. */
   readonly waitMs: number
@@ -64,7 +64,7 @@ export type Answer = {
   readonly kind: 'answer'
   readonly id: number
   readonly outcome: Outcome
-  /** The hops are counted from the peer that answers. */
+  /** Counted from the answering peer. */
   readonly hops: number
   /** The query arrived this long ago. The requester subtracts it to get the round trip. */
   readonly heldMs: number
@@ -72,7 +72,7 @@ export type Answer = {
   readonly storedBy: readonly PeerId[]
   /** A range was cut at this key. It is empty if the range is complete. */
   readonly next: GridKey | ''
-  /** This many partitions answered a range query. */
+  /** Number of partitions that answered a range query. */
   readonly partitions: number
   readonly isComplete: boolean
 }

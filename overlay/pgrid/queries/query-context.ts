@@ -19,7 +19,7 @@ export type QueryTuning = {
    * Another peer is asked after one and a half predicted round trips plus this time, which covers a busy event loop.
    */
   slackMs: number
-  /** Each further hop adds this time, because it often needs a new connection. */
+  /** Extra time for each further hop, which often needs a new connection. */
   hopMs: number
   /** The predicted time until an answer is capped at six round trips over the longest route on Earth. */
   answerMsMax: number
@@ -36,11 +36,11 @@ export type QueryTuning = {
   openQueriesMax: number
   /** `stored` is emitted when this many replicas have a record, so that two can fail at the same time. */
   acknowledgementsWanted: number
-  /** Each receiver passes a record on to this many replicas. */
+  /** Number of replicas to which each receiver forwards a record. */
   fanOut: number
   /** The peer compares its records with those of a replica at this interval. */
   compareIntervalMs: number
-  /** This many new replicas are compared completely. Further ones receive the records from these. */
+  /** Maximum number of new replicas that get a full comparison. The rest receive the records from those. */
   newReplicasMax: number
   /** A comparison covers at most this many records. A list of 512 has 7 KiB. */
   sliceRecordsMax: number
@@ -62,7 +62,7 @@ export type QueryTuning = {
   copiesPerSecond: number
 }
 
-/** This suits peers in different data centres. */
+/** For peers in different data centres. */
 export const wideQueries: QueryTuning = {
   lookupMs: 3000,
   rangeMs: 6000,

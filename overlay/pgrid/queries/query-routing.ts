@@ -25,7 +25,7 @@ export interface RoutedQuery {
    * useless, ask the next peer.
    */
   take(answer: Answer, from: PeerId): 'done' | 'soon' | 'wait' | 'more'
-  /** It is called once: when the query is done, when all peers were asked, or at the time limit. */
+  /** Called once: when the query is done, when all peers were asked, or on timeout. */
   end(now: number): QueryEffect[]
 }
 
@@ -33,7 +33,7 @@ export type QueryRoute = {
   readonly query: RoutedQuery
   /** The best candidate comes first. */
   readonly candidates: readonly Reference[]
-  /** This many peers are asked at the start. */
+  /** Number of peers asked at the start. */
   readonly width: number
   readonly budget: number
   readonly endsAt: number
@@ -51,7 +51,7 @@ type PendingQuery = {
 type Attempt = {
   readonly pending: PendingQuery
   readonly peer: PeerId
-  /** This many further hops are expected. */
+  /** Expected number of further hops. */
   readonly hops: number
   readonly sentAt: number
   /** Another peer is asked at this time. It is `Infinity` afterwards. */
@@ -59,7 +59,7 @@ type Attempt = {
   readonly endsAt: number
 }
 
-/** Each attempt counts as one frame and passes on this share of the remaining budget. */
+/** Share of the remaining budget that an attempt passes on. The attempt itself costs one frame. */
 const budgetShare = 1 / 2
 /** The receiver gets a tenth less time, so that its answer still arrives in time. */
 const waitShare = 0.9
@@ -70,7 +70,7 @@ export class QueryRouter {
   readonly #context: QueryContext
   readonly #attempts = new Map<number, Attempt>()
   readonly #pending = new Set<PendingQuery>()
-  /** The values are the times at which the peers timed out. */
+  /** When each peer timed out. */
   readonly #timedOut = new Map<PeerId, number>()
   #nextAt = Number.POSITIVE_INFINITY
 

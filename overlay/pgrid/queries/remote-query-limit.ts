@@ -2,7 +2,7 @@
 
 import type { PeerId } from '../../peer-id.ts'
 
-/** This allows a busy neighbour 100 queries per second that are each open for a second. */
+/** Allows a busy neighbour 100 queries per second that each stay open for a second. */
 const perPeerMax = 128
 
 export class RemoteQueryLimit {

@@ -22,7 +22,7 @@ type Distribution = {
   readonly record: SignedRecord
   readonly storedBy: PeerId[]
   segments: number
-  /** It is called once, when enough replicas have the record or no replica is left. */
+  /** Called once, when enough replicas have the record or no replica is left. */
   finish: ((storedBy: readonly PeerId[], now: number) => QueryEffect[]) | undefined
   readonly finishAt: number
 }

@@ -28,7 +28,7 @@ export function routeTo(
   return { candidates: [...view.replicas()], matched: shared, isViaReplica: true }
 }
 
-/** Each peer once. Of those that seem to be responsible, only the longest paths count, because paths grow. */
+/** Removes duplicates. Of the peers that seem responsible, keeps only the longest paths, because paths grow. */
 function withoutOutdated(peers: readonly Reference[], key: GridKey): Reference[] {
   const bits = Math.max(...peers.map(({ path }) => (covers(path, key) ? path.length : 0)))
   const present = peers.filter(({ path }) => path.length >= bits || !covers(path, key))

@@ -23,7 +23,7 @@ export type Partner = { readonly peer: PeerId; readonly isRandom: boolean; reado
 export type Exchange = Partner & {
   readonly call: number
   readonly mine: PeerState
-  /** The unit is 2^-32. */
+  /** In units of 2^-32. */
   readonly chance: number
   readonly steps: number
   readonly beganAt: number

@@ -18,9 +18,9 @@ export type PeerState = {
   /** The peer stores this many records under its path followed by 0, and followed by 1. */
   readonly zeros: number
   readonly ones: number
-  /** It estimates that this many peers are at its path or below, itself included. */
+  /** Estimated number of peers at or below the peer's path, itself included. */
   readonly peers: number
-  /** It knows this many peers that have continued to 0, and to 1. */
+  /** Known peers that have extended the path with 0, and with 1. */
   readonly below: readonly [zeros: number, ones: number]
 }
 
@@ -87,7 +87,7 @@ function together(a: PeerState, b: PeerState): PeerState {
 }
 
 export type DataRule = {
-  /** Each path keeps at least this many peers. */
+  /** Minimum number of peers per path. */
   nMin: number
   /** A path should split above this number of records. */
   deltaMax: number

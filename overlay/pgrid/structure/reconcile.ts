@@ -54,10 +54,10 @@ export class Reconciliation {
   #cursor: GridKey = ''
   #path = ''
   #nextAt = 0
-  /** These were the replicas at the last comparison. Any other replica is new. */
+  /** Replicas at the last comparison. Any other replica is new. */
   #compared = new Set<PeerId>()
   #newReplicaBucket: TokenBucket | undefined
-  /** These replicas must be compared completely. */
+  /** Replicas that need a full comparison. */
   #newReplicas: PeerId[] = []
 
   constructor(context: QueryContext, onStored: (record: SignedRecord) => void) {

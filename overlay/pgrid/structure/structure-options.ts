@@ -7,10 +7,7 @@ import type { Partition } from '../view.ts'
 import type { MemberList } from './members.ts'
 
 export type StructureTuning = {
-  /**
-   * Each partition has at least this many peers. With five, losing a third of all peers at once loses one partition in
-   * 243.
-   */
+  /** Minimum peers per partition. With five, losing a third of all peers at once loses one partition in 243. */
   nMin: number
   /** A partition splits above this number of records, if there are enough peers for two. */
   deltaMax: number
@@ -23,10 +20,7 @@ export type StructureTuning = {
   relativesMax: number
   /** A few peers of this many partitions are remembered, so that a query takes one hop. They take 600 kB. */
   partitionsMax: number
-  /**
-   * This many exchanges follow from one, each with a closer peer. EPFL's implementation has 3, and the 2001 paper finds
-   * 2 best.
-   */
+  /** Follow-up exchanges, each with a closer peer. EPFL's implementation uses 3; the 2001 paper finds 2 best. */
   recursionMax: number
   /** Exchanges have this interval while they are useful. Useless ones double it, up to `idleExchangeIntervalMs`. */
   exchangeIntervalMs: number

@@ -23,11 +23,11 @@ type Exchange = {
   readonly ones: number
   /** The sender estimates that this many peers are at its path or below, itself included. */
   readonly peers: number
-  /** It knows this many peers that have continued to 0, and to 1. */
+  /** Known peers that have extended the path with 0, and with 1. */
   readonly below: readonly [zeros: number, ones: number]
-  /** It has no position yet and wants that of the other peer. */
+  /** Whether the sender has no position yet and wants the receiver's. */
   readonly isNew: boolean
-  /** It names up to `knownMax` other peers. */
+  /** Up to `knownMax` other peers. */
   readonly known: readonly Reference[]
 }
 
@@ -44,7 +44,7 @@ type Body =
   | (Exchange & { readonly kind: 'exchange-answer'; readonly isBusy: boolean; readonly crowded: number })
   /** The sender has a new position. */
   | { readonly kind: 'moved' }
-  /** These records now belong to the receiver instead of the sender. */
+  /** Records for which the receiver is now responsible instead of the sender. */
   | { readonly kind: 'handoff'; readonly records: readonly SignedRecord[] }
   /** The records with these ids (`versionIdOf`) are now stored. */
   | { readonly kind: 'accepted'; readonly versionIds: readonly string[] }
@@ -66,7 +66,7 @@ export type StructureMessage = Body & {
 const kinds = ['exchange', 'exchange-answer', 'moved', 'handoff', 'accepted', 'pull', 'pulled'] as const
 const nameBytes = 8
 
-/** These take 256 · (45 + 8) = 13.3 KiB. A grid of 2^20 partitions with 10 references per level has 200. */
+/** 256 · (45 + 8) bytes = 13.3 KiB. A grid of 2^20 partitions with 10 references per level needs 200. */
 export const knownMax = 256
 /** Records per frame; 56 KiB leave room for the other fields of a frame of 64 KiB. */
 export const batchMax = 256

@@ -53,7 +53,6 @@ export function holdConnections(misuse: Misuse): Promise<void> {
   return hold(misuse, { perS: connectionsPerS, portOf: edge => edge.overlayPort, text: '' })
 }
 
-/** The names that the false records are about. */
 export const falseName = (number: number): string => `name/inxt/false-${number}`
 
 /** An unregistered peer that accepts its own records and publishes them. */

@@ -12,7 +12,7 @@ import { holdConnections, publishFalseNames, sendJunkFrames } from './misuse-ove
 import { uploadGarbage } from './misuse-uploads.ts'
 import { clientAddress, type Misuse, type MisuseTarget } from './network.ts'
 
-/** The key is the text of the report. */
+/** Keyed by the label in the report. */
 export const misuses: Readonly<Record<string, (misuse: Misuse) => Promise<void>>> = {
   'DNS queries for random names': floodQueries,
   'membership frames with false signatures': sendJunkFrames,
@@ -26,7 +26,7 @@ export const misuses: Readonly<Record<string, (misuse: Misuse) => Promise<void>>
   'uploads of random bytes': uploadGarbage,
 }
 
-/** Each in a network of its own. */
+/** Returns an address in a separate network for each number. */
 export function misuseAddress(number: number): string {
   return clientAddress(100 + number)
 }

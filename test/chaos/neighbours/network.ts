@@ -31,7 +31,7 @@ const greedyAccount = 3
 
 export interface Neighbourhood {
   readonly network: TestbedNetwork
-  /** This wallet owns `greedyName`. */
+  /** Owner of `greedyName`. */
   readonly greedyWallet: string
   readonly pages: readonly SiteFile[]
   readonly scripts: readonly string[]
@@ -40,7 +40,7 @@ export interface Neighbourhood {
 export type MisuseTarget = Pick<Neighbourhood, 'network' | 'greedyWallet' | 'scripts'> & {
   /** Runs only the kinds of misuse whose name contains this text. */
   readonly only: string
-  /** All rates are multiplied by this. */
+  /** Multiplier for all rates. */
   readonly rate: number
 }
 

@@ -19,9 +19,9 @@ export interface Figures {
   failed: number
   /** Only the first failures are kept. */
   readonly failures: string[]
-  /** This counts queries that were sent again, as by a resolver, and requests that were repeated, as by a reader. */
+  /** Queries and requests that were retried, as a resolver or a reader would. */
   repeated: number
-  /** Each time ends with the last byte of the right answer. */
+  /** Times to the last byte of the correct answer. */
   readonly ms: number[]
 }
 
@@ -39,7 +39,7 @@ export interface LoadOptions {
 
 const clientsCount = 20
 const failuresShownMax = 20
-/** Each attempt has this long, because a busy machine can be slow. */
+/** Per attempt; generous, because a busy machine can be slow. */
 const deadlineMs = 60_000
 const attemptsMax = 3
 
@@ -155,7 +155,7 @@ interface Query {
   readonly figures: Figures
   readonly startedAt: number
   sentAt: number
-  /** The query is sent again after this time. */
+  /** Retransmission timeout. */
   waitMs: number
   isOverTcp: boolean
 }

@@ -27,9 +27,9 @@ export interface Phase extends Load, CpuUsage {
 export interface NeighboursReport {
   readonly quiet: Phase
   readonly misused: Phase
-  /** This counts the attempts by kind. */
+  /** Attempts by kind. */
   readonly misuse: Readonly<Record<string, number>>
-  /** These promises were broken and have no figure. */
+  /** Violated guarantees that have no figure. */
   readonly errors: readonly string[]
 }
 

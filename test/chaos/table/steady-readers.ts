@@ -24,7 +24,7 @@ export type Answer = Omit<Page, 'body'> & { readonly body: string }
 const pauseMs = 500
 const connectMs = 3000
 const responseMs = 10_000
-/** A killed process has closed its connections after this time. */
+/** Time for the connections of a killed process to close. */
 const killMs = 1000
 
 export const siteFiles = (version: number): Record<string, string> => ({

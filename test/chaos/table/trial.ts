@@ -26,7 +26,7 @@ export class Trial {
   readonly lab: Lab
   readonly readers: SteadyReaders
   readonly #timeShare: number
-  /** Each edge has a Redis URL with a password of its own. */
+  /** One Redis URL per edge, each with its own password. */
   readonly urls: readonly string[]
   #version = 0
   #writes = 0

@@ -10,7 +10,7 @@ import { packImage } from '../../e2e/container-image.ts'
 import { giteaProgram } from '../downloads.ts'
 
 interface Image {
-  /** These are copied with their libraries. */
+  /** Copied with their libraries. */
   readonly programs: readonly string[]
   readonly copies: readonly string[]
   readonly files: Readonly<Record<string, string>>
