@@ -10,6 +10,7 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
+import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
@@ -122,10 +123,12 @@ async function upgradeService(
     )
   const own = ownEndpoint((await readSettingsFile(service.config)).settings)
   const readStatus = () => callEdge(own, edgeApi.status).catch(withoutFault)
-  const before = await readStatus()
+  const state = await propertyOf(edgeUnit, 'ActiveState')
+  // A busy edge may miss a request, and without its status any new release that starts would count as healthy.
+  const before = await poll({ withinMs: state === 'active' ? 60_000 : 0, pauseMs: 1000 }, readStatus)
   const [current, previous] = [await targetOf(releaseLink), await targetOf(previousLink)]
   const files = await changedFiles(release.folder, service)
-  const isStopped = (await propertyOf(edgeUnit, 'ActiveState')) === 'inactive'
+  const isStopped = state === 'inactive'
   const isSelected = current === release.folder && Object.keys(files.after).length === 0
   if (isSelected && isStopped) return { service: 'stopped' }
   const running = await executableOf(await propertyOf(edgeUnit, 'MainPID'))
