@@ -83,10 +83,11 @@ async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): P
     const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 10_000 })
     return port ? { ...(await channel.prove(edge)), address: edge.address, port } : undefined
   }
-  const edges = (await Promise.all(admitted.map(edge => ask(edge).catch(withoutFault)))).flatMap(
-    one => one ?? [],
-  )
+  const asked = admitted.map(ask)
+  const edges = (await Promise.all(asked.map(one => one.catch(withoutFault)))).flatMap(one => one ?? [])
   if (edges.length > 0) return edges
+  // An unreachable edge may accept Redis clients, so its error comes first.
+  await Promise.all(asked)
   throw new Fault('net/unreachable', 'no edge of this site accepts Redis clients', {
     hint: 'Operators switch it on with the setting redis.port.',
   })
