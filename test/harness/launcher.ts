@@ -5,6 +5,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isAlive } from '../../base/io/file.ts'
 import { type RunningEdge, type StartOptions, startEdge } from '../../cli/devnet/edges.ts'
+import { endOrphan } from '../../cli/devnet/orphaned-chain.ts'
 import type { EdgePlan } from '../../cli/devnet/plan.ts'
 import type { Network, NetworkEdge } from '../../client/network-profile.ts'
 import { isNetworkPrivate } from '../private-network.ts'
@@ -81,8 +82,13 @@ export async function startDevnet({ flags, hasExamples, ...launch }: DevnetOptio
   const { program = inxtPath } = launch
   // Early releases lack the option.
   const words = ['devnet', ...flags, ...(program === inxtPath && !hasExamples ? ['--no-examples'] : [])]
-  const started = await startServing(words, /Ctrl-C/, { cwd: projectRoot, stopSignal: 'SIGINT', ...launch })
   const folder = flags[flags.indexOf('--data') + 1]!
+  const options: Launch = { cwd: projectRoot, stopSignal: 'SIGINT', ...launch }
+  const started = await startServing(words, /Ctrl-C/, options).catch(async error => {
+    // A killed devnet leaves its chain running.
+    await endOrphan(folder)
+    throw error
+  })
   const network = async (): Promise<Network> =>
     JSON.parse(await readFile(join(folder, 'network.json'), 'utf8'))
   return { ...started, folder, program, edges: (await network()).edges, network }
