@@ -3,14 +3,14 @@
 // namespace.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, openSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeStorage } from './e2e/container-image.ts'
 import { checkOutEarlier, previousRelease } from './earlier-checkout.ts'
-import { projectRoot, until } from './harness/processes.ts'
+import { type Launch, startPrivateEdge } from './harness/launcher.ts'
+import { projectRoot, type Started } from './harness/processes.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from './private-network.ts'
 import { removeFolder } from './remove-folder.ts'
 import { Publisher } from './upgrade-work.ts'
@@ -26,7 +26,7 @@ stack.defer(() => removeFolder(cwd))
 const [earlier, present] = [join(cwd, 'earlier'), projectRoot]
 checkOutEarlier(previousRelease, earlier)
 for (const address of edges) execFileSync('ip', ['addr', 'add', `${address}/32`, 'dev', 'lo'])
-const servers = new Map<string, ChildProcess>()
+const servers = new Map<string, Started>()
 stack.defer(async () => void (await Promise.all(edges.map(address => stop(address)))))
 const ada = new Publisher({
   folder: cwd,
@@ -94,26 +94,29 @@ function inxt(program: string, line: string) {
 }
 
 async function stop(address: string): Promise<void> {
-  const child = servers.get(address)
-  if (child?.kill('SIGTERM')) await once(child, 'exit')
+  await servers.get(address)?.stop()
 }
 
 async function startEdge(program: string, address: string, command: string): Promise<void> {
   await stop(address)
-  const place = `--data ${address} --address ${address} --listen ${address} --as edge${address.at(-1)}`
-  const settings = `--set admin.port=948${address.at(-1)} --set domains.roots=127.0.0.1 --set edge.shutdownDelayMs=0`
-  const words = [
-    join(program, 'cli', 'inxt.mjs'),
-    ...`${command} --foreground --set hosting.run=on ${place} ${settings}`.split(' '),
+  const number = address.at(-1)
+  const set = [
+    'hosting.run=on',
+    `admin.port=948${number}`,
+    'domains.roots=127.0.0.1',
+    'edge.shutdownDelayMs=0',
   ]
-  const log = join(cwd, `${address}.log`)
-  const output = openSync(log, 'w')
+  const variables = Object.entries(optionsOf(address).env).filter(([, value]) => value !== undefined)
+  const inside = ['env', '-i', ...variables.map(entry => entry.join('='))]
+  const launch: Launch = {
+    program: join(program, 'cli', 'inxt.mjs'),
+    cwd,
+    inside,
+    set,
+    stopSignal: 'SIGTERM',
+  }
   servers.set(
     address,
-    spawn(process.execPath, words, { ...optionsOf(address), stdio: ['ignore', output, output] }),
+    await startPrivateEdge(`${command} --as edge${number}`, { ...launch, address, data: address }),
   )
-  await until(`${address} serves`, 120_000, async () => {
-    assert.match(readFileSync(log, 'utf8'), /edge serves/)
-    return true
-  })
 }

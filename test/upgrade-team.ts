@@ -5,9 +5,9 @@
 // exit code is 1 if a reader gets another answer at any time. It needs root, for a network namespace.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -17,7 +17,8 @@ import type { ListedMember } from '../client/team/members.ts'
 import { parseInvitation } from '../registry-contract/built-in/invitation.ts'
 import { writeStorage } from './e2e/container-image.ts'
 import { checkOutEarlier } from './earlier-checkout.ts'
-import { outputOf, projectRoot, type Ran, ran, until } from './harness/processes.ts'
+import { startInxt, startPrivateEdge } from './harness/launcher.ts'
+import { outputOf, projectRoot, type Ran, ran, type Started, until } from './harness/processes.ts'
 import { fetchSite } from './harness/reader.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from './private-network.ts'
 import { removeFolder } from './remove-folder.ts'
@@ -43,7 +44,7 @@ const [earlier, present] = [join(folder, 'earlier'), projectRoot]
 checkOutEarlier(release, earlier)
 for (const address of [...edges, lateEdge, root])
   execFileSync('ip', ['addr', 'add', `${address}/32`, 'dev', 'lo'])
-const servers = new Map<string, ChildProcess>()
+const servers = new Map<string, Started>()
 stack.defer(async () => void (await Promise.all([...servers.keys()].map(address => stop(address)))))
 
 let phase = ''
@@ -120,7 +121,12 @@ await refused(present, 'ben', 'publish site shop', /ben has no right to shop/)
 await inxt(earlier, 'ada', 'publish site blog')
 const late = await invite(present, 'cleo', 'edge')
 assert.equal(parseInvitation(late).authority, 'none')
-await refused(earlier, lateEdge, `edge join ${late} --no-start ${placeOf(lateEdge)}`, /0\.3\.0/)
+await refused(
+  earlier,
+  lateEdge,
+  `edge join ${late} --no-start --address ${lateEdge} --listen ${lateEdge} ${flagsOf(lateEdge)}`,
+  /0\.3\.0/,
+)
 
 begin('the command of the release updates an application with a volume')
 const ben = new Publisher({
@@ -190,17 +196,15 @@ function begin(what: string): void {
 }
 
 /** `who` is a member, or the address of a server. */
-function start(program: string, who: string, words: string, output: 'pipe' | number): ChildProcess {
-  const data = /^\d/.test(who) && who !== root ? ['--data', who] : []
-  return spawn(process.execPath, [join(program, 'cli', 'inxt.mjs'), ...words.split(' '), ...data], {
-    cwd: folder,
-    env: { ...process.env, XDG_CONFIG_HOME: join(folder, `${who}.config`), XDG_CACHE_HOME: folder },
-    stdio: ['pipe', output, output],
-  })
+function launchOf(program: string, who: string) {
+  const env = { ...process.env, XDG_CONFIG_HOME: join(folder, `${who}.config`), XDG_CACHE_HOME: folder }
+  return { program: join(program, 'cli', 'inxt.mjs'), cwd: folder, env, stopSignal: 'SIGTERM' } as const
 }
 
 async function run(program: string, who: string, words: string, input = ''): Promise<Ran> {
-  const child = start(program, who, `${words} --json`, 'pipe')
+  const launch = launchOf(program, who)
+  const data = /^\d/.test(who) ? ['--data', who] : []
+  const child = spawn(process.execPath, [launch.program, ...words.split(' '), '--json', ...data], launch)
   child.stdin!.end(input)
   const [stdout, stderr, [code]] = await Promise.all([
     text(child.stdout!),
@@ -220,25 +224,23 @@ async function refused(program: string, who: string, words: string, cause: RegEx
   assert.match(stdout + stderr, cause)
 }
 
-function placeOf(address: string): string {
-  return `--address ${address} --listen ${address} --as edge${address.at(-1)} --set admin.port=948${address.at(-1)}`
+function flagsOf(address: string): string {
+  return `--as edge${address.at(-1)} --set admin.port=948${address.at(-1)}`
 }
 
 async function startEdge(program: string, address: string, words: string): Promise<void> {
   const settings = [`domains.roots=${root}`, `dns.addressTtlS=${ttlS}s`, `edge.shutdownDelayMs=${ttlS}s`]
-  const options = [...settings, 'domains.retryMs=2s'].map(setting => `--set ${setting}`).join(' ')
-  const log = join(folder, `${address}.log`)
-  const line = `${words} --foreground ${placeOf(address)} ${options}`
-  servers.set(address, start(program, address, line, openSync(log, 'w')))
-  await until(`${address} serves`, 240_000, async () => {
-    assert.match(readFileSync(log, 'utf8'), /edge serves/)
-    return true
-  })
+  const edge = {
+    ...launchOf(program, address),
+    address,
+    data: address,
+    set: [...settings, 'domains.retryMs=2s'],
+  }
+  servers.set(address, await startPrivateEdge(`${words} ${flagsOf(address)}`, edge))
 }
 
 async function stop(address: string): Promise<void> {
-  const child = servers.get(address)!
-  if (child.kill('SIGTERM')) await once(child, 'exit')
+  await servers.get(address)!.stop()
 }
 
 function delegate(nameServers: readonly { host: string; addresses: string[] }[]): void {
@@ -247,8 +249,10 @@ function delegate(nameServers: readonly { host: string; addresses: string[] }[])
   )
   const head = `$TTL 60\n. SOA a.root. h.root. 1 60 60 600 60\n. NS a.root.\na.root. A ${root}`
   writeFileSync(join(folder, 'root.zone'), `${[head, ...records].join('\n')}\n`)
-  const log = openSync(join(folder, 'root.log'), 'w')
-  servers.set(root, start(present, root, `serve dns .=root.zone --dns ${root}:53`, log))
+  servers.set(
+    root,
+    startInxt(['serve', 'dns', '.=root.zone', '--dns', `${root}:53`], launchOf(present, root)),
+  )
 }
 
 /** Returns the sorted records of the domain. Rejects if the edge is away. */

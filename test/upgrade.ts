@@ -6,19 +6,16 @@
 // if a reader met a failure, if old and new edges do not share their stored values, or if one is not paid
 // (upgrade-payments.ts).
 
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
-import type { IpcMessage } from '../cli/devnet/ipc-message.ts'
 import type { NetworkEdge } from '../client/network-profile.ts'
 import { sendCommand } from './e2e/cache-load.ts'
 import { edgeView } from './e2e/edge-view.ts'
 import { digShort } from './e2e/tools.ts'
 import { checkOutEarlier, previousRelease } from './earlier-checkout.ts'
-import { startDevnet } from './harness/launcher.ts'
+import { EdgeProcess, startDevnet } from './harness/launcher.ts'
 import { reservePlace } from './harness/place.ts'
 import { projectRoot, ran, until } from './harness/processes.ts'
 import { fetchSite } from './harness/reader.ts'
@@ -52,11 +49,8 @@ const over = new AbortController()
 const readers = edges.map(edge => readOn(edge, over.signal))
 const hasVouchers = existsSync(join(earlier, 'daemon', 'payments', 'approve-voucher.ts'))
 const payments = hasVouchers ? new PaymentUpgrade(join(place.folder, '.inxt'), network, programs) : undefined
-const upgraded = new Map<NetworkEdge, ChildProcess>()
-stack.defer(async () => {
-  over.abort()
-  await Promise.all([...upgraded.values()].map(stop))
-})
+const processes = new Map(edges.map(edge => [edge, stack.use(EdgeProcess.adopt(devnet.folder, edge))]))
+stack.defer(() => over.abort())
 const env = { HOME: join(place.folder, 'home'), INXT_NETWORK: join(place.folder, '.inxt') }
 const hasDatabases = existsSync(join(earlier, 'cli', 'commands', 'db.ts'))
 const publisher = hasDatabases
@@ -65,7 +59,6 @@ const publisher = hasDatabases
 await publisher?.changeSite(earlier, 'before')
 await payments?.begin()
 for (const edge of edges) {
-  process.kill(edge.pid, 'SIGTERM')
   await startAgain(edge)
   if (hasValues && (hasChannel || edge === edges.at(-1))) await checkValues(edge.number)
   const { counts: own } = await edgeView(edge)
@@ -75,10 +68,7 @@ for (const edge of edges) {
 }
 await publisher?.changeSite(earlier, 'all-upgraded-earlier-client')
 await payments?.replaceContract(async () => {
-  for (const edge of edges) {
-    await stop(upgraded.get(edge)!)
-    await startAgain(edge)
-  }
+  for (const edge of edges) await startAgain(edge)
 })
 over.abort()
 await Promise.all(readers)
@@ -86,25 +76,10 @@ console.log(`${counts.requests} requests, ${counts.failures.length} failures`)
 for (const failure of counts.failures.slice(0, 20)) console.log(failure)
 process.exitCode = counts.failures.length > 0 ? 1 : 0
 
-async function stop(child: ChildProcess): Promise<void> {
-  const ended = once(child, 'exit')
-  if (child.kill('SIGTERM')) await ended
-}
-
 /** Starts the program of this checkout with the folder of the edge. */
 async function startAgain(edge: NetworkEdge): Promise<void> {
-  const folder = join(place.folder, '.inxt', `edge-${edge.number}`)
-  const words = ['edge', '--preset', 'devnet', '--data', folder, '--config', join(folder, 'edge.json')]
   // The commands collect, so that their amounts can be checked.
-  words.push('--set', 'payments.inxtPerEth=0')
-  const child = await until('the edge starts with its old folder', 60_000, async () => {
-    const started = spawn(process.execPath, [programs[1], ...words], {
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    })
-    const [message] = await Promise.race([once(started, 'message'), once(started, 'exit')])
-    return typeof message === 'object' && 'ready' in (message as IpcMessage) ? started : undefined
-  })
-  upgraded.set(edge, child)
+  await processes.get(edge)!.start(['payments.inxtPerEth=0'])
   await until('every edge names it again', 60_000, async () => {
     const named = await Promise.all(edges.map(({ address, dnsPort }) => digShort(address, dnsPort, site)))
     return named.every(addresses => addresses.includes(edge.address)) || undefined

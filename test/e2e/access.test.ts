@@ -28,9 +28,7 @@ describe('access to a site', { timeout: 700_000 }, () => {
   })
 
   const run = (...words: string[]) => inxt([...words, '--data', join(folder, '.inxt')])
-  const succeed = async (...words: string[]): Promise<string> => {
-    return outputOf(await run(...words))
-  }
+  const succeed = async (...words: string[]): Promise<string> => outputOf(await run(...words))
   const redisUrls = async (...words: string[]): Promise<string[]> =>
     JSON.parse(await succeed('redis', 'welcome', '--json', ...words)).urls
   const works = (url: string): Promise<boolean> =>

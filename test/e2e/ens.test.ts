@@ -110,9 +110,8 @@ describe('sites of ENS and IPFS', { skip }, () => {
   /** Adds three sites with kubo's default settings, and publishes the second under a key. Returns its gateway. */
   async function startKubo(): Promise<string> {
     const repository = ['--repo-dir', join(folder, 'kubo')]
-    const ipfs = async (...words: string[]): Promise<string> => {
-      return outputOf(await ran('ipfs', [...repository, ...words])).trim()
-    }
+    const ipfs = async (...words: string[]): Promise<string> =>
+      outputOf(await ran('ipfs', [...repository, ...words])).trim()
     await ipfs('init', '--profile', 'test', '--empty-repo')
     for (const name of ['first', 'second', 'forged']) {
       await file(`sites/${name}/index.html`, '<!doctype html><h1></h1><script src="/js/main.js"></script>')

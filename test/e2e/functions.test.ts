@@ -1,7 +1,6 @@
 // Functions of a site in real sandboxes, behind a real HTTP server.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -15,9 +14,9 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { openFolder } from '../../daemon/standalone/site-folder.ts'
 import { serveHttp } from '../../edge/io/server.ts'
-import { startDevnet } from '../harness/launcher.ts'
+import { startDevnet, startInxt } from '../harness/launcher.ts'
 import { reservePlace, temporaryFolder } from '../harness/place.ts'
-import { inxt, inxtPath, projectRoot, ran, until } from '../harness/processes.ts'
+import { inxt, projectRoot, ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { useCache } from './cache-load.ts'
 
@@ -398,19 +397,11 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     for (const end of clients) await end(20)
     const stats = await inxt(['stats', 'keyed', ...network])
     assert.match(stats.stdout, /functions +requests +\d/, stats.stderr)
-    const follow = [inxtPath, 'logs', 'keyed', '--follow', ...network]
-    const following = spawn(process.execPath, follow, { stdio: ['ignore', 'pipe', 'inherit'] })
-    const ended = once(following, 'exit')
-    let printed = ''
-    following.stdout.on('data', text => {
-      printed += text
-    })
-    const countLines = (): number => printed.split(' asked').length - 1
+    await using following = startInxt(['logs', 'keyed', '--follow', ...network], { stopSignal: 'SIGINT' })
+    const countLines = (): number => following.output().split(' asked').length - 1
     await until('the lines so far', 30_000, async () => countLines() || undefined)
     const before = countLines()
     await ask(others[0]!, undefined, 'keyed.inxt/key')
     await until('a new line', 30_000, async () => countLines() > before || undefined)
-    following.kill('SIGINT')
-    await ended
   })
 })

@@ -24,9 +24,8 @@ export interface KuboOptions {
 
 export async function startKubo({ folder, gateway, router }: KuboOptions): Promise<Kubo> {
   const run = (...words: string[]) => ran('ipfs', ['--repo-dir', folder, ...words])
-  const output = async (...words: string[]): Promise<string> => {
-    return outputOf(await run(...words), `ipfs ${words.join(' ')}`).trim()
-  }
+  const output = async (...words: string[]): Promise<string> =>
+    outputOf(await run(...words), `ipfs ${words.join(' ')}`).trim()
   await output('init', '--profile', 'test,autoconf-off')
   const file = join(folder, 'config')
   const config = JSON.parse(await readFile(file, 'utf8'))

@@ -85,9 +85,7 @@ describe('Hardhat', { concurrency: true }, () => {
       ]
       const attempt = (line: string) =>
         ran('env', [...environment(), process.execPath, program, ...line.split(' ')], { cwd: folder })
-      const inxt = async (line: string): Promise<string> => {
-        return outputOf(await attempt(line), `inxt ${line}`)
-      }
+      const inxt = async (line: string): Promise<string> => outputOf(await attempt(line), `inxt ${line}`)
       const start = (cwd: string, ...words: string[]): void => {
         const child = spawn('env', [...environment(), process.execPath, ...words], { cwd, stdio: 'ignore' })
         stack.defer(() => void child.kill('SIGKILL'))

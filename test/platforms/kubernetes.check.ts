@@ -1,9 +1,6 @@
 // Applications in a real cluster, which one edge of a devnet offers with the shipped rights. The other edge has Podman.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, openSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -11,7 +8,7 @@ import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { password, writeImage } from '../e2e/container-image.ts'
-import { startDevnet } from '../harness/launcher.ts'
+import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { inxt, inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/reader.ts'
@@ -71,8 +68,7 @@ const deadlineMs = 180_000
 const account = 'system:serviceaccount:inxt:inxt-hosting'
 let other: NetworkEdge
 let own: NetworkEdge
-let edgeWords: string[]
-let edge: ChildProcess
+let edge: EdgeProcess
 
 function app(command: string, ...words: string[]): Promise<Ran> {
   return inxt(['app', ...command.split(' '), '--data', data, ...words])
@@ -120,8 +116,7 @@ async function untilLogged(name: string, pattern: RegExp): Promise<string> {
 }
 
 async function startEdge(): Promise<void> {
-  const log = openSync(join(place.folder, 'edge.log'), 'a')
-  edge = spawn(edgeWords[0]!, edgeWords.slice(1), { stdio: ['ignore', log, log] })
+  await edge.start()
   await until('both edges know the cluster', deadlineMs, async () => {
     const answers = await Promise.all(
       [own, other].map(one => callEdge(one, hostingApi.machines, { query: { engines: '1' } })),
@@ -134,7 +129,7 @@ async function startEdge(): Promise<void> {
 }
 
 async function stopEdge(signal: NodeJS.Signals): Promise<void> {
-  if (edge?.kill(signal)) await once(edge, 'exit')
+  await edge.stop(signal)
 }
 
 before(async () => {
@@ -146,9 +141,8 @@ before(async () => {
   const kubeconfig = await cluster.writeKubeconfig('edge.json', token.trim())
   const devnet = stack.use(await startDevnet(place))
   ;[other, own] = [devnet.edges[0]!, devnet.edges[1]!]
-  edgeWords = (await readFile(`/proc/${own.pid}/cmdline`, 'utf8')).split('\0').slice(0, -1)
-  process.kill(own.pid, 'SIGTERM')
-  await until('the edge has ended', deadlineMs, async () => !existsSync(`/proc/${own.pid}`) || undefined)
+  edge = EdgeProcess.adopt(data, own, {})
+  await edge.stop()
   const file = join(data, 'edge-2', 'edge.json')
   const registryAuth = join(place.folder, 'registry.json')
   await writeFile(registryAuth, JSON.stringify({ auths: { [privateRegistry]: { auth: btoa(login) } } }))
