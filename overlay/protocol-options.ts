@@ -14,7 +14,6 @@ type SettingName =
   | `pgrid.${'answerTimeoutMs' | 'deadPartitionMs' | 'balanceIntervalMs'}`
   | `pgrid.${'lookupTimeoutMs' | 'antiEntropyIntervalMs' | 'popularityIntervalMs'}`
 
-/** The settings that the overlay reads. */
 export type OverlaySettings = { readonly [Name in SettingName]: number }
 
 export function membershipTuning(settings: OverlaySettings): MembershipTuning {

@@ -64,7 +64,6 @@ export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
 }
 
-/** The mean of each field over all rows. */
 export function meanOfEach<Row extends object>(rows: readonly Row[]): Row {
   const names = Object.keys(rows[0]!) as (keyof Row)[]
   return Object.fromEntries(names.map(name => [name, mean(rows.map(row => Number(row[name])))])) as Row

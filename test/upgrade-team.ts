@@ -255,7 +255,7 @@ function delegate(nameServers: readonly { host: string; addresses: string[] }[])
   )
 }
 
-/** Returns the sorted records of the domain. Rejects if the edge is away. */
+/** Returns the sorted records of the domain. Rejects if the edge is down. */
 async function ask(edge: string, type: string): Promise<string> {
   const { code, stdout } = await ran('dig', [`@${edge}`, '+short', '+tries=2', '+time=5', domain, type])
   assert.equal(code, 0, `${edge} does not answer`)
@@ -274,7 +274,7 @@ async function page(address: string, host: string, path: string): Promise<string
   return `${status} ${body}`
 }
 
-/** Resolvers and browsers try the next server only if one is away. A wrong answer counts. */
+/** Resolvers and browsers try the next server only if one is down. A wrong answer counts. */
 async function firstAnswer(addresses: readonly string[], get: (address: string) => Promise<string>) {
   const errors: string[] = []
   for (const address of addresses) {

@@ -86,7 +86,7 @@ async function startAgain(edge: NetworkEdge): Promise<void> {
   })
 }
 
-/** Reads like a browser: it asks an edge for the addresses, or another edge if that is away, and tries them in turn. */
+/** Reads like a browser: asks an edge for the addresses, or another if it is down, and tries them in order. */
 async function readOn(first: NetworkEdge, signal: AbortSignal): Promise<void> {
   const order = [first, ...edges.filter(edge => edge !== first)]
   while (!signal.aborted) {

@@ -12,7 +12,7 @@ function runIfOutdated([program, ...words]: readonly string[]): void {
 }
 
 export function useBuild(): void {
-  // Builds at the same time delete each other's files, so runs take turns, and each checks again in its turn.
+  // Concurrent builds delete each other's files, so runs take a lock and check again once they hold it.
   const lock = process.platform === 'linux' ? ['flock', join(root, 'deploy')] : []
   runIfOutdated([...lock, process.execPath, import.meta.filename])
   process.env['INXT_BUILT'] = 'on'

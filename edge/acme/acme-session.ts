@@ -55,7 +55,7 @@ export interface Session {
   resource(name: 'newOrder' | 'renewalInfo'): Promise<string | undefined>
   /** Sends a request that is not signed. It throws the same Faults. */
   get(url: string): Promise<AcmeResponse>
-  /** No signed request is sent before this time. */
+  /** Returns the earliest time for the next signed request. */
   pauseEndsAt(): number
 }
 

@@ -18,7 +18,6 @@ import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import type { Certificates } from '../tls/certificate-source.ts'
 import { backoffMs, checkDelayMs, type RenewalProposal, renewAt, type Validity } from './renewal.ts'
 
-/** A certificate and its properties. */
 export interface StoredCertificate extends Certificate, Validity {
   readonly host: string
   readonly certId: string | undefined
@@ -83,18 +82,17 @@ interface ManagedHost {
   /** When to fetch the renewal window again. */
   checkAt: number
   failures: number
-  /** So many of the failures were orders. */
+  /** Number of the failures that were orders. */
   failedOrders: number
-  /** Why the last attempt failed. */
   failureReason: string
   retryAt: number
-  /** `isCauseGone` is asked from this time on. It is infinite unless the last attempt was a failed order. */
+  /** When to start calling `isCauseGone`; infinite unless the last attempt was a failed order. */
   causeCheckAt: number
   /** End of the first order that failed in this run. */
   firstFailedAt?: number
-  /** A handshake may repeat the attempt at this time. It is undefined unless the host waits for DNS. */
+  /** When a handshake may retry; undefined unless the host is waiting for DNS. */
   dnsCheckAt?: number | undefined
-  /** A client or another edge last asked for a missing certificate at this time. */
+  /** When a client or another edge last asked for the missing certificate. */
   wantedAt: number
   running: Promise<void> | undefined
 }
@@ -106,7 +104,7 @@ const hourMs = 3_600_000
 /** The first checks are quick, because another edge that has just learnt a new name may get its certificate. */
 const causeCheckMs = { min: 500, max: 15_000 }
 const dnsCheckMs = 1000
-/** A first certificate that failed is tried again without a further handshake for this long. */
+/** How long a failed first order is retried without a further handshake. */
 const wantedMs = 24 * hourMs
 
 export class CertificateManager implements Certificates {

@@ -26,12 +26,12 @@ export class CertificateOffers<Peer> {
     this.#options = options
   }
 
-  /** Runs one round. Later rounds reach the edges that were away, and those that join. */
+  /** Runs one round. Later rounds reach the edges that were down, and those that join. */
   async offer(certificates: readonly Offered[]): Promise<void> {
     const pairs = certificates.flatMap(certificate => {
       const peers = this.#options.peersOf(certificate.host)
       const holders = this.#holders.get(certificate)
-      // An edge that is away may return from a backup.
+      // An edge that is down may return from a backup.
       for (const peer of holders ?? []) if (!peers.includes(peer)) holders!.delete(peer)
       return peers.map(peer => ({ peer, certificate }))
     })

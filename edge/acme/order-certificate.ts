@@ -21,7 +21,7 @@ export class ChallengeFault extends Fault {
   }
 }
 
-/** The authority must find this text at the host. It is no secret. */
+/** A text that the authority must find at the host. Not secret. */
 export interface Challenge {
   readonly type: ChallengeType
   /** The name as ordered, possibly a wildcard. */

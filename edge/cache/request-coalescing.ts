@@ -80,7 +80,7 @@ interface PassedOutcome {
 /** Why a request did not get the response that it waited for. A list has the fields by which that one varies. */
 type Missed = 'failed' | 'late' | readonly string[]
 
-/** Limits of waits that may be in vain. The short one is that of nginx's proxy_cache_lock. */
+/** Timeouts of waits that may yield nothing. The short one equals nginx's proxy_cache_lock. */
 const waitMs = { short: 5000, long: 30_000 }
 /** Unsuccessful waits for other requests before a request goes to the origin itself. */
 const waitsMax = 3

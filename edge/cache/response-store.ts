@@ -43,7 +43,6 @@ export class Store {
     return this.#variants(key).length > 0
   }
 
-  /** Whether any site has a stored slice. */
   hasSlices(): boolean {
     return this.#parts.entries.table.get(variable.slices) > 0
   }

@@ -32,7 +32,7 @@ export interface SliceCache {
   readonly onBug: (error: unknown) => void
 }
 
-/** A range waits for at most this share of a slice that it does not need. */
+/** Largest unneeded share of a slice that a range request waits for. */
 const skippedShareMax = 1 / 16
 
 export class SlicedFile {

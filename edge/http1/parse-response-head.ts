@@ -16,7 +16,7 @@ export interface ResponseHead {
   readonly body: number | 'chunked' | 'until close'
   /** Whether the server keeps the connection open (RFC 9112 §9.3). */
   readonly persists: boolean
-  /** The server closes an unused connection after this time, if it says so. */
+  /** The server's idle timeout, if it announces one. */
   readonly keepAliveS: number | undefined
 }
 

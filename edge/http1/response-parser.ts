@@ -64,7 +64,7 @@ export class ResponseParser {
     else this.#readBody(bytes, at)
   }
 
-  /** The server has ended its side in order. */
+  /** Handles a clean close by the server. */
   end(): void {
     if (this.head?.body === 'until close') this.isComplete = true
   }

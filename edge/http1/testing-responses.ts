@@ -4,7 +4,7 @@ const body = 'a\r\n\r\nb'
 const withLine = (line: string): string => `HTTP/1.1 200 OK\r\n${line}\r\nContent-Length: 6\r\n\r\n${body}`
 const chunked = (chunks: string): string => `HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}`
 
-/** nginx 1.22 accepts these. All have the same body. */
+/** Malformed responses that nginx 1.22 accepts, all with the same body. */
 export const sloppyResponses = {
   'LF only': `HTTP/1.1 200 OK\nContent-Length: 6\n\n${body}`,
   'CGI under BusyBox': `HTTP/1.1 200 OK\r\nContent-Type: text/plain\n\n${body}`,

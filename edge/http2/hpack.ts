@@ -344,7 +344,7 @@ function writeInteger(pattern: number, prefixBits: number, value: number): void 
   slab[at++] = left
 }
 
-/** A loop copies this many characters faster than a call of `write`. */
+/** Length up to which a loop copies faster than `write`. */
 const loopCharactersMax = 24
 
 function writeText(text: string): void {

@@ -15,7 +15,7 @@ export interface Stream {
   receivedBytes: number
   /** Bytes that arrived after the complete response. */
   discardedBytes: number
-  /** At this time the response was found complete, while the client was still sending. */
+  /** When the response was found complete while the client was still sending. */
   endedAt: number | undefined
 }
 

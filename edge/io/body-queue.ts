@@ -6,10 +6,10 @@
 import type { Field } from '../semantics/message.ts'
 
 export interface BodyQueueEvents {
-  /** A reader starts. */
+  /** Called when a reader starts. */
   requested?(): void
   consumed(bytes: number): void
-  /** The reader stopped before the end. */
+  /** Called when the reader stops before the end. */
   abandoned?(): void
 }
 

@@ -10,7 +10,7 @@ import type { Share } from '../../base/limits/fair-share.ts'
 import type { ClientSocket } from './connections/client-socket.ts'
 import { readFiles } from './file-reader.ts'
 
-/** tcp.cc returns the index of one of these. */
+/** Indexed by the return value of tcp.cc. */
 const results = ['sent', 'clientWaits', 'fileDiffers', 'changedWhileSent', 'clientLeft'] as const
 
 /** Threads that send files, of the four that also read files and look up names. */

@@ -73,7 +73,7 @@ export class Exchange {
     this.#abort(new Fault('net/unreachable', `There was no response within ${answerTimeoutMs} ms.`))
   }
 
-  /** The client has left. */
+  /** Handles the client's disconnection. */
   abandon(): void {
     if (this.#final === undefined) {
       this.#otherStatus = 499
@@ -208,7 +208,7 @@ export class Exchange {
 
   #serverError(error: unknown, { target }: IngressRequest): IngressResponse {
     this.#settle()
-    // After the client has left, the error of its aborted request is no bug.
+    // After the client has disconnected, the error of its aborted request is not a bug.
     if (this.reason === undefined) {
       this.#context.meter.count('http.bugs')
       this.#context.log.error({ err: error, target }, 'a request failed because of a bug')

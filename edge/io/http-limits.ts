@@ -21,9 +21,9 @@ export interface HttpLimits {
   readonly rateMinBytesPerS: number
   /** How long a closed connection is still read, and kept after the client has closed its side. */
   readonly lingerMs: number
-  /** A connection may be idle for this long between two requests. */
+  /** Idle timeout between two requests. */
   readonly keepAliveMs: number
-  /** After this time, the next response is the last of its connection. */
+  /** Age after which a connection closes with its next response. */
   readonly lifetimeMs: number
   readonly requestsPerConnectionMax: number
   readonly connectionsMax: number

@@ -29,18 +29,18 @@ const streamWindowBytes = 256 * 1024
 const windowBytes = 1024 * 1024
 /** A browser that leaves a page resets up to a hundred streams at once. */
 const flood = { burst: 2000, perS: 200 }
-/** Responses that share a connection take turns after parts of this size. */
+/** Chunk size at which the responses of a connection are interleaved. */
 const sharedPartBytes = 64 * 1024
-/** Responses that are ready at once share a write up to this size. The rest of the buffer is for frames. */
+/** Maximum size of responses that are combined in one write. The rest of the buffer is for frames. */
 const togetherBytesMax = joinedBytesMax - 16 * 1024
-/** With this many unsent bytes, the client does not read. Then the server does not read either. */
+/** Unsent bytes at which the client counts as not reading, so that the server stops reading too. */
 const unsentBytesMax = 1024 * 1024
-/** Only a write shows whether the client reads, so there is one after this many received bytes. */
+/** Received bytes that force a write, because only a write shows whether the client reads. */
 const unansweredBytesMax = 4096
 
 interface Request {
   readonly exchange: Exchange
-  /** A request without a body has none. */
+  /** Undefined if the request has no body. */
   readonly body: BodyQueue | undefined
   /** The client of a gRPC stream may be silent for as long as the origin allows. */
   readonly mayPause: boolean

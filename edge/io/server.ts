@@ -41,7 +41,6 @@ export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResp
 
 export interface HttpServer {
   readonly port: number
-  /** Changes limits while the server runs. */
   setLimits(limits: Partial<HttpLimits>): void
   /** Accepts no more connections, lets responses in progress finish, and cuts the rest after `deadlineMs`. */
   close(deadlineMs: number): Promise<void>

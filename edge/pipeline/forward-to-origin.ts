@@ -130,7 +130,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
   }
 }
 
-/** A request gets this many interim responses, because each is buffered even if the client does not read. */
+/** Interim responses per request; limited because each is buffered even if the client does not read. */
 const interimsMax = 8
 /** 1xx has no content. Cookies and fields that affect the whole host are only accepted in the final response. */
 const notInterim = /^(content-length|set-cookie|alt-svc|strict-transport-security|x-inxt-.*|x-ipfs-.*)$/i

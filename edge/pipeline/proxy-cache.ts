@@ -42,9 +42,9 @@ import {
 
 export interface CacheOptions extends CoalescerOptions {
   readonly origin: Pick<Origin, 'name'>
-  /** Larger resources are stored in slices of this size for range requests. */
+  /** Size of the slices in which larger resources are stored for range requests. */
   readonly sliceBytes: number
-  /** Receives errors of background fetches that are no Faults. */
+  /** Receives errors of background fetches other than Faults. */
   readonly onBug: (error: unknown) => void
 }
 

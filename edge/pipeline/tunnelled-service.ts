@@ -3,7 +3,7 @@
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { IngressResponse } from '../semantics/message.ts'
 
-/** Undefined for a host that is no such service. */
+/** Undefined if the host is not a tunnelled service. */
 export type FindTunnelledService = (
   host: string,
   client: string,

@@ -13,7 +13,7 @@ import { siteMethods } from './allowed-methods.ts'
 
 export function validateRequest(): IngressStep {
   return (context, next) => {
-    // An edge is no forward proxy, and TRACE could reveal credentials (RFC 9110 §9.3.6, §9.3.8).
+    // An edge is not a forward proxy, and TRACE could reveal credentials (RFC 9110 §9.3.6, §9.3.8).
     const { method } = context.request
     if (method === 'CONNECT' || method === 'TRACE') return methodRefused(method)
     let admitted: { target: Target; authority: Authority }

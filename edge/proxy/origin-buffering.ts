@@ -38,7 +38,7 @@ export interface BufferingOptions {
 
 type Outcome = OriginAnswer | OriginFailure
 
-/** A reader who takes this much in each interval is served without the disk. */
+/** Read rate from which a reader is served without spooling to disk. */
 const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
 /** Idle time after which an unread spool is dropped. */
 const unreadMsMax = 600_000

@@ -38,7 +38,7 @@ interface Server {
 const turnMs = 1000
 const timerSlackMs = 20
 const checkTimeoutMs = 5000
-/** Checks end after this time without a request. */
+/** Time without requests after which health checks stop. */
 const activeMs = 300_000
 
 export class OriginFailover implements Origin {
@@ -108,7 +108,7 @@ export class OriginFailover implements Origin {
     after(turnMs, () => this.#checkDue())
   }
 
-  /** Never rejects. Without a path for checks, any response that is no server error will do. */
+  /** Never rejects. Without a health check path, any response but a server error passes. */
   async #check(server: Server): Promise<void> {
     const { now, after, health } = this.#options
     const { healthPath } = this.#settings

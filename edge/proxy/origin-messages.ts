@@ -228,7 +228,7 @@ export function isRepeatable({ body, method }: OriginRequest): boolean {
 
 type Content = AsyncIterable<Uint8Array> | undefined
 
-/** The body, or undefined if there is none. Synchronous if the head tells. */
+/** The body, or undefined if there is none. Synchronous if the head shows which. */
 export function contentOf(request: IngressRequest): Content | Promise<Content> {
   const announced = announcesContent(request)
   if (announced === undefined) return contentAfterFirst(request)

@@ -13,7 +13,7 @@ import {
   spelling,
 } from './origin-messages.ts'
 
-/** The owner of a site chooses this much of the connections to an origin. */
+/** The settings of origin connections that a site's owner controls. */
 export interface ConnectionSettings {
   /** The server's certificate must be valid for this name or address. By default, it is that of the Host field. */
   readonly tlsName?: string | undefined

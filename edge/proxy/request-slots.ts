@@ -35,7 +35,7 @@ export type AcquireSlot = (
   isStream: boolean,
 ) => Promise<Slot | Refusal> | Slot | Refusal
 
-/** After this time a request counts as a stream. */
+/** Duration after which a request counts as a stream. */
 const streamAfterMs = 1000
 /** A few slow requests are no sign of long polls. */
 const heldMin = 8

@@ -47,7 +47,7 @@ export interface AccessSources {
 
 export type Next = (context: RequestContext) => Answer
 
-/** A client may try this many wrong passwords at one site. */
+/** Wrong passwords allowed per client and site. */
 const wrongPasswords = { count: 20, periodS: 60 }
 
 export class AccessGuard {

@@ -10,7 +10,7 @@ export interface AddressSet {
   readonly ipv6: string
 }
 
-/** An IPv4 address as a number, or an IPv6 address as hex digits. Empty for a text that is no address. */
+/** An IPv4 address as a number, or an IPv6 address as hex digits. Empty for an invalid address. */
 type Key = number | string
 
 const digits = 32

@@ -65,7 +65,6 @@ function overlap(ranges: readonly ByteRange[]): boolean {
   return sorted.some((range, i) => i > 0 && range.start < sorted[i - 1]!.end)
 }
 
-/** The response 416. */
 export function unsatisfiable(sizeBytes: number): IngressResponse {
   const text = {
     status: 416,

@@ -16,7 +16,6 @@ import type { Coding } from './accept-encoding.ts'
 import type { Compress } from './compress.ts'
 import type { CompressedFile, Variant, VariantStore } from './variant-store.ts'
 
-/** A file that may be compressed. */
 export interface SourceFile {
   /** The version of a site that has the file. */
   readonly root: string
@@ -45,7 +44,7 @@ export interface VariantsOptions {
   /** Share of one processor, above 0 and at most 1. */
   readonly share: number
   readonly meter: Meter
-  /** Receives errors that are no Faults. */
+  /** Receives errors other than Faults. */
   readonly onBug: (error: unknown) => void
   readonly fileBytesMax?: number
 }

@@ -31,7 +31,6 @@ interface Change {
   readonly value: string | undefined
 }
 
-/** Header changes for one response. */
 export interface FieldChanges {
   readonly set: readonly Field[]
   /** Lower-case names that are removed from the edge's fields; includes those of `set`. */

@@ -72,7 +72,7 @@ export interface OriginTarget {
 }
 
 export interface RequestedAddress extends Pick<Target, 'directory' | 'query'>, Requested {
-  /** Without the text that the visitor sent, captures are encoded anew. */
+  /** The text that the visitor sent. Without it, captures are re-encoded. */
   readonly text?: string | undefined
   readonly unfit?: string | undefined
 }
@@ -391,7 +391,7 @@ function parseCondition(word: string): Redirect['query'][number] {
   return name === undefined ? { key, value, isName: false } : { key, value: name, isName: true }
 }
 
-/** Colons in an IPv6 address are no placeholders. */
+/** Colons in an IPv6 address are not placeholders. */
 function hasPlaceholder(host: string): boolean {
   return /:[A-Za-z]/.test(host.replace(/^\[[^\]]*\]/, ''))
 }

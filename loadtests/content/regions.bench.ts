@@ -27,7 +27,7 @@ enterPrivateNetwork()
 
 const size = 12
 const everyMs = 250
-/** The crowd in one city requests a page this often. */
+/** Interval between page requests of the crowd in one city. */
 const crowdEveryMs = 25
 const requestsPerSMax = 30
 const liesEvery = 100

@@ -25,7 +25,7 @@ export interface Wait {
 export interface Waits {
   readonly dns: readonly Wait[]
   readonly http: readonly Wait[]
-  /** The probe itself sent each query this much too late. That time is a part of the waits. */
+  /** The probe's own delay in sending each query, which the waits include. */
   readonly own: readonly Wait[]
   /** Requests with a wrong answer or none. Their wait lasts until the probe gave up. */
   readonly lost: number

@@ -10,10 +10,10 @@ export type CoordinatesTuning = ClusterTuning & {
   /** With 490 peers, fitting twice as often was no better. */
   samplesPerFit: number
   clusterProbeIntervalMs: number
-  /** The minimum of this many measurements of a link counts. A median of 3 removes a third as much jitter. */
+  /** Measurements of a link over which the minimum is taken. A median of 3 removes a third as much jitter. */
   latencyWindow: number
   /**
-   * The published coordinate moves this share of the way to each fit. 1 disables the filter; 0.25 delays convergence.
+   * Share of the way to each fit that the published coordinate moves. 1 disables the filter; 0.25 delays convergence.
    */
   updateShare: number
   /** Older coordinates and measurements are ignored. */

@@ -16,7 +16,7 @@ export interface TieEvidence {
   readonly areOthersWrong?: boolean
   /** The last vote found this clock wrong. */
   readonly wasWrong?: boolean
-  /** By this much, the clock is ahead of the newest block. */
+  /** How far the clock is ahead of the newest block. */
   readonly chainOffsetMs?: number | undefined
 }
 

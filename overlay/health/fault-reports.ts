@@ -41,7 +41,7 @@ export interface FaultReportsOptions {
 /** Reports are repeated for restarted edges, and expire if their sender has restarted. */
 const repeatMs = 20_000
 const expiryMs = 90_000
-/** Large networks repeat less often, because an edge sends only so many reports in a turn. */
+/** Limit on reports per turn, so large networks repeat them less often. */
 const sentPerTurn = 64
 const retryMs = 5000
 

@@ -69,12 +69,12 @@ const protocol = '/inxt/channel/1'
 const streamsMax = 900
 /** Streams shared, by network, among all peers that are not edges. Each can buffer several megabytes. */
 const publicStreamsMax = 128
-/** Registered edges share these, so that one of them cannot make this edge buffer without limit. */
+/** Streams shared by all registered edges, so that none can make this edge buffer without limit. */
 const edgeStreamsMax = 4096
 const openingBytesMax = 1024
 /** A new connection and the proof of both addresses take about ten round trips. */
 const openingMs = 4000
-/** A stream without traffic is closed after this time, unless its service sets another one. */
+/** Idle timeout of a stream, unless its service sets another. */
 const idleMs = 600_000
 
 export class PeerChannel {

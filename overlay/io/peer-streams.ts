@@ -28,7 +28,7 @@ export type PeerStreamsOptions = {
   /** Called for each peer that could not be dialled. */
   onUnreachable?: (peer: PeerId) => void
   meter: Meter
-  /** The limit applies to each peer. */
+  /** Per peer. */
   queuedBytesMax?: number
 }
 

@@ -36,7 +36,7 @@ export type PgridRecordsOptions = {
   repairMs?: number
   /** Maximum number of keys that this peer publishes. */
   publicationsMax?: number
-  /** Requests beyond this number of open ones return an empty result. */
+  /** Maximum pending requests. Further ones return an empty result. */
   openMax?: number
 }
 

@@ -27,7 +27,7 @@ type Probe = {
   readonly address: Address
   readonly sequence: number
   readonly sentAt: number
-  /** Helpers are asked at this time. It is `Infinity` afterwards. */
+  /** When to ask helpers; `Infinity` once they were asked. */
   helpAt: number
   helpers: readonly PeerId[]
   readonly nacks: Set<PeerId>

@@ -76,7 +76,6 @@ export function updateBytes(update: Update): number {
   return memberBytes + shortIdBytes * (update.accusers?.length ?? 0)
 }
 
-/** The length of the encoded frame. */
 export function frameBytes(message: Message): number {
   let bytes = headBytes + 1 + signatureBytes
   if (message.kind === 'sync') return bytes + 1 + publicKeyBytes + message.room * memberBytes

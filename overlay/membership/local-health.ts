@@ -21,7 +21,7 @@ export class Awareness {
     this.#score = Math.min(this.#scoreMax, this.#score + by)
   }
 
-  /** Intervals and timeouts are multiplied by this. It is 1 when healthy, and `scoreMax` + 1 at most. */
+  /** Factor for intervals and timeouts: 1 when healthy, and at most `scoreMax` + 1. */
   get multiplier(): number {
     return this.#score + 1
   }

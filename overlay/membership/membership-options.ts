@@ -47,7 +47,7 @@ export type MembershipTuning = DampingTuning & {
   syncLostShare: number
   /** The peer tries to join at this interval while it knows no member. */
   joinRetryMs: number
-  /** Dead members are remembered for this long. */
+  /** How long dead members are remembered. */
   forgetMs: number
   /** Dead members count too. Each takes about 500 bytes. */
   membersMax: number

@@ -34,7 +34,7 @@ function confirmationsWanted(confirmationsMax: number, size: number): number {
 
 type Suspicion = {
   readonly startedAt: number
-  /** The group had this size when the suspicion started. */
+  /** Group size when the suspicion started. */
   readonly size: number
   /** Accusers are known by their short ids. */
   readonly accusers: Set<number>

@@ -11,7 +11,7 @@ export type ReadOffers = (first: string, last: string, countMax: number) => Prom
 
 export interface FoundOffer extends Offer {
   readonly peer: string
-  /** The machine published the offer at this time. */
+  /** When the offer was published. */
   readonly at: number
 }
 

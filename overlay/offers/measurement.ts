@@ -16,7 +16,7 @@ import { shortId } from './offer.ts'
 const schema = v.object({
   /** Measured with a large block over an open connection. */
   bytesPerS: wholeNumber,
-  /** The machine was alive for this share of the time, as far as the publisher knows. */
+  /** Share of the time that the machine was up, as far as the publisher knows. */
   uptime: v.pipe(v.number(), v.minValue(0), v.maxValue(1)),
 })
 export type Measurement = Infer<typeof schema>

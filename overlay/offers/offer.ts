@@ -32,7 +32,7 @@ export type MachineOffer = Infer<typeof machineOffer>
 
 const wholeOffer = v.object({
   ...machineOffer.entries,
-  /** The volumes of an application may use this much. */
+  /** Space available to an application's volumes. */
   diskBytes: amount,
   /** An application may use this bandwidth in each direction. */
   bytesPerS: amount,

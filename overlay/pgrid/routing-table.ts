@@ -19,7 +19,7 @@ const quarters = 9
 type Entry = {
   reference: Reference
   group: Group
-  /** `quarterIn` computes it. */
+  /** See `quarterIn`. */
   quarter: number
   /** The peer itself reported its path. */
   isFirsthand: boolean
@@ -46,14 +46,14 @@ type Group = {
 }
 
 export type TableBounds = {
-  /** The limit applies to each level. */
+  /** Per level. */
   refsMax: number
   replicasMax: number
   /** A relative is a peer whose path is a prefix of this peer's path, or the other way round. */
   relativesMax: number
   /** Unanswered requests after which a peer is dropped. */
   missesMax: number
-  /** The peers of this many partitions are remembered beside the references. */
+  /** Partitions whose peers are cached in addition to the references. */
   partitionsMax: number
 }
 

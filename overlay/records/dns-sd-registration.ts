@@ -47,7 +47,7 @@ const schema = v.object({
 })
 export type Registration = Infer<typeof schema>
 
-/** What a user is told about a field that is not valid. */
+/** Error messages by invalid field. */
 const problems: Readonly<Record<string, string>> = {
   name: 'the name must have 1 to 63 bytes of text',
   hosts: 'the service needs 1 to 4 IP addresses',

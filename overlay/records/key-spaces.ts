@@ -43,7 +43,7 @@ export type Space = {
   /** The pattern must match the part after `space/`. */
   readonly keyPattern: RegExp
   readonly valueBytesMax: number
-  /** A record expires at most this long from now. */
+  /** Maximum remaining lifetime of a record. */
   readonly ttlMsMax: number
   /** Maximum number of records per key. */
   readonly perKeyMax: number

@@ -16,7 +16,7 @@ import { type AuditResult, auditBytes, type PeerReport } from '../records/value-
 /** From the start of a round, commitments count for `commitMs`. After `revealMs`, results no longer wait for them. */
 export const commitMs = 12_000
 const revealMs = 16_000
-/** After this, a new commitment opens another round. */
+/** Time after which a new commitment opens another round. */
 export const roundMs = 32_000
 
 const auditorsMax = 7

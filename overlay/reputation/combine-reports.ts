@@ -29,7 +29,7 @@ export interface CombinedReport {
 
 /** Number of edges that must miss more than half of their answers. */
 const observersMin = 3
-/** In a large network, few edges have experience with each one. Their majority must be one of this many. */
+/** Smallest electorate for a majority. In a large network, few edges have experience with each one. */
 const votersMin = 15
 /** The score of an edge that nobody knows. */
 export const neutralScore = 0.6

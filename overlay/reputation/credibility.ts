@@ -6,7 +6,7 @@
 
 import type { Ratings } from './ratings.ts'
 
-/** A rater with more than this many times the mean score has no more votes, so that no single peer decides. */
+/** Cap on a rater's votes, as a multiple of the mean score, so that no single peer decides. */
 const votesMax = 5
 /** Votes that every peer has from the start, in mean scores, and the share of them that is against it. */
 const priorVotes = 0.5

@@ -21,7 +21,7 @@ export interface GlobalScores {
 const alpha = 0.15
 const powerNodesShare = 0.01
 const powerNodesMin = 3
-/** Power nodes and credibility are computed anew in at least so many rounds, and while the walk reaches new peers. */
+/** Minimum rounds in which power nodes and credibility are recomputed; more while the walk reaches new peers. */
 const adaptedMin = 2
 const growthMin = 1.02
 /** Scores are final if their sum of changes, or the mean change of rank as a share of all ranks, is below this. */

@@ -44,7 +44,7 @@ export type ContentWorldOptions = {
   readonly clock: VirtualClock
   readonly site: Fixture
   readonly providers: readonly SimulatedProvider[]
-  /** Finding the providers takes this long. */
+  /** Time to find the providers. */
   readonly lookUpMs: number
   readonly supportsCar: boolean
 }
@@ -53,7 +53,6 @@ export type ContentWorld = {
   readonly blocks: Blocks
   readonly meter: Meter
   readonly mismatches: readonly MismatchReport[]
-  /** Counts the requests to providers so far. */
   requests(): number
   /** Reads the file at a path of the site from its first byte. */
   read(path: string): AsyncGenerator<Uint8Array>

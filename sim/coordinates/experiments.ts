@@ -12,7 +12,7 @@ import type { Matrix } from './matrix.ts'
 import { pcoord, pharos, pharosPcoord, type Trial, vivaldi } from './systems.ts'
 
 export type Row = Accuracy & {
-  /** A peer made this many probes on average. */
+  /** Mean number of probes per peer. */
   readonly samples: number
 }
 

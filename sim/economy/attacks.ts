@@ -42,7 +42,7 @@ export interface Attack {
 export interface Outcome extends Attack {
   readonly allowedEdges: number
   readonly takenInxt: number
-  /** The owner's caps for the attacker's edges add up to this. */
+  /** Sum of the owner's caps for the attacker's edges. */
   readonly capsInxt: number
   /** Interest that the stakes would earn elsewhere. */
   readonly costInxt: number

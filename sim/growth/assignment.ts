@@ -5,7 +5,7 @@ import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
 export type AssignmentGrowth = {
   /** Roots assigned to one edge. */
   readonly assigned: number
-  /** The assignment takes this long to compute after one edge has left. */
+  /** Time to recompute the assignment after one edge has left. */
   readonly changeMs: number
 }
 

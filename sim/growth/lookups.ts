@@ -21,7 +21,7 @@ export type LookupGrowthOptions = {
   readonly structure: StructureTuning
   readonly queries: QueryTuning
   readonly rttMs: (from: number, to: number) => number
-  /** `PgridWorldOptions` explains it. */
+  /** See `PgridWorldOptions`. */
   readonly isConnecting: boolean
 }
 
@@ -38,7 +38,7 @@ export type LookupGrowth = {
   /** Sizes of the smallest and the largest partition. */
   readonly peersMin: number
   readonly peersMax: number
-  /** A peer sent this many frames while the network grew. */
+  /** Sent while the network grew. */
   readonly framesPerPeer: number
   readonly healthy: LookupFigures
   /** Figures for the half minute after a tenth of the peers failed. */

@@ -25,7 +25,7 @@ export type MembershipGrowth = {
   readonly lost: number
 }
 
-/** Coordinates have a position after this time. */
+/** Time until coordinates have a position. */
 const warmUpMs = 30_000
 const lateMs = 500
 

@@ -43,7 +43,7 @@ export type SimulatedPeer = {
   sentFrames: number
 }
 
-/** All peers know after this time who started or failed. A suspicion in a group of 10,000 takes 16 s and more. */
+/** Time until all peers know of a start or failure. A suspicion in a group of 10,000 takes 16 s or more. */
 const noticeMs = 20_000
 const address = { host: '10.0.0.1', port: 7000 }
 const cities = 1_000_000

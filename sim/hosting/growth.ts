@@ -10,7 +10,7 @@ export interface GrowthOptions {
   readonly seed: number
   readonly machines: number
   readonly countMax: number
-  /** One machine can answer this many requests a second. */
+  /** Requests per second that one machine can answer. */
   readonly capacity: number
   /** Requests per second before and after the peak, which is ten times as high. */
   readonly requests: number
@@ -21,7 +21,7 @@ export interface GrowthResult {
   readonly atEnd: number
   /** Number of machine starts and stops. */
   readonly changes: number
-  /** For this long, more requests came than the machines could answer. */
+  /** Time during which requests exceeded the capacity. */
   readonly overloadedS: number
   /** Share of requests that exceeded the capacity. */
   readonly unanswered: number

@@ -31,7 +31,7 @@ export interface SearchCost {
   readonly messages: number
   /** Sequential round trips. */
   readonly roundTrips: number
-  /** The client received this many offers. */
+  /** Offers that the client received. */
   readonly offers: number
   /** Share of the matching machines that were found. */
   readonly found: number

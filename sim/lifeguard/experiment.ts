@@ -48,7 +48,6 @@ export type Cell = {
 
 export type Mistakes = { fp: number; fpHealthy: number; frames: number; bytes: number }
 
-/** One run of the Interval experiment. */
 export function simulateInterval(
   cell: Cell,
   tuning: MembershipTuning,

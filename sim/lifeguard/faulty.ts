@@ -23,7 +23,7 @@ export type Views = {
   readonly sizeMost: number
   /** Number of healthy members that were ever missing from a healthy member's routing view. */
   readonly wronglyRemoved: number
-  /** The last healthy routing view became exact for good at this time. It is `Infinity` if one never did. */
+  /** When the last healthy routing view became permanently exact; `Infinity` if one never did. */
   readonly settledMs: number
 }
 

@@ -22,7 +22,7 @@ export const tolerances = [0.001, 0.01, 0.05]
 const costRatioMax = 1.01
 export const splitErrorMax = 0.002
 const observations = 10
-/** Dead edges and crowds are simulated with caps of this many times the fair share. */
+/** Caps for the simulations of dead edges and crowds, as a multiple of the fair share. */
 const capRatio = 1.5
 const crowdFactor = 10
 
@@ -40,7 +40,7 @@ export interface Comparison {
   readonly weightedRandom: Assignment
   /** The cost of `ours` is divided by that of an optimum that may exceed the limits as much. */
   readonly costOverOptimum: number
-  /** Both requirements hold for good after this many rounds. It exceeds `roundsMax` if they never do. */
+  /** Rounds until both requirements hold permanently; above `roundsMax` if they never do. */
   readonly rounds: number
 }
 

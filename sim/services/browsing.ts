@@ -39,7 +39,7 @@ export interface BrowsingResult {
   /** Share of services not listed two seconds after they appeared; `outdated` is for those listed after they left. */
   readonly missed: number
   readonly outdated: number
-  /** A query found this many services of the type on average. The next field is for the subtype `_color`. */
+  /** Mean number of services of the type that a query found. The next field is for the subtype `_color`. */
   readonly found: number
   readonly foundColour: number
 }

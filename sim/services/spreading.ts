@@ -17,7 +17,7 @@ export interface SpreadingOptions {
 export interface SpreadingResult {
   /** Number of registrations and withdrawals. */
   readonly changes: number
-  /** After this time 99 % of the edges know a change, at the median. The next field is the longest time. */
+  /** Time until 99 % of the edges know a change: median and maximum. */
   readonly medianMs: number
   readonly longestMs: number
   /** Share of (change, edge) pairs that were never delivered, and are left to the P-Grid. */

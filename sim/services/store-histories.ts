@@ -15,7 +15,7 @@ export interface HistoryResult {
   readonly confirmed: number
   readonly failed: number
   readonly violations: readonly string[]
-  /** Writes resumed this long after the leader of the healed network was killed. */
+  /** Time from killing the leader of the healed network until writes resumed. */
   readonly resumedMs: number
 }
 
@@ -94,7 +94,7 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
       if (random.next() < 0.4) {
         world.kill(restored)
         world.edges[restored]!.restore(sample(random, backups.slice(-3), 1)[0]!)
-        // The edge that alone has the last writes may then be away.
+        // The only edge with the last writes may then be down.
         const away = integerBelow(random, edges)
         for (const end of ends.splice(0)) end()
         world.start(restored)

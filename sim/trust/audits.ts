@@ -29,9 +29,9 @@ const findsLie = 1 - 0.99 ** 300
 const auditMsMax = 8000
 
 export interface AuditOutcome {
-  /** Most edges excluded the accused one after this time. It is undefined if they did not. */
+  /** Time until most edges excluded the accused one; undefined if they did not. */
   readonly excludedAfterS: number | undefined
-  /** All edges together published this many records. The next field is the bytes of their values. */
+  /** Records published by all edges, and the size of their values. */
   readonly records: number
   readonly bytes: number
 }

@@ -7,11 +7,9 @@ import { cumulative, pick } from './graph.ts'
 
 export interface Figures {
   readonly iterations: number
-  /**
-   * In this share of the pairs of an honest and a malicious peer, the malicious one ranks higher. A tie counts half.
-   */
+  /** Share of (honest, malicious) pairs in which the malicious peer ranks higher. A tie counts half. */
   readonly rankingError: number
-  /** Malicious peers have this share of all reputation. */
+  /** Malicious peers' share of all reputation. */
   readonly maliciousSharePercent: number
   /** Malicious peers among the tenth with the highest scores. */
   readonly maliciousTopTenthPercent: number

@@ -13,7 +13,7 @@ import { makeChapter, type Site, type SiteFile } from './sites.ts'
  * An edge that was frozen for the longest time reads the chain before it serves again, which takes a moment.
  */
 const staleMs = 30_000
-/** Readers who began with the previous version have finished after this time. */
+/** Time for readers of the previous version to finish. */
 const readingMs = 10_000
 /** One in this many publications is a new site. */
 const freshEvery = 3
@@ -25,7 +25,7 @@ export interface Publishing {
   /** New sites are added to it. */
   readonly sites: Published[]
   readonly everyMs: number
-  /** `PublishOptions` explains it. */
+  /** See `PublishOptions`. */
   readonly deadlineMs: number | undefined
   readonly signal: AbortSignal
 }

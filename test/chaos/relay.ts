@@ -14,7 +14,6 @@ export interface Relay {
   mode: RelayMode
   /** A lying relay falsifies one response in so many. */
   liesEvery: number
-  /** Counts the falsified responses. */
   lies(): number
   close(): Promise<void>
 }

@@ -38,7 +38,7 @@ export interface Outcome {
   readonly kind: 'good' | 'vain' | 'stale' | 'cut' | 'wrong' | 'wrong bytes'
   readonly what: string
   readonly bytes: number
-  /** The first byte of the response came at this time, by `performance.now`. */
+  /** Arrival of the response's first byte, by `performance.now`. */
   readonly headAt: number
 }
 

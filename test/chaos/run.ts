@@ -33,20 +33,20 @@ export interface RunSetupOptions {
   readonly sizeShare: number
   /** By default all sites are published. */
   readonly sites?: readonly string[]
-  /** An edge's store holds this share of all content. */
+  /** Capacity of an edge's store, as a share of all content. */
   readonly storeShare: number
   readonly writeLog: (line: string) => void
 }
 
 export interface FaultRunOptions {
   readonly seed: number
-  /** Faults happen for this long. */
+  /** Duration of the phase with faults. */
   readonly spanMs: number
-  /** The phases before and after the faults each take this long. */
+  /** Duration of each of the phases before and after the faults. */
   readonly peaceMs: number
   readonly readers: number
   readonly publishEveryMs: number
-  /** `PublishOptions` explains it. */
+  /** See `PublishOptions`. */
   readonly publishDeadlineMs?: number
   readonly writeLog: (line: string) => void
   readonly signal?: AbortSignal

@@ -72,7 +72,7 @@ export async function cpuSecondsOf(pid: number): Promise<number> {
 
 export interface ThreadTimes {
   readonly runningS: number
-  /** The thread was ready for this long while other threads had the CPUs. */
+  /** Time that the thread was runnable but waiting for a CPU. */
   readonly waitingS: number
 }
 

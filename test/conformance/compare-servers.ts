@@ -105,7 +105,6 @@ export function queryText({ name, type, dnssecOk }: Query): string {
   return `${name} ${typeText(type)}${dnssecOk ? ' +dnssec' : ''}`
 }
 
-/** The responses of `server` to all queries. */
 export async function queryAll(namespace: Namespace, server: string): Promise<readonly NormalizedResponse[]> {
   const queries = questions.map(({ name, type, dnssecOk }, id) => {
     const edns = { udpBytesMax: 1232, version: 0, dnssecOk, rcodeHigh: 0, options: [] }

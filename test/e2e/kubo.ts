@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 
 export interface Kubo extends AsyncDisposable {
-  /** Its trustless gateway serves only the blocks that it has. */
+  /** Trustless gateway that serves only local blocks. */
   readonly gateway: string
   run(...words: string[]): Promise<Ran>
   /** Returns the output of a command that must succeed. */
@@ -18,7 +18,7 @@ export interface Kubo extends AsyncDisposable {
 export interface KuboOptions {
   readonly folder: string
   readonly gateway: { readonly address: string; readonly port: number }
-  /** This is the URL of a server for delegated routing. */
+  /** URL of a delegated routing server. */
   readonly router: string
 }
 

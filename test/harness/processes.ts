@@ -16,7 +16,7 @@ export interface Ran {
   readonly stderr: string
 }
 
-/** Runs a program until it ends. A non-zero exit code is no error here. */
+/** Runs a program to completion. A non-zero exit code does not throw. */
 export function ran(
   program: string,
   args: readonly string[],

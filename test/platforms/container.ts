@@ -29,7 +29,7 @@ async function install(root: string): Promise<void> {
     await mkdir(join(root, path), { recursive: true })
   for (const path of ['bin', 'sbin', 'lib', 'lib64']) await symlink(`usr/${path}`, join(root, path))
   await copyFile('/usr/lib/os-release', join(root, 'usr/lib/os-release'))
-  // With an id, this is no first boot, which would enable every service of /usr.
+  // With an id, this is not a first boot, which would enable every service of /usr.
   await writeFile(join(root, 'etc/machine-id'), `${randomBytes(16).toString('hex')}\n`)
 }
 

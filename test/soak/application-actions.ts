@@ -9,7 +9,7 @@ import { hostOf } from './team.ts'
 const name = 'notes'
 const versionFact = `the version of ${name}`
 const notesAtOnce = 3
-/** During a fault, the machine of the application may be away, or be taking it over. */
+/** During a fault, the application's machine may be down, or still be taking it over. */
 const machineTrouble = ['app/failed', 'publish/timeout', 'net/unreachable'] as const
 
 export const firstApplicationActions = [

@@ -21,7 +21,7 @@ const patterns = [
   '{tenures.json,chain/role.json}',
   '{sites.json,versions.json,registry.bin,usage.sqlite}',
 ]
-/** An only server needs a whole restore after damage to these. */
+/** Files whose damage would force a full restore on a single server. */
 const patternsWithPeers = ['chain/blocks']
 
 export const damageFaults: Steps = {

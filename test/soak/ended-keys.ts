@@ -22,7 +22,7 @@ export interface Credential {
 }
 
 export const revocationMs = 5000
-/** Edges need this time to find each other after a fault. */
+/** Time for edges to reconnect after a fault. */
 const reunionMs = 15_000
 const pauseMs = 500
 const watchedMax = 4

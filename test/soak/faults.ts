@@ -152,8 +152,8 @@ async function shiftClocks(hosts: readonly Host[], days: number): Promise<() => 
 }
 
 /**
- * People work, and then the server gets an earlier state of its disk. With three edges or more, that may happen at the
- * worst time: only one other edge has the latest changes, and it is away. An only edge must lose nothing of that state.
+ * Rolls back a server's disk after some work. With three edges or more, that may happen at the worst time: only one
+ * other edge has the latest changes, and it is down. A single edge must lose nothing of the earlier state.
  */
 async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => Promise<void>): Promise<void> {
   const others = soak.network.edges.filter(edge => edge !== server)

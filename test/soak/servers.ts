@@ -53,7 +53,7 @@ export async function takeOver(soak: Soak, server: Host): Promise<void> {
   soak.network.sequencer = server
 }
 
-/** Call it when the server is no member any more. */
+/** Called once the server is no longer a member. */
 export async function forget(soak: Soak, server: Host): Promise<void> {
   const { network } = soak
   network.edges = network.edges.filter(edge => edge !== server)

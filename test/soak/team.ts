@@ -140,7 +140,7 @@ export class Team {
         this.facts.delete(name)
   }
 
-  /** Edges store at most this much of the large files. */
+  /** Upper bound on what edges store of the large files. */
   get contentBytes(): number {
     const large = this.sites.filter(({ kind }) => kind === 'files' || kind === 'app')
     return large.reduce((sum, { uploads }) => sum + Math.min(uploads, versionsMax) * dataBytes, 0)

@@ -60,7 +60,7 @@ export class RetiredEntries {
     this.planSweep()
   }
 
-  /** Starts its time again. */
+  /** Restarts the entry's timeout. */
   prolong(row: number): void {
     this.#listOf(row).makeNewest(row)
     this.#table.set(row + entry.retiredAt, this.#options.now())

@@ -14,7 +14,7 @@ import { type Runs, readRuns } from './pages.ts'
 /** Chunk size for sending and reading a body. */
 const partBytes = 256 * 1024
 const partsMax = 64
-/** Nothing tells that a body will never be read, as after HEAD. So it waits only this long for its first read. */
+/** Timeout for the first read, because nothing signals that a body will never be read, as after HEAD. */
 const unreadMs = 1000
 
 export class BodyGoneFault extends Fault {

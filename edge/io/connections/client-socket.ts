@@ -5,7 +5,6 @@ import { descriptorOf } from '../../../base/io/socket-handle.ts'
 
 export const streamOptions = { allowHalfOpen: true, highWaterMark: 64 * 1024 } as const
 
-/** A connection with HTTP/1 or HTTP/2. */
 export interface HttpConnection {
   /** Closes it once the responses in progress are sent. */
   drain(): void
@@ -20,7 +19,7 @@ export interface Receiver extends HttpConnection {
   received(bytes: Buffer): void
   /** Handles the bytes that wait in a batch (request-batch.ts). */
   leaveBatch?(): void
-  /** The client has ended its side. */
+  /** Called when the client half-closes the connection. */
   ended(): void
   /** The connection accepts more, after `isFull`. */
   drained(): void
@@ -61,7 +60,7 @@ export class ClientSocket implements HttpConnection {
     return this.stream.destroyed
   }
 
-  /** The client has ended its side. */
+  /** Whether the client has half-closed the connection. */
   get hasEnded(): boolean {
     return this.#hasEnded
   }
@@ -76,7 +75,7 @@ export class ClientSocket implements HttpConnection {
     return this.stream.writableNeedDrain
   }
 
-  /** The kernel has not taken these bytes yet. */
+  /** Bytes that the kernel has not accepted yet. */
   get unsentBytes(): number {
     return this.stream.writableLength
   }
@@ -89,7 +88,7 @@ export class ClientSocket implements HttpConnection {
     return 'encrypted' in this.stream
   }
 
-  /** A closed socket has none. */
+  /** Undefined once the socket is closed. */
   get descriptor(): number | undefined {
     return descriptorOf(this.stream)
   }

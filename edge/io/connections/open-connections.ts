@@ -39,7 +39,6 @@ export class OpenConnections {
     return true
   }
 
-  /** Removes a connection that has closed. */
   remove(connection: OpenConnection): void {
     this.#limiter.remove(connection)
     this.#all.delete(connection)

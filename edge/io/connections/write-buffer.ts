@@ -12,7 +12,7 @@ import { writeDirectly } from './direct-writing.ts'
 /** Text is written as Latin-1. */
 export type Part = string | Uint8Array
 
-/** A body in memory is written in parts of this size, because TLS copies all that it is given. */
+/** Chunk size for writing an in-memory body, because TLS copies all that it is given. */
 export const partBytes = 256 * 1024
 
 /** Two parts of a body, with their header fields and frames. */
@@ -69,7 +69,7 @@ function joinInto(buffer: Buffer, parts: readonly Part[]): Buffer {
   return buffer.subarray(0, at)
 }
 
-/** Pipelined responses share a write up to this size. */
+/** Maximum size of a write that combines pipelined responses. */
 const pendingBytesMax = 64 * 1024
 
 export class WriteBuffer {

@@ -21,7 +21,7 @@ const safeUnusedMs = 500
 /** For this long after a server closed a connection earlier than that, none counts as safe. */
 const distrustMs = 60_000
 
-/** All pools of a thread keep this many unused connections together. Beyond it, the largest pool loses its oldest. */
+/** Idle connections in all pools of a thread. Above the limit, the largest pool loses its oldest. */
 export const unusedMax = 1024
 let unusedCount = 0
 /** Pools with open connections. */
@@ -32,7 +32,7 @@ export class Http1Origin implements Pool {
   readonly #host: string
   readonly #timeouts: Timeouts
   readonly #all = new Set<OriginConnection>()
-  /** The last one was used most recently. */
+  /** Most recently used last. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
   #distrustedUntil = 0

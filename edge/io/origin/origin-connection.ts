@@ -11,7 +11,7 @@ export interface Pool {
   released(connection: OriginConnection): void
   /** `wasStale`: it had been used before, and broke without a byte of the response. */
   removed(connection: OriginConnection, wasStale: boolean): void
-  /** The server has closed a connection that was unused for this long. */
+  /** Called when the server closes an idle connection. */
   closedAfter(unusedMs: number): void
 }
 

@@ -35,7 +35,7 @@ export interface Opened {
 
 const always = (): boolean => true
 
-/** The kernel probes a silent connection after this time. */
+/** Idle time before TCP keep-alive probes. */
 const probeAfterMs = 60_000
 
 /** All sockets read into this buffer. A stream would allocate 64 KiB for each read. */
@@ -65,7 +65,7 @@ export class Connector {
     return isIP(this.#hostname) === 0 ? this.#hostname : ''
   }
 
-  /** With `received`, that function gets all bytes, and the socket is no readable stream. `signal` ends an attempt. */
+  /** If `received` is given, it gets all bytes and the socket is not readable. `signal` aborts an attempt. */
   async open(
     protocol: 'http/1.1' | 'h2',
     name: string,

@@ -23,9 +23,9 @@ import { failureOf } from './origin-connector.ts'
 import { drained, tunnelOver } from './websocket-tunnel.ts'
 
 export interface Timeouts {
-  /** The header of the response must arrive within this time. */
+  /** Timeout for the response header. */
   readonly headMs: number
-  /** A body may pause for this long. */
+  /** Longest pause within a body. */
   readonly idleMs: number
   /** Whether the server is known to keep an unused connection open for five seconds or more. */
   readonly keepsConnections?: boolean
@@ -33,7 +33,7 @@ export interface Timeouts {
 
 /** What an exchange needs from its connection. */
 export interface Line {
-  /** The exchange fails after this time, unless this is called again. */
+  /** Restarts the timeout of the exchange. */
   expectWithin(ms: number): void
   /** The exchange is over, and another one may follow. */
   release(keepAliveS: number | undefined): void
@@ -126,7 +126,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     }
   }
 
-  /** The origin has ended its side. */
+  /** Handles the end of the origin's data. */
   ended(): void {
     if (this.#earlySwitch !== undefined) return
     this.#parser.end()

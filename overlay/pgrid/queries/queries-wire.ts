@@ -18,15 +18,14 @@ import { type GridKey, isBits, keyBitsMax, type Path } from '../path.ts'
 export const outcomes = ['ok', 'missing', 'unreachable', 'misrouted', 'refused', 'known', 'stale'] as const
 export type Outcome = (typeof outcomes)[number]
 
-/** The fields of a routed query. */
 export type HopFields = {
   /** The requester of this hop chooses these 48 bits, and the answer repeats them. */
   readonly id: number
-  /** The receiver must share this many leading bits of the key, or of the subtree of a range. */
+  /** Leading bits of the key, or of a range's subtree, that the receiver must share. */
   readonly matched: number
   /** Frames that may still be sent for the query; 16 bits. */
   readonly budget: number
-  /** The requester waits for this long. The field has 16 bits. */
+  /** The requester's timeout; 16 bits. */
   readonly waitMs: number
 }
 
@@ -66,7 +65,7 @@ export type Answer = {
   readonly outcome: Outcome
   /** Counted from the answering peer. */
   readonly hops: number
-  /** The query arrived this long ago. The requester subtracts it to get the round trip. */
+  /** Time since the query arrived. The requester subtracts it to get the round trip. */
   readonly heldMs: number
   readonly records: readonly SignedRecord[]
   readonly storedBy: readonly PeerId[]
@@ -129,7 +128,7 @@ export type Copy = {
 /** Request counts of keys, on the way to the responsible nodes. */
 export type Hits = {
   readonly kind: 'hits'
-  /** The sender started this many look-ups since its last report. */
+  /** Look-ups that the sender started since its last report. */
   readonly lookups: number
   readonly counts: readonly (readonly [key: string, count: number])[]
 }

@@ -12,29 +12,27 @@ import type { Outcome, QueryMessage } from './queries-wire.ts'
 import type { RemoteQueryLimit } from './remote-query-limit.ts'
 
 export type QueryTuning = {
-  /** A look-up ends as `unreachable` after this time. 3 s are ten round trips around the Earth. */
+  /** Timeout after which a look-up is `unreachable`. 3 s are ten round trips around the Earth. */
   lookupMs: number
   rangeMs: number
-  /**
-   * Another peer is asked after one and a half predicted round trips plus this time, which covers a busy event loop.
-   */
+  /** Allowance for a busy event loop, added to 1.5 predicted round trips before another peer is asked. */
   slackMs: number
   /** Extra time for each further hop, which often needs a new connection. */
   hopMs: number
   /** The predicted time until an answer is capped at six round trips over the longest route on Earth. */
   answerMsMax: number
-  /** After the first of two responsible nodes has answered, the second has this much time. */
+  /** How long to wait for the second of two responsible nodes after the first has answered. */
   secondAnswerMs: number
   /**
-   * A look-up causes at most this many frames. Each attempt passes on half, so 512 allow nine attempts, or nine hops of
-   * three or more bits.
+   * Maximum frames per look-up. Each attempt passes on half, so 512 allow nine attempts, or nine hops of three or more
+   * bits.
    */
   budget: number
-  /** A range query visits at most this many partitions. */
+  /** Maximum partitions that a range query visits. */
   rangeBudget: number
   /** The queries of other peers count too. */
   openQueriesMax: number
-  /** `stored` is emitted when this many replicas have a record, so that two can fail at the same time. */
+  /** Replicas that must have a record before `stored` is emitted, so that two can fail at the same time. */
   acknowledgementsWanted: number
   /** Number of replicas to which each receiver forwards a record. */
   fanOut: number
@@ -42,7 +40,7 @@ export type QueryTuning = {
   compareIntervalMs: number
   /** Maximum number of new replicas that get a full comparison. The rest receive the records from those. */
   newReplicasMax: number
-  /** A comparison covers at most this many records. A list of 512 has 7 KiB. */
+  /** Maximum records per comparison. A list of 512 takes 7 KiB. */
   sliceRecordsMax: number
   /** Request counts are reported, and replication levels are chosen, at this interval. */
   popularityIntervalMs: number
@@ -58,7 +56,7 @@ export type QueryTuning = {
   /** Forwarded answers are cached only briefly, because they are not updated. */
   forwardedKeysMax: number
   forwardedTtlMs: number
-  /** The limit applies to each sender. */
+  /** Per sender. */
   copiesPerSecond: number
 }
 

@@ -15,7 +15,6 @@ import { emit, type QueryContext, type QueryEffect, send } from './query-context
 
 /** A query that any of several peers can answer. */
 export interface RoutedQuery {
-  /** Builds the frame for one attempt. */
   frame(hop: { id: number; budget: number; waitMs: number }): QueryMessage
   /** Estimates the number of hops after this peer. */
   remainingHops(peer: Reference): number
@@ -54,7 +53,7 @@ type Attempt = {
   /** Expected number of further hops. */
   readonly hops: number
   readonly sentAt: number
-  /** Another peer is asked at this time. It is `Infinity` afterwards. */
+  /** When to ask another peer; `Infinity` once one was asked. */
   nextRequestAt: number
   readonly endsAt: number
 }
@@ -63,7 +62,7 @@ type Attempt = {
 const budgetShare = 1 / 2
 /** The receiver gets a tenth less time, so that its answer still arrives in time. */
 const waitShare = 0.9
-/** A peer that timed out is asked last for this long. */
+/** How long a peer that timed out is asked last. */
 const timedOutMs = 60_000
 
 export class QueryRouter {

@@ -15,7 +15,7 @@ import { coin, eagerSplit, estimatedSplit, fairShare, type Partition } from './s
 /** A peer as it describes itself to its partner. */
 export type PeerState = {
   readonly path: Path
-  /** The peer stores this many records under its path followed by 0, and followed by 1. */
+  /** Records that the peer stores under its path followed by 0, and by 1. */
   readonly zeros: number
   readonly ones: number
   /** Estimated number of peers at or below the peer's path, itself included. */
@@ -89,7 +89,7 @@ function together(a: PeerState, b: PeerState): PeerState {
 export type DataRule = {
   /** Minimum number of peers per path. */
   nMin: number
-  /** A path should split above this number of records. */
+  /** Number of records above which a path should split. */
   deltaMax: number
   bitsMax: number
   /** Groups up to this size are known completely. */

@@ -30,7 +30,7 @@ export class PartitionCopy {
     return this.#asked !== undefined
   }
 
-  /** The copied peer counts as silent from this time on. */
+  /** When the source peer times out. */
   get endsAt(): number {
     return this.#asked?.endsAt ?? Number.POSITIVE_INFINITY
   }

@@ -34,9 +34,7 @@ type Comparison = {
   readonly isWhole: boolean
   slice: Slice
   isTrading: boolean
-  /**
-   * The slice had this many differences before the last trade. If the number does not fall, the comparison moves on.
-   */
+  /** Differences in the slice before the last trade. If the number does not fall, the comparison moves on. */
   differing: number
   endsAt: number
 }

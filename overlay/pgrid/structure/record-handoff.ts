@@ -66,7 +66,7 @@ export class RecordHandoff {
     this.#partition = partition
   }
 
-  /** The last receiver counts as silent from this time on. */
+  /** When the last receiver times out. */
   get endsAt(): number {
     return this.#sent?.endsAt ?? Number.POSITIVE_INFINITY
   }

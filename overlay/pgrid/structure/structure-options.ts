@@ -9,7 +9,7 @@ import type { MemberList } from './members.ts'
 export type StructureTuning = {
   /** Minimum peers per partition. With five, losing a third of all peers at once loses one partition in 243. */
   nMin: number
-  /** A partition splits above this number of records, if there are enough peers for two. */
+  /** Number of records above which a partition splits, if there are enough peers for two. */
   deltaMax: number
   /**
    * EPFL's implementation keeps 10 references per level. With ten, five levels hold while 30 % of the peers are online:
@@ -18,7 +18,7 @@ export type StructureTuning = {
   refsMax: number
   replicasMax: number
   relativesMax: number
-  /** A few peers of this many partitions are remembered, so that a query takes one hop. They take 600 kB. */
+  /** Partitions of which a few peers are cached, so that a query takes one hop. The cache takes 600 kB. */
   partitionsMax: number
   /** Follow-up exchanges, each with a closer peer. EPFL's implementation uses 3; the 2001 paper finds 2 best. */
   recursionMax: number
@@ -31,7 +31,7 @@ export type StructureTuning = {
    * settle. Look-ups in the subtree fail meanwhile.
    */
   deadPartitionMs: number
-  /** Peers that were not reported for this long are forgotten. */
+  /** How long a peer is remembered after its last report. */
   referenceTtlMs: number
   /**
    * A peer decides at this interval whether to move to a partition with too few peers. EPFL's implementation has 2
@@ -49,7 +49,6 @@ export type StructureOptions = {
   partition: Partition
   /** Only live members are used as references. */
   members: MemberList
-  /** Returns the predicted round trip. */
   rttMs?: (peer: PeerId) => number | undefined
 }
 

@@ -17,11 +17,11 @@ import { frameBytesMax, malformed, Reader, tooLarge, uintBytes } from '../fields
 import { type GridKey, keyBitsMax, type Path, pathBitsMax } from '../path.ts'
 import type { Reference } from '../view.ts'
 
-/** Both sides of an exchange describe themselves with this. */
+/** The state that each side of an exchange sends. */
 type Exchange = {
   readonly zeros: number
   readonly ones: number
-  /** The sender estimates that this many peers are at its path or below, itself included. */
+  /** Estimated number of peers at or below the sender's path, itself included. */
   readonly peers: number
   /** Known peers that have extended the path with 0, and with 1. */
   readonly below: readonly [zeros: number, ones: number]

@@ -9,7 +9,7 @@ import type { MisuseTarget, Neighbourhood } from './network.ts'
 
 export interface Cost {
   readonly attemptsPerS: number
-  /** All edges together use this many cores. */
+  /** Cores used by all edges together. */
   readonly edgeCores: number
   /** The threads that answer requests use this part of them. */
   readonly answeringCores: number

@@ -49,7 +49,6 @@ export interface Misuse {
   /** The client sends from this address. */
   readonly address: string
   readonly signal: AbortSignal
-  /** Counts an attempt. */
   readonly count: () => void
 }
 

@@ -10,7 +10,7 @@ export interface Load {
 }
 
 export interface CpuUsage {
-  /** All edges together used this many cores. */
+  /** Cores used by all edges together. */
   readonly cores: number
   /**
    * For this share of the time, the answering thread of an edge was ready while other programs had the CPUs. Clients

@@ -18,7 +18,7 @@ export const deadlineMs = 120_000
 export interface TrialOptions {
   readonly preset: Preset
   readonly readers: number
-  /** The times for which faults last are multiplied by this. */
+  /** Multiplier for the duration of faults. */
   readonly timeShare: number
 }
 
