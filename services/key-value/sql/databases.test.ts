@@ -10,7 +10,7 @@ import { openLocalDatabases } from '../io/local-databases.ts'
 import { openTestStores } from '../io/testing-stores.ts'
 import { createSiteDatabases } from './site-databases.ts'
 
-const local = openLocalDatabases(':memory:', 2 * 1024 * 1024, 1500)
+const local = openLocalDatabases(':memory:', 2 * 1024 * 1024)
 after(() => local[Symbol.dispose]())
 
 function queriesOf(access: DatabaseAccess, database: string) {
@@ -93,13 +93,20 @@ test('SQL reaches no file, and changes no setting of the file', async () => {
   assert.equal(existsSync(file), false)
 })
 
-test('a statement ends at its limits, and leaves nothing behind', async () => {
-  const query = queriesOf(local, 'limits')
+test('a statement ends at its timeout, and leaves nothing behind', async () => {
+  using impatient = openLocalDatabases(':memory:', 2 * 1024 * 1024, 1500)
+  const query = queriesOf(impatient, 'timeout')
   await query('CREATE TABLE t (a); INSERT INTO t VALUES (1)')
   await assert.rejects(
     query(`INSERT INTO t VALUES (2); ${counting(1e15)} SELECT count(*) FROM n`),
     /query timed out after 1.5 s/,
   )
+  assert.deepEqual(await query('SELECT * FROM t'), [[1]])
+})
+
+test('a statement ends at its size limits, and leaves nothing behind', async () => {
+  const query = queriesOf(local, 'limits')
+  await query('CREATE TABLE t (a); INSERT INTO t VALUES (1)')
   await assert.rejects(
     query(`${counting(1000)} INSERT INTO t SELECT zeroblob(4000) FROM n`),
     /maximum DB size/,
