@@ -58,9 +58,9 @@ struct Worker {
   std::atomic<bool> is_stopping;
   /** An eventfd that ends the wait for datagrams. */
   int stop;
-  /** This many datagrams wait for JavaScript. */
+  /** Datagrams waiting for JavaScript. */
   std::atomic<int> received;
-  /** This many answers wait for the thread. */
+  /** Answers waiting for the thread. */
   std::atomic<int> answered;
 };
 
@@ -87,7 +87,7 @@ struct Socket {
   napi_ref on_batch;
   napi_ref buffers[4];
   napi_async_cleanup_hook_handle cleanup;
-  /** Its memory belongs to JavaScript. */
+  /** Memory owned by JavaScript. */
   Batch batch;
 };
 

@@ -35,7 +35,7 @@ struct Part {
   char* path;
   /** Bytes [start, end) of the file. */
   double start, end;
-  /** These are `ino`, `size` and `ctimeMs` of `fs.Stats`. */
+  /** `ino`, `size` and `ctimeMs` of `fs.Stats`. */
   double inode, size, changed_at;
 };
 constexpr uint32_t kNumbers = 5;
@@ -46,7 +46,7 @@ struct Transfer {
   /** A duplicate, so that the number cannot belong to another connection when this one is closed. */
   int socket;
   int wait_ms;
-  /** This is set if the files are read into a buffer instead of being sent. */
+  /** Set if the files are read into a buffer instead of being sent. */
   uint8_t* output;
   napi_ref buffer;
   uint32_t count;

@@ -20,7 +20,7 @@
 
 namespace {
 
-/** This many queries can wait at the same time. The number is part of a query's identifier. */
+/** Maximum pending queries. The number is part of a query's identifier. */
 constexpr uint32_t kQueries = 4096;
 /** Sockets of each address family that are kept for later queries. */
 constexpr uint32_t kSpares = 64;
@@ -39,7 +39,7 @@ struct UpstreamQuery {
   uint32_t serial;
 };
 
-/** These slots have a spare socket. */
+/** Slots with a spare socket. */
 struct Spares {
   uint32_t count;
   uint32_t slots[kSpares];
@@ -55,7 +55,7 @@ struct Upstream {
   napi_ref on_answers;
   napi_ref buffers[2];
   napi_async_cleanup_hook_handle cleanup;
-  /** These two belong to JavaScript. An answer is an identifier, its start in `input` and its size, or -1. */
+  /** Buffers owned by JavaScript. An answer is an identifier, its start in `input` and its size, or -1. */
   uint8_t* input;
   double* answers;
   UpstreamQuery slots[kQueries];

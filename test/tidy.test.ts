@@ -193,6 +193,15 @@ describe('rules of the source', () => {
     expectNone(errors)
   })
 
+  test('doc comments do not begin with a pronoun', () => {
+    const pronoun = /\/\*\*[\s*]+(Its?|This|These|They|Those)\b.*/g
+    expectNone(
+      sources.flatMap(({ path, text }) =>
+        (text.match(pronoun) ?? []).map(comment => `${path}: begin with a noun or a verb: ${comment}`),
+      ),
+    )
+  })
+
   test('no open tasks, machine paths or registry hosts', () => {
     const others = sources.filter(({ path }) => path !== 'test/tidy.test.ts')
     const later = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', 'HA' + 'CK'].join('|')})\\b`)

@@ -31,7 +31,8 @@ export async function rightsPage(): Promise<string> {
   return `# Rights
 
 This page says what the members and [keys](../publishing/keys.md) of a [team](../operating/private-network.md) may do.
-It is generated from \`test/rights/table.ts\`, and \`npm run test:long -- rights\` tries each entry on a private network.
+It is generated from \`test/rights/table.ts\`, and \`npm run test:long -- rights\` tries each entry on a private
+network.
 
 | right | administrator | publisher | viewer | key, with the scope | deploy key |
 |---|---|---|---|---|---|
