@@ -26,6 +26,9 @@ import { hostOf } from './guard-domain.ts'
 import { isProxyAddress } from './provider-records.ts'
 import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
 
+/** Stands for the records of a server that did not respond. */
+const noAnswer = 'no answer'
+
 export interface Move {
   readonly domain: string
   readonly parent: Parent
@@ -57,7 +60,7 @@ export async function checkMove(move: Move): Promise<MoveReport> {
     move.newServers.map(async server => {
       // An edge answers for the keys of a domain that is only claimed, but for no other records.
       const [answer] = await answerOf([server], apex, { name: '@', type: 'CAA' })
-      return answer === 'no answer' ? undefined : keysAt(server, apex)
+      return answer === noAnswer ? undefined : keysAt(server, apex)
     }),
   )
   const serving = move.newServers.filter((_, i) => keys[i] !== undefined)
@@ -188,7 +191,7 @@ async function compare(
     for (const edge of edges) {
       const after = await answerOf([edge], apex, question)
       const isSame = isSameData(question.type, before.join(), after.join())
-      if (isSame && after[0] !== 'no answer') continue
+      if (isSame && after[0] !== noAnswer) continue
       const isAddress = ['A', 'AAAA', 'CNAME', 'HTTPS'].includes(question.type)
       const isSite = after.length > 0 && after.every(move.isEdge)
       const what = `${hostOf(question.name, domain)} ${question.type}`
@@ -198,7 +201,7 @@ async function compare(
         next.length === 0 &&
         (await answerOf(nextServers, apex, { name: question.name, type: 'AAAA' })).length === 0
       const difference = `${what} is ${shown(before)} ${there}, and ${shown(after)} at the edges`
-      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== 'no answer' && !isLost)
+      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== noAnswer && !isLost)
         notes.add(isLeaving ? difference : `${what} changes as set up, from ${shown(before)}`)
       else if (isAddress && !isLeaving && (await leavesProxy(old, edge, apex, question.name)))
         notes.add(
@@ -213,7 +216,7 @@ async function compare(
     // Resolvers prefer the NS set of the zone to that of the parent, so they would return to the edges.
     const question = { name: '@', type: 'NS' }
     const [theirs, ours] = await Promise.all([answerOf(old, apex, question), answerOf(edges, apex, question)])
-    for (const host of theirs.filter(host => ours.includes(host) && host !== 'no answer'))
+    for (const host of theirs.filter(host => ours.includes(host) && host !== noAnswer))
       problems.add(`the other provider names the edge ${host} as a name server: remove that NS record there`)
   }
   if (!scan.isComplete)
@@ -234,7 +237,7 @@ async function leavesProxy(
   const before = await answerOf(old, apex, { name, type: 'A' })
   if (before.length === 0 || !before.every(isProxyAddress)) return false
   const after = await Promise.all(['A', 'AAAA'].map(type => answerOf([edge], apex, { name, type })))
-  return after.flat().length > 0 && !after.flat().includes('no answer')
+  return after.flat().length > 0 && !after.flat().includes(noAnswer)
 }
 
 /** Whether two sets of MX or SRV records differ only by the hosts that Cloudflare generates. */
@@ -266,7 +269,7 @@ async function answerOf(
         : dataText(data, type)
     return records.map(textOf).sort()
   } catch (error) {
-    if (isFault(error, 'net/unreachable')) return ['no answer']
+    if (isFault(error, 'net/unreachable')) return [noAnswer]
     throw error
   }
 }

@@ -50,9 +50,9 @@ export class EndpointPool {
 
   /** Returns the newest block on which a majority agrees. Throws Fault `chain/unreachable`. */
   newest(): Promise<TrustedHeader> {
-    const onWarning: HeaderWarning = (host, what) => {
+    const onWarning: HeaderWarning = (host, what, code) => {
       // Honest endpoints get a new block at different moments.
-      if (!what.startsWith('It lags')) this.#failed(host, what)
+      if (code !== 'lagging') this.#failed(host, what)
     }
     // A majority knows the time better than this machine.
     return this.#vote(endpoints =>

@@ -68,7 +68,8 @@ const chain = chainOf(101)
 
 function quorumOf(endpoints: HeaderEndpoint[], given: Partial<QuorumOptions> = {}) {
   const warned: string[] = []
-  const onWarning = (host: string, what: string): void => void warned.push(`${host}: ${what}`)
+  const onWarning = (host: string, what: string, code?: string): void =>
+    void warned.push(`${host}: ${what}${code ? ` [${code}]` : ''}`)
   return { warned, source: createQuorumHeaders({ endpoints, depth: 10, onWarning, ...given }) }
 }
 
@@ -100,7 +101,7 @@ describe('quorum of endpoints', () => {
   const rows: [why: string, third: HeaderEndpoint, says: RegExp][] = [
     ['lies', endpoint('c', lying), /c: It returns another block 90 than 2 others/],
     ['does not answer', endpoint('c', chain, dead), /c: No answer/],
-    ['lags', endpoint('c', chain.slice(0, 80)), /c: It lags: its latest block is 79/],
+    ['lags', endpoint('c', chain.slice(0, 80)), /c: It lags: its latest block is 79.*\[lagging\]/],
     ['claims a head far ahead', endpoint('c', far), /c: It returns another block 90/],
     ['has blocks of the future', endpoint('c', futures), /c: The latest block 0 is from the future/],
     [

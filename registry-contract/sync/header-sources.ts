@@ -34,7 +34,7 @@ export interface HeaderEndpoint {
 }
 
 /** Reports an endpoint that lied, lagged or did not answer, for the log. */
-export type HeaderWarning = (host: string, what: string) => void
+export type HeaderWarning = (host: string, what: string, code?: 'lagging') => void
 
 type BlockTag = 'latest' | 'finalized'
 
@@ -138,7 +138,8 @@ export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
     }
     const number = height - depth
     for (const { host, header } of heads)
-      if (header.number < number) warn(host, `It lags: its ${tag} block is ${header.number}, not ${height}.`)
+      if (header.number < number)
+        warn(host, `It lags: its ${tag} block is ${header.number}, not ${height}.`, 'lagging')
     const agreed = groupsOf(heads).find(group => group.length >= quorum)?.[0]?.header
     if (agreed?.number === number) keepLast(kept, number, agreed, keptMax)
     if (number < 0)
