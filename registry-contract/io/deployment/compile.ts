@@ -40,7 +40,7 @@ const contractsFolder = fileURLToPath(new URL('../../contracts', import.meta.url
 const compilerScript = fileURLToPath(new URL('soljson.ts', import.meta.url))
 
 /** Compiling takes 4 s on 2 cores; a busy machine takes longer. */
-const deadlineMs = 120_000
+const deadlineMs = 900_000
 
 const settings = {
   optimizer: { enabled: true, runs: 1_000_000 },
