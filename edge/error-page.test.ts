@@ -14,6 +14,11 @@ test('all texts are escaped', () => {
   assert.ok(!html.includes('<img'))
 })
 
+test('a line break in a message becomes a space', () => {
+  const { body } = errorPage({ status: 500, title: '', what: 'Error\nat a.js', meaning: '', hint: '' })
+  assert.match(Buffer.from(body as Uint8Array).toString(), /<dd>Error at a\.js</)
+})
+
 test('the policy allows only the style of the page', () => {
   const style = /<style>([\s\S]*?)<\/style>/.exec(html)![1]!
   const hash = createHash('sha256').update(style).digest('base64')

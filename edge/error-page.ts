@@ -103,7 +103,7 @@ function document({ status, title, what, meaning, hint }: PageContent): string {
     ['What to try', hint],
   ]
   const list = rows
-    .map(([term, text]) => `<div><dt>${term}</dt><dd>${escapeHtml(text!)}</dd></div>`)
+    .map(([term, text]) => `<div><dt>${term}</dt><dd>${escapeHtml(text!.replaceAll('\n', ' '))}</dd></div>`)
     .join('\n')
   return `<!doctype html>
 <html lang="en">
