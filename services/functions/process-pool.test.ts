@@ -56,7 +56,7 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
         ended: end.promise,
         end() {
           ended.push(`${label} ${root}`)
-          end.resolve('')
+          end.resolve('private output')
         },
       }
     },
@@ -113,6 +113,12 @@ test('one process answers all requests of a version, and ends when idle or repla
   next.release()
   await clock.pass(62_000)
   assert.deepEqual(ended, ['a 1', 'a 2'])
+})
+
+test('a visitor does not see the output of a process that has crashed', async () => {
+  const lease = await pool().acquire(site('a'))
+  lease.running.end()
+  assert.equal((await lease.failure()).message, 'the process of a exited')
 })
 
 test('among strangers a runaway ends, its request learns why, and the site pauses longer each time', async () => {

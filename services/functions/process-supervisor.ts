@@ -308,7 +308,9 @@ export class ProcessSupervisor<Process extends PooledProcess> {
       },
       failure: async () =>
         (await this.ended) ??
-        new Fault('function/failed', `${this.site.label} ended: ${(await running.ended).slice(0, 500)}`),
+        new Fault('function/failed', `the process of ${this.site.label} exited`, {
+          hint: `The site's owner can find its output in the log: inxt logs ${this.site.label}`,
+        }),
     }
   }
 

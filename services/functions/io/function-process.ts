@@ -54,6 +54,8 @@ export interface ProcessOptions {
   readonly heapMb: number
   /** CPU time limit until the process listens. On a busy machine, the elapsed time is much longer. */
   readonly startCpuMs: number
+  /** The fault that replaces an error of the code at startup, which may quote secrets. `onLog` still gets that. */
+  readonly publicFault?: Fault | undefined
   readonly onLog: (line: LogLine) => void
   readonly onBug: (error: unknown) => void
 }
@@ -103,7 +105,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     await resources.disposeAsync()
     return errors.join(' ')
   })
-  const port = await whenListening(started, options.startCpuMs, note, ended)
+  const port = await whenListening(started, options, note, ended)
   const pid = await started.pid
   setRelativePriority(pid, 0)
   // If the machine runs out of memory, the kernel should kill this process, not the edge (proc_pid_oom_score_adj(5)).
@@ -223,7 +225,7 @@ async function writeCode(folder: string, files: ReadonlyMap<string, Uint8Array>)
 /** Returns the port of workerd, which is 0 for a Unix socket. */
 async function whenListening(
   { child, pid }: Started,
-  startCpuMs: number,
+  { startCpuMs, publicFault }: ProcessOptions,
   note: (line: LogLine) => void,
   ended: Promise<string>,
 ): Promise<number> {
@@ -235,14 +237,17 @@ async function whenListening(
   const listening = firstMatch(child.stdio[3] as Readable, /"event":"listen"/)
   const done = new AbortController()
   const late = awaitLimit(pid, startCpuMs, done.signal)
-  const failure = await Promise.race([listening.then(() => undefined), late, ended])
+  const failed = (what: string): Fault => new Fault('function/failed', what)
+  const exited = ended.then(output => {
+    if (output === '') return failed(endText(child))
+    if (/heap out of memory/.test(output)) return failed('it used too much memory at startup')
+    return publicFault ?? failed(output.slice(0, 1000))
+  })
+  const failure = await Promise.race([listening.then(() => undefined), late.then(failed), exited])
   done.abort()
   if (failure !== undefined) {
     child.kill('SIGKILL')
-    const what = /heap out of memory/.test(failure)
-      ? 'it used too much memory at startup'
-      : failure.slice(0, 1000)
-    throw new Fault('function/failed', what || endText(child))
+    throw failure
   }
   return Number(JSON.parse(await listening).port)
 }

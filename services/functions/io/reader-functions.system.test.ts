@@ -21,7 +21,9 @@ import { functionService } from './share-functions.ts'
 
 const files: Readonly<Record<string, string>> = {
   '_functions.json': '{}',
-  '_worker.js': `let running = 0
+  '_worker.js': `import { env } from 'cloudflare:workers'
+    if (env.KEY === 'malformed') JSON.parse(env.KEY)
+    let running = 0
     export default { async fetch(request, env) {
       const { pathname } = new URL(request.url)
       if (pathname === '/file') return env.ASSETS.fetch(request)
@@ -39,7 +41,7 @@ const settings = settingsFrom([{ source: 'test', values }])
 function startEdge(t: TestContext) {
   const host = { settings, meter: createMeter(), log: silentLog, stack: new AsyncDisposableStack() }
   t.after(() => host.stack.disposeAsync())
-  const state = { key: 'first', billed: 0 }
+  const state = { key: 'first', billed: 0, log: '' }
   const secrets = cacheSecrets(
     async () => ({ version: state.key, values: { KEY: state.key } }),
     realClock.now,
@@ -64,7 +66,7 @@ function startEdge(t: TestContext) {
     refusesCall: unused,
     schedules: { sites: () => [], claim: unused, register: unused } as never,
     use: ({ unit, amount }) => void (state.billed += unit === 'requests' ? amount : 0),
-    onLog() {},
+    onLog: (_, line) => void (state.log += line.text),
   })
   const group = new ThreadGroup()
   functionService(runner).share(group)
@@ -96,6 +98,14 @@ function startEdge(t: TestContext) {
   }
   return { state, secrets, addReader, acquire: t.mock.method(runner, 'acquire').mock }
 }
+
+test('an error at startup may quote a secret, so only the log gets it', async t => {
+  const { state, addReader } = startEdge(t)
+  state.key = 'malformed'
+  const reader = await addReader('one')
+  await assert.rejects(reader.get('/key'), { message: 'the functions of mysite failed at startup' })
+  assert.match(state.log, /"malformed" is not valid JSON/)
+})
 
 test('reader threads share the process of a site', async t => {
   const { state, secrets, addReader, acquire } = startEdge(t)

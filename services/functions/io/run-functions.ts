@@ -348,7 +348,11 @@ export class FunctionRunner {
       onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
     const filesOf = { label, root, filesRoot, isPreview }
     const impaired = Promise.withResolvers<void>()
+    const notStarted = new Fault('function/failed', `the functions of ${label} failed at startup`, {
+      hint: `The site's owner can find the error in the log: inxt logs ${label}`,
+    })
     const process = await startProcess({
+      publicFault: this.sources.showsErrors ? undefined : notStarted,
       serveAssets: listener => this.assets.open(listener, filesOf, impaired.resolve),
       tunnels: new TcpTunnels({
         settings,
