@@ -40,6 +40,8 @@ interface PackedImage {
 }
 
 const archives = /^(oci|oci-archive|docker-archive):(.+)$/
+/** Podman and Docker print a summary of several lines after the cause. */
+const errorLinesMax = 30
 const outputBytesMax = 64 * 1024 * 1024
 
 /** Faults: tool/missing, input/invalid, build/failed. */
@@ -207,7 +209,8 @@ export async function runTool(tool: string, words: readonly string[]): Promise<s
     return (await promisify(execFile)(tool, words, { maxBuffer: outputBytesMax })).stdout
   } catch (error) {
     const text = `${(error as { stderr?: string }).stderr || (error as Error).message}`.trim()
-    throw new Fault('build/failed', `${tool} ${words[0]}: ${text.split('\n').slice(-3).join('\n')}`, {
+    const lines = text.split('\n').slice(-errorLinesMax)
+    throw new Fault('build/failed', `${tool} ${words[0]}: ${lines.join('\n')}`, {
       hint: 'Read the output of the program above.',
     })
   }
