@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
-import { lostMachinesHint, machineRows } from './status.ts'
+import { lostMachinesHint, machineRows, summaryOf } from './status.ts'
 
 const peer = '12D3KooWS5bEcfFVPtGzbXEW9vtVJNDQB98DN8MmyM2awJ3XczDc'
 const silent = { peer, edge: '192.0.2.1', state: 'silent', rttMs: null, root: '', why: '' } as const
@@ -25,4 +25,11 @@ test('dropping machines is offered only while the application waits for silent o
   const running = { ...silent, state: 'running' } as const
   for (const machines of [[waiting], [silent, waiting, running], [silent, { ...waiting, why: 'no room' }]])
     assert.equal(lostMachinesHint('pg', { machines }), undefined)
+})
+
+test('the summary says when a machine has fallen back to a previous version', () => {
+  const summaryWith = (root: string) =>
+    summaryOf({ root: 'new', count: 1, machines: [{ ...silent, state: 'running', root }] })
+  assert.equal(summaryWith('new'), '1 of 1 machine run it')
+  assert.equal(summaryWith('old'), '1 of 1 machine run it, 1 with a previous version')
 })

@@ -16,12 +16,9 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
   const network = await findEdges(options)
   const application = await readApplication(network, name)
   if (options.json) return printJson({ ...application, url: urlOf(network, name) })
-  const { count, machines, takeover } = application
+  const { machines, takeover } = application
   const terminal = createTerminal()
-  const running = machines.filter(({ state }) => state === 'running').length
-  const isStopped = running === 0 && machines.some(({ state }) => state === 'stopped')
-  const summary = isStopped ? 'stopped by its owner' : `${running} of ${counted(count, 'machine')} run it`
-  terminal.line(`\n  ${name}: ${summary}`)
+  terminal.line(`\n  ${name}: ${summaryOf(application)}`)
   printTable(terminal, ['machine', 'state', 'round trip', ''], machineRows(application))
   printTable(terminal, ['service', 'machine', 'state', 'restarts'], serviceRows(application))
   printTable(terminal, ['time', 'service', 'machine', 'event'], exitRows(application))
@@ -35,6 +32,18 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
   const hint = lostMachinesHint(name, application)
   if (hint !== undefined) terminal.line(`\n  ${hint.join('\n  ')}`)
   terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)
+}
+
+export function summaryOf({
+  root,
+  count,
+  machines,
+}: Pick<ApplicationResponse, 'root' | 'count' | 'machines'>): string {
+  const running = machines.filter(({ state }) => state === 'running')
+  if (running.length === 0 && machines.some(({ state }) => state === 'stopped')) return 'stopped by its owner'
+  const outdated = running.filter(machine => machine.root !== '' && machine.root !== root).length
+  const versions = outdated === 0 ? '' : `, ${outdated} with a previous version`
+  return `${running.length} of ${counted(count, 'machine')} run it${versions}`
 }
 
 function printTable(terminal: Terminal, head: readonly string[], rows: readonly string[][]): void {
