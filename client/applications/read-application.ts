@@ -68,10 +68,15 @@ export async function refuseVolumeMove(
   root: string,
   openWallet?: OpenWallet,
 ): Promise<void> {
-  const before = await readBefore(network, name, openWallet).catch(withoutFault)
+  const before = await readBefore(network, name, openWallet).catch(error =>
+    isFault(error, 'net/unreachable') ? error : withoutFault(error),
+  )
   const next =
     before && (await readPublished(network, root, openWallet).then(parseApplication).catch(withoutFault))
-  if (next === undefined || !areVolumesApart(before!, next)) return
+  if (next === undefined) return
+  // Slow edges must not let an application skip the check.
+  if (isFault(before)) throw before
+  if (!areVolumesApart(before!, next)) return
   throw new Fault(
     'input/invalid',
     `that version of ${name} has its volumes elsewhere, without the newer data`,
