@@ -25,7 +25,7 @@ function run(program, words, options) {
 // npm would report success, and leave a link to a clone that it has deleted (npm/cli#8440). With --install-links, two
 // of its processes write to the same folder, and files are lost.
 if (process.env.npm_config_global === 'true' && /_cacache.tmp.git-clone/.test(root))
-  fail('npm cannot install inxt globally from git. Run `npm pack git+URL`, and install the file that it writes.')
+  fail('npm cannot install inxt globally from git. Run `npm pack git+URL`, and install that file.')
 
 if (!['esbuild', 'typescript'].every(name => existsSync(join(modules, name)))) {
   // The npm 9.2 of Debian and Ubuntu fails at the overrides of package.json, and reports a missing lock file.
