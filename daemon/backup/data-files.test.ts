@@ -41,9 +41,9 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^services\/io\/sqlite\//, 'databases'],
     [/^content\//, 'blocks'],
     [/\/(replicate-volumes|volume-(?!handlers)\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
-    [/\/container-(files|pod)\.ts$/, 'hosting/pods/app'],
+    [/\/container-(files|layers|pod)\.ts$/, 'hosting/pods/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
-    [/\/run-application\.ts$/, 'hosting/sockets/app'],
+    [/\/(run-application|container-trial)\.ts$/, 'hosting/sockets/app'],
     [/^services\/hosting\//, 'hosting'],
   ] as const
   const naming =
