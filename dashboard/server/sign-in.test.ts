@@ -83,7 +83,7 @@ test('a private network admits only members, and a removal ends the sign-in and 
   const token = await tokenOf(signIn)
   const { signedOut } = await signIn.memberOf(token, now)
   members = []
-  await assert.rejects(signIn.memberOf(token, now), { code: 'wallet/refused', message: /not a member/ })
+  await assert.rejects(signIn.memberOf(token, now), { code: 'wallet/refused', message: /no longer a member/ })
   assert.ok(signedOut.signal.aborted)
   members = [address]
   await assert.rejects(signIn.memberOf(token, now), { message: /not signed in/ })
