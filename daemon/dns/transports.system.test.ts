@@ -92,10 +92,12 @@ describe('the transports of an edge', () => {
       'second',
       'second',
     ])
-    await assert.rejects(
-      open(['edge.ipv6=2001:db8::1'], stack),
-      error => isFault(error, 'config/invalid') && /2001:db8::1/.test(error.message),
-    )
+  })
+
+  test('a missing IPv6 address does not stop IPv4', async () => {
+    await using stack = new AsyncDisposableStack()
+    await open([...ports, ...files, 'edge.ipv6=2001:db8::1'], stack)
+    assert.equal(await nameAt(tlsPort), 'second')
   })
 
   test('without a port there is no encrypted transport, and no certificate is needed', async () => {
