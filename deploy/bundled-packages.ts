@@ -4,6 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Metafile } from 'esbuild'
 
+/** Compiled into the contracts, where esbuild does not see it. */
+const solidityLibrary = 'node_modules/@openzeppelin/contracts'
+
 /** Returns their folders, as package-lock.json names them. Packages that tree shaking removed are left out. */
 export function bundledPackages(builds: readonly Metafile[]): string[] {
   const folders = builds
@@ -11,7 +14,7 @@ export function bundledPackages(builds: readonly Metafile[]): string[] {
     .flatMap(({ inputs }) => Object.entries(inputs))
     .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
     .flatMap(([path]) => /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(path)?.[0].slice(0, -1) ?? [])
-  return [...new Set(folders)].sort()
+  return [...new Set(folders), solidityLibrary].sort()
 }
 
 export function licenceTexts(root: string, folders: readonly string[]): string {

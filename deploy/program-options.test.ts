@@ -61,6 +61,7 @@ test('the SBOM of the package lists what users get, and no development tool', ()
   }
   for (const [name, deliveries] of Object.entries(expected))
     assert.deepEqual(deliveriesOf(sbom, name), deliveries, name)
+  assert.deepEqual(deliveriesOf(sbom, '@openzeppelin/contracts'), ['bundled'])
   assert.ok(
     sbom.components.some(({ purl }) => purl === 'pkg:npm/%40noble/curves@1.2.0'),
     'the copy within ethers',
