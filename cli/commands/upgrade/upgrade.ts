@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
+import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
@@ -16,6 +17,7 @@ import { printJson, printWarning, resultTerminal, type Terminal } from '../../te
 import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
 import { launcherIn } from './assemble-release.ts'
+import { awaitApplications, runningApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
 import {
   changedFiles,
@@ -144,6 +146,8 @@ async function upgradeService(
     : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
   if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
 
+  const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
+  const applications = before ? await runningApplications(service.data, readApplication) : []
   const hostsApplications = (): boolean => succeeds('systemctl', 'is-active', 'inxt-hosting')
   const hostedBefore = hostsApplications()
   let hasStarted = false
@@ -178,6 +182,16 @@ async function upgradeService(
         release.dataFormat > format && (hasStarted || (await formatOfFolder(service.data)) > format),
     })
   })
+  // No rollback follows: the owner of an application must not be able to keep a server on an old release.
+  if (applications.length > 0)
+    await step('the applications run as before', async () => {
+      const failed = await awaitApplications(applications, readApplication)
+      if (failed.length === 0) return
+      throw new Fault('app/failed', `these applications no longer run as before: ${failed.join(', ')}`, {
+        meaning: `inxt ${release.version} stays installed, and the edge is healthy.`,
+        hint: 'Run `inxt app status NAME` before you upgrade another server, or see "Go back" in docs/installation.md.',
+      })
+    })
   return { service: isStopped ? 'stopped' : 'restarted', backup }
 }
 
