@@ -11,11 +11,12 @@ export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/
 const headBytesMax = 128 * 1024
 
 const key = v.pipe(v.string(), v.maxBytes(1024, 'must have at most 1024 bytes'))
+export const bucketName = v.pipe(
+  v.string(),
+  v.regex(bucketNamePattern, 'must have 3 to 63 lower-case letters, digits and hyphens'),
+)
 const bucket = {
-  bucket: v.pipe(
-    v.string(),
-    v.regex(bucketNamePattern, 'must have 3 to 63 lower-case letters, digits and hyphens'),
-  ),
+  bucket: bucketName,
   isPreview: about(v.boolean(), 'Previews have buckets of their own.'),
 }
 const forOwners = { method: 'POST', caller: 'publisher', action: 'values', bytesMax: 16 * 1024 } as const

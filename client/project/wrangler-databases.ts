@@ -6,12 +6,13 @@ import * as v from 'valibot'
 import { fileText, sizeText } from '../../base/bytes.ts'
 import {
   type DatabaseBindings,
+  databaseName,
   type Migrations,
   migrationBytesMax,
   migrationBytesOf,
 } from '../../base/databases/database-options.ts'
 import { Fault } from '../../base/fault.ts'
-import type { Infer } from '../../base/schema.ts'
+import { type Infer, parse } from '../../base/schema.ts'
 import { pathWithin } from './site-draft.ts'
 
 const defaultTable = 'd1_migrations'
@@ -31,6 +32,7 @@ const database = v.object({
 export const databaseSchemas = { d1_databases: v.optional(v.array(database)) }
 
 interface Config {
+  readonly file?: string
   readonly d1_databases?: readonly Infer<typeof database>[] | undefined
   /** Paths in the configuration are relative to this folder. */
   readonly base: string
@@ -45,6 +47,7 @@ export function databaseOptionsOf(
   const deployment = deploymentOf(root)
   const entries = config.d1_databases.map(one => {
     const { binding, database_name: name = binding, migrations_table: table = defaultTable } = one
+    parse(databaseName, name, 'config/invalid', `${config.file}: "database_name" of ${binding}`)
     const files = migrationsOf(root, config.base, one)
     const migratesLive = deployment.some(words => words.includes(binding) || words.includes(name))
     return [

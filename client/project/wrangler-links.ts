@@ -1,7 +1,8 @@
 // Wrangler's bindings to R2, to other Workers and to Hyperdrive, as members of `_functions.json`.
 
 import * as v from 'valibot'
-import type { Infer } from '../../base/schema.ts'
+import { bucketName } from '../../base/api/objects.ts'
+import { type Infer, parse } from '../../base/schema.ts'
 import { isServiceName, type LinkOptions } from '../../edge/sites/link-options.ts'
 import type { SiteDraft } from './site-draft.ts'
 
@@ -22,14 +23,18 @@ export const linkSchemas = {
   hyperdrive: v.optional(v.array(v.object({ binding: v.string() }))),
 }
 
-type Links = Infer<v.ObjectSchema<typeof linkSchemas, undefined>> & { readonly name?: string | undefined }
+type Links = Infer<v.ObjectSchema<typeof linkSchemas, undefined>> & {
+  readonly name?: string | undefined
+  readonly file?: string
+}
 
 /** Empty members are left out, because edges of release 0.3.0 refuse keys that they do not know. */
-export function linkOptionsOf({ name, r2_buckets = [], services = [], hyperdrive = [] }: Links): LinkOptions {
-  const buckets = r2_buckets.map(({ binding, bucket_name }) => [
-    binding,
-    bucket_name ?? `${binding.toLowerCase().replaceAll('_', '-')}-bucket`.replace(/^-+/, ''),
-  ])
+export function linkOptionsOf(config: Links): LinkOptions {
+  const { file, name, r2_buckets = [], services = [], hyperdrive = [] } = config
+  const buckets = r2_buckets.map(({ binding, bucket_name }) => {
+    const bucket = bucket_name ?? `${binding.toLowerCase().replaceAll('_', '-')}-bucket`.replace(/^-+/, '')
+    return [binding, parse(bucketName, bucket, 'config/invalid', `${file}: "bucket_name" of ${binding}`)]
+  })
   const targets = services.map(({ binding, service }) => [binding, service === name ? {} : { site: service }])
   return {
     ...(buckets.length > 0 && { buckets: Object.fromEntries(buckets) }),

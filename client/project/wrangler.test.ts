@@ -163,3 +163,12 @@ test('Next.js is built with OpenNext, or is told to add it', async t => {
   const pages = await projectOf(t, { ...next({}), 'next.config.js': "module.exports = { output: 'export' }" })
   assert.equal(pages.missingStep, undefined)
 })
+
+test("an invalid name of a bucket or a database is blamed on Wrangler's file", async t => {
+  for (const [list, key] of Object.entries({ r2_buckets: 'bucket_name', d1_databases: 'database_name' })) {
+    const project = await projectOf(t, worker({ [list]: [{ binding: 'DATA', [key]: '<YOUR_NAME>' }] }))
+    await assert.rejects(project.site(), {
+      message: new RegExp(`^wrangler.json: "${key}" of DATA must have`),
+    })
+  }
+})
