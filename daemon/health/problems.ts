@@ -113,7 +113,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   application: {
-    effect: 'a part of the application, or its newest version, does not run',
+    effect: 'visitors may get errors or an earlier version',
     hint: 'Read the status and the logs of the application.',
     end: 'all applications run again',
     isWarning: true,
@@ -208,7 +208,8 @@ export class Problems {
     }
     const causes = sorted.slice(0, causesMax).map(({ cause }) => cause)
     if (sorted.length > causesMax) causes.push(`and ${sorted.length - causesMax} more`)
-    this.set(kind, causes.join(', '), first.hint, first.isFailing)
+    const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
+    this.set(kind, causes.join(separator), first.hint, first.isFailing)
     const subjects = sorted.slice(0, subjectsMax).map(({ subject }) => subject)
     this.#present.set(kind, { ...this.#present.get(kind)!, subjects })
   }

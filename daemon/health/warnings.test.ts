@@ -87,3 +87,10 @@ test('previews and earlier versions do not count for a site', () => {
     [true, true, false, false],
   )
 })
+
+test('causes that contain commas are separated by semicolons', () => {
+  const problems = new Problems(silentLog)
+  const findings = ['blog', 'shop'].map(subject => ({ subject, cause: `in ${subject}, web ended` }))
+  problems.setAll('application', findings)
+  assert.match(problems.list()[0]!.what, /^in blog, web ended; in shop, web ended: /)
+})

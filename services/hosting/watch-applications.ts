@@ -26,13 +26,15 @@ export function watchApplications(host: Host, reconciler: Reconciler): void {
       const { why, failedRoot } = reconciler.answer(name)
       // A standby machine also has reasons not to run an application.
       if (why === '' || (failedRoot ?? reconciler.running(name)) === undefined) return []
-      const hint = `\`inxt app status ${name}\` shows its services, and \`inxt app logs ${name}\` their output.`
-      return { subject: name, cause: `in ${name}, ${why}`, hint }
+      return { subject: name, cause: `in ${name}, ${why}` }
     })
     // A failure seen by only one check is treated as a restart.
+    const lasting = failures.filter(({ subject }) => before.has(subject))
+    const name = lasting.length === 1 ? lasting[0]!.subject : 'NAME'
+    const hint = `\`inxt app status ${name}\` shows the services, and \`inxt app logs ${name}\` their output.`
     host.setProblem(
       'application',
-      failures.filter(({ subject }) => before.has(subject)),
+      lasting.map(failure => ({ ...failure, hint })),
     )
     before = new Set(failures.map(({ subject }) => subject))
   })
