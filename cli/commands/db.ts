@@ -20,7 +20,7 @@ import { withDatabases } from '../../client/site-data.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 interface Options extends AccountOptions {
   readonly json: boolean
@@ -57,12 +57,28 @@ async function projectDatabases({ database, env }: Options): Promise<DatabaseOpt
 async function withDatabase<T>(typed: Typed, options: Options, use: (database: SiteDatabase) => Promise<T>) {
   const own = await projectDatabases(options)
   return withAccess(typed, options, async access => {
-    const named = options.database === undefined ? undefined : [{ name: options.database }]
-    const names = (own.length > 0 ? own : (named ?? (await access.list()))).map(({ name }) => name)
-    if (names.length === 1) return use(new SiteDatabase(access, names[0]!))
-    const what =
-      names.length === 0 ? 'there is no database yet' : `there are the databases ${names.join(', ')}`
-    throw new Fault('input/invalid', what, { hint: 'Name one with --database.' })
+    const names = (own.length > 0 ? own : await access.list()).map(({ name }) => name)
+    return use(new SiteDatabase(access, chooseDatabase(names, own.length > 0 ? undefined : options.database)))
+  })
+}
+
+/** `named` may be a new database, which its first write creates. */
+export function chooseDatabase(names: readonly string[], named?: string): string {
+  const list = names.join(', ')
+  if (named !== undefined) {
+    if (names.length > 0 && !names.includes(named))
+      printWarning(
+        `${named} is neither a stored database (${list}) nor a binding of a project in this folder`,
+      )
+    return named
+  }
+  if (names.length === 1) return names[0]!
+  if (names.length > 1)
+    throw new Fault('input/invalid', `there are several databases: ${list}`, {
+      hint: 'Name one with --database.',
+    })
+  throw new Fault('input/invalid', 'no database has been written to yet, and this folder declares none', {
+    hint: 'Run the command in the folder of the project, or pass its database_name with --database.',
   })
 }
 
