@@ -8,6 +8,7 @@ import type { Privacy } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { labelIn } from '../gateway/cid-subdomains.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import type { AccessGuard } from '../rules/access-guard.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
 import {
   emptyResponse,
@@ -26,7 +27,11 @@ const tokenStart = `${linkParameter}=`
 const cookiesMax = 3
 const cookieLifeS = 30 * 86_400
 
-export function previewLinks(privacy: Privacy | undefined, suffixes: readonly string[]): IngressStep {
+export function previewLinks(
+  privacy: Privacy | undefined,
+  suffixes: readonly string[],
+  guard: AccessGuard,
+): IngressStep {
   return (context, next) => {
     const { request } = context
     const label = privacy && labelIn(required(context, 'authority').host, suffixes)?.label
@@ -40,6 +45,10 @@ export function previewLinks(privacy: Privacy | undefined, suffixes: readonly st
       if (access === 'unknown') return notKept(required(context, 'authority').host)
       if (access === 'withheld') return withheld()
       if (access === 'needs link') return linkRequired(tokens.length > 0)
+      // The cookie must not travel unencrypted. Scripts keep their scheme, because they may not follow a redirect.
+      const upgrade = access === 'linked' && isNavigation(context) && guard.upgrade(context)
+      if (upgrade && (await guard.sources.hasCertificate?.(required(context, 'authority').host)))
+        return asPrivate(upgrade, [])
       const visit = withoutTokens(context)
       if (access === 'open') return next(visit)
       if (inQuery === null || access === 'inside') return asPrivate(await next(visit), [])
