@@ -132,6 +132,10 @@ export const publisherApi = defineRoutes({
       tried: triedPage,
       live: v.optional(triedPage),
       missingMigrations: v.optional(v.array(missingMigrations)),
+      appliedMigrations: about(
+        v.optional(v.array(v.string())),
+        'A line for each database that the trial migrated.',
+      ),
     }),
   },
   keepVersions: {

@@ -68,7 +68,7 @@ export async function goLiveIfWorking<Live>(
 }
 
 /** Returns false if no edge could try the version. Those of release 0.3.0 cannot. Fault publish/broken. */
-async function tryVersion(
+export async function tryVersion(
   { account: { wallet }, monitor }: TrialSession,
   edges: readonly NetworkEdge[],
   label: string,
@@ -80,6 +80,7 @@ async function tryVersion(
   })
   if (!authorization) return false
   const failures: TriedPage[] = []
+  const applied: string[] = []
   let liveWorks = false
   const waiting = [...edges]
   while (waiting.length > 0 && failures.length < failuresMax) {
@@ -87,6 +88,7 @@ async function tryVersion(
     const call = { authorization, params: { root }, timeoutMs, signal: monitor.signalOf(edge) }
     const answer = await callEdge(edge, publisherApi.tryVersion, call).catch(withoutFault)
     if (answer === undefined) continue
+    applied.push(...(answer.appliedMigrations ?? []))
     refuseMissingMigrations(label, answer.missingMigrations ?? [])
     if (works(answer.tried)) return true
     liveWorks ||= answer.live !== undefined && works(answer.live)
@@ -95,6 +97,9 @@ async function tryVersion(
   }
   if (!liveWorks) return failures.length > 0
   throw new Fault('publish/broken', failureText(failures[0]!), {
+    ...(applied.length > 0 && {
+      meaning: `The live version stays, but the live data has changed: ${applied.join('; ').slice(0, 2000)}.`,
+    }),
     hint: `\`inxt logs ${label}\` shows its errors. To make it live anyway, use --skip-trial.`,
   })
 }

@@ -79,11 +79,17 @@ export function trialRoute(
       // The start page reports code that does not load.
       if (!isFault(error, 'function/failed')) throw error
     })
-    return migrateDatabases(options?.databases, {
+    const appliedMigrations: string[] = []
+    const missingMigrations = await migrateDatabases(options?.databases, {
       access: databasesOf(tenure, false),
       isPreview: false,
-      onLog: line => sites.logs.add(tenure, { at: date(), ...line }),
+      onLog: line => {
+        sites.logs.add(tenure, { at: date(), ...line })
+        // Missing migrations are logged as warnings.
+        if (line.level === 'log') appliedMigrations.push(line.text)
+      },
     })
+    return { appliedMigrations, missingMigrations }
   }
 
   return serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
@@ -94,12 +100,13 @@ export function trialRoute(
     await rereadSecrets(label)
     // The live version is first, because the other one may use up the CPU time of the site.
     const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
-    const missingMigrations = await migrate(label, root)
+    const { appliedMigrations, missingMigrations } = await migrate(label, root)
+    const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
     // Commands of release 0.4.0 read only the status.
     if (missingMigrations.length > 0)
       return {
         tried: { status: 503, cause: missingMigrations[0]!.cause },
-        ...(live && { live }),
+        ...facts,
         missingMigrations,
       }
     const tried = await pageOf(label, root)
@@ -107,6 +114,6 @@ export function trialRoute(
       const text = `the trial of version ${root} ended with status ${tried.status}`
       sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
     }
-    return { tried, ...(live && { live }) }
+    return { tried, ...facts }
   })
 }
