@@ -55,3 +55,20 @@ test('edges that DNS names order first, and the refusal of a stranger does not c
     assert.equal(pauses, Number(isPrivate))
   }
 })
+
+test('an edge that cannot reach the authority reports that, not the refusal of the next edge', async () => {
+  const unreachable = new Fault('net/unreachable', 'the authority has a self-signed certificate')
+  for (const isPrivate of [false, true]) {
+    const issuer = new CertificateIssuer({
+      context: { folder: 'unused', settings: { 'domains.roots': '' } },
+      network: { follower: {}, overlay: { peer: 'self', records: { get: async () => [], withdraw() {} } } },
+      isPrivate,
+      edgesOf: () => [{ peer: 'self' }, { peer: 'other' }],
+      namedFor: () => [{ peer: 'self' }],
+      requestFrom: () => Promise.reject(new Fault('certificate/refused', 'there is no certificate')),
+    } as never)
+    issuer.account.order = () => Promise.reject(unreachable)
+    issuer.account.adoptPause = async () => {}
+    await assert.rejects(issuer.obtain('shop.example.org', undefined, assert.fail), unreachable)
+  }
+})

@@ -89,6 +89,8 @@ export class CertificateIssuer {
     const { network, edgesOf, isPrivate } = this.#options
     const edges = new Map(edgesOf(host).map(edge => [edge.peer, edge]))
     let failure: unknown
+    // The next edges ask this one, so their errors only echo its own and would hide the cause.
+    let ownFailure: unknown
     const named = this.#namedPeers(host)
     const ranked = rendezvous(recordKey(host), [...edges.keys()], edges.size)
     ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
@@ -103,11 +105,13 @@ export class CertificateIssuer {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
         if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
-        if (!isFault(error, 'net/unreachable') && (isPrivate || !isOfOther)) throw error
+        if (!isFault(error, 'net/unreachable') && (isPrivate || !isOfOther))
+          throw isOfOther ? (ownFailure ?? error) : error
+        if (!isOfOther) ownFailure = error
         failure = error
       }
     }
-    throw failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
+    throw ownFailure ?? failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
   }
 
   /**
