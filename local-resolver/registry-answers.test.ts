@@ -40,6 +40,7 @@ function setUp({
   sequences = [] as readonly number[],
   source = headers,
   attests = false,
+  suffix = 'inxt',
 } = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
@@ -81,9 +82,10 @@ function setUp({
     { ipv4: '203.0.113.1', ipv6: '2001:db8::1', httpsPort: 443 },
   ]
   const answers = createRegistryAnswers({
-    suffix: 'inxt',
+    suffix,
     names,
     near: () => edges,
+    servers: () => [{ name: 'e-1f2e3d4c', address: edges[0]! }],
     awaitEdges: async () => {},
     meter: createMeter(),
   })
@@ -95,6 +97,11 @@ function setUp({
   return { ask, state, clock, names, answers }
 }
 
+test('a suffix with a dot has addresses, for its dashboard', async () => {
+  const { ask } = setUp({ suffix: 'cdn.example.org' })
+  assert.equal(await ask('cdn.example.org A'), 'NOERROR 203.0.113.2 203.0.113.1')
+})
+
 describe('names of the registry', () => {
   const { ask, answers } = setUp()
   const rows: [question: string, expected: RegExp][] = [
@@ -105,7 +112,9 @@ describe('names of the registry', () => {
     ['bare.inxt A', /^NOERROR$/],
     ['nobody.inxt A', /^NXDOMAIN$/],
     ['not_a_label.inxt A', /^NXDOMAIN$/],
-    ['inxt SOA', /^NOERROR edge-203-0-113-2\.ns\.inxt\./],
+    ['inxt SOA', /^NOERROR e-1f2e3d4c\.ns\.inxt\./],
+    ['e-1f2e3d4c.ns.inxt A', /^NOERROR 203.0.113.2$/],
+    ['inxt A', /^NOERROR$/],
   ]
   for (const [question, expected] of rows) {
     test(question, async () => assert.match(await ask(question), expected))

@@ -15,7 +15,7 @@ import { classes, rcodes, types } from '../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage, type Message, rcodeOf } from '../resolver/wire/message.ts'
 import { foldCase, isWithin, labelsOf, type Name, parentOf, parseName } from '../resolver/wire/name.ts'
 import { withUnsignedServices } from '../resolver/zone/dns-sd-zones.ts'
-import type { EdgeAddress } from '../resolver/zone/edge-name-servers.ts'
+import type { EdgeAddress, Server } from '../resolver/zone/edge-name-servers.ts'
 import { siteAlpn } from '../resolver/zone/edge-tls.ts'
 import { rrsetsOf } from '../resolver/zone/rrset.ts'
 import { reservedLabels } from '../resolver/zone/suffix-zone.ts'
@@ -35,6 +35,8 @@ export interface RegistryAnswersOptions {
   readonly isGateway?: boolean
   /** Returns the live edges, or those that DNS names for `site`, the nearest first. It never waits. */
   readonly near: (site?: string) => readonly EdgeAddress[]
+  /** Returns all known edges, with their labels below `ns.<suffix>`. */
+  readonly servers: () => readonly Server[]
   /** Resolves when `near` knows the edges of the site. */
   readonly loadEdgesOf?: ((site: string) => Promise<void>) | undefined
   /** Resolves when edges were measured; called when `near` returns none. */
@@ -47,6 +49,8 @@ export interface RegistryAnswers {
   answer(name: Name, type: number): Promise<Resolution> | undefined
 }
 
+/** Site label of the suffix itself, which only edges serve. */
+export const startPage = ''
 /** Same as in the answers of edges. */
 const addressesMax = 4
 const ttlS = 5
@@ -61,6 +65,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     names: {
       site: label => names.latest(label)?.site,
       isRoot: () => true,
+      hasStartPage: options.suffix.includes('.'),
       serial: () => names.height,
       ...(options.services && { service: options.services.service }),
     },
@@ -70,11 +75,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
           .filter(({ ipv4 }) => ipv4 === undefined || (admitted?.has(ipv4) ?? true))
           .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
           .slice(0, countMax),
-      servers: () =>
-        near().map(address => ({
-          name: `edge-${(address.ipv4 ?? address.ipv6)!.replace(/[.:]+/g, '-')}`,
-          address,
-        })),
+      servers: options.servers,
     },
     addressesMax,
     cacheMax: 0,
@@ -116,7 +117,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
         }
       }
     }
-    if (near().length === 0) await awaitEdges()
+    if (near(label === undefined ? startPage : undefined).length === 0) await awaitEdges()
     if (label !== undefined && siteTypes.has(type) && names.latest(label)?.site)
       await options.loadEdgesOf?.(label)
     const answer = ask(siteTypes.has(type) ? respondSites : respond, name, type, source)

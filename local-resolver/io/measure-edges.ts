@@ -12,6 +12,7 @@ export interface MeasuredEdge {
   readonly dnsPort?: number
   readonly httpPort: number
   readonly httpsPort: number
+  readonly peerKey?: string | undefined
 }
 
 export interface EdgeTime {

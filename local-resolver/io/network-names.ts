@@ -9,6 +9,7 @@ import { dateOf, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { ResolverStatus } from '../../base/resolver-api.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
@@ -20,8 +21,9 @@ import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
+import { serverName } from '../../resolver/zone/edge-name-servers.ts'
 import { discoveryApi } from '../../services/discovery/api.ts'
-import { createRegistryAnswers, type RegistryAnswers } from '../registry-answers.ts'
+import { createRegistryAnswers, type RegistryAnswers, startPage } from '../registry-answers.ts'
 import { RegistryNames } from '../registry-names.ts'
 import { SiteEdges } from '../site-edges.ts'
 import type { SiteServices } from '../site-services.ts'
@@ -201,9 +203,15 @@ export async function openNetworkNames(
     awaitEdges: times.refresh,
     isGateway: sites !== undefined,
     loadEdgesOf: gatewayOptions ? undefined : site => siteEdges.load(site),
-    near: (site = '') =>
-      gatewayOptions === undefined
-        ? siteEdges.of(site).map(({ address, httpsPort }) => addressed(address, httpsPort))
+    servers: memoize(edges, all =>
+      all.map(({ peerKey, address, httpsPort }) => ({
+        name: peerKey ? serverName(peerKey) : `edge-${address.replace(/[.:]+/g, '-')}`,
+        address: addressed(address, httpsPort),
+      })),
+    ),
+    near: site =>
+      gatewayOptions === undefined || site === startPage
+        ? siteEdges.of(site ?? startPage).map(({ address, httpsPort }) => addressed(address, httpsPort))
         : [addressed(gatewayOptions.http.address, gatewayOptions.httpsPort())],
   })
   return {
