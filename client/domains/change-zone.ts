@@ -5,7 +5,7 @@ import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
 import { entriesBeyond, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
-import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
+import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 export interface RecordChange {
   readonly domain: string
@@ -22,7 +22,7 @@ export interface RecordChange {
 
 /** Returns the mistakes that `writes` introduce when they turn the records `before` into `after`. */
 async function newMistakes(
-  domain: string,
+  { domain, network }: DomainSession,
   before: readonly RecordSet[],
   after: readonly RecordSet[],
   writes: readonly Write[],
@@ -33,23 +33,28 @@ async function newMistakes(
     entries: entriesBeyond(after, before),
   }))
   const fresh = new Set(zoneWarnings(domain, after)).difference(new Set(zoneWarnings(domain, before)))
-  return [...fresh, ...(await aliasWarnings(domain, written))]
+  return [
+    ...fresh,
+    ...siteAliasWarnings(domain, written, network.suffix),
+    ...(await aliasWarnings(domain, written)),
+  ]
 }
 
 export async function changeZone(session: DomainSession, note: string, edit: Edit): Promise<RecordChange> {
   const { zone, domain } = session
   const before = zone.log.recordSets()
   const result = await zone.change(await session.author(), note, edit)
-  const mistakes = await newMistakes(domain, before, zone.log.recordSets(), result.change?.writes ?? [])
+  const mistakes = await newMistakes(session, before, zone.log.recordSets(), result.change?.writes ?? [])
   return recordChangeOf(domain, result, mistakes)
 }
 
 /** Returns what `changeZone` would do, and changes nothing. */
-export async function tryChange({ zone, domain }: DomainSession, edit: Edit): Promise<RecordChange> {
+export async function tryChange(session: DomainSession, edit: Edit): Promise<RecordChange> {
+  const { zone, domain } = session
   const draft = new Draft(zone.log)
   await edit(draft)
   draft.requireValid()
-  const warnings = await newMistakes(domain, zone.log.recordSets(), draft.recordSets(), draft.writes())
+  const warnings = await newMistakes(session, zone.log.recordSets(), draft.recordSets(), draft.writes())
   const difference = differenceLines(draft.writes())
   return { domain, change: null, difference, confirmed: [], unconfirmed: [], warnings }
 }

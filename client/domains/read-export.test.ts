@@ -7,7 +7,7 @@ import { exportWarnings } from './export-zone.ts'
 import { requireMailKept } from './guard-domain.ts'
 import { providerRecords, requireOwnMail } from './provider-records.ts'
 import { readExport } from './read-export.ts'
-import { aliasWarnings, zoneWarnings } from './zone-warnings.ts'
+import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 function read(text: string) {
   const zone = readExport({ file: 'export', text }, parseName('example.com'))
@@ -197,4 +197,13 @@ test('the parameters of an imported CAA record count', () => {
   assert.match(warnings('validationmethods=dns-01'), /by tls-alpn-01 or http-01/)
   assert.match(warnings('accounturi=https://ca.example/1'), /accounturi/)
   assert.equal(warnings('validationmethods=http-01,dns-01'), '')
+})
+
+test('a CNAME to a site of the network gets a warning that names the SITE record', () => {
+  const { sets } = read(
+    'docs CNAME Manual.cdn.example.org.\ndb CNAME db.shop.cdn.example.org.\nx CNAME example.net.',
+  )
+  assert.deepEqual(siteAliasWarnings('example.com', sets, 'cdn.example.org'), [
+    'the CNAME of docs.example.com does not select the site manual: replace it with SITE manual',
+  ])
 })

@@ -41,6 +41,17 @@ export async function aliasWarnings(
   return (await Promise.all(aliases.flatMap(set => set.entries.map(entry => check(set, entry))))).flat()
 }
 
+/** Edges choose the site by the requested host, so an alias to a site of the network only supplies addresses. */
+export function siteAliasWarnings(domain: string, sets: readonly RecordSet[], suffix: string): string[] {
+  return sets.flatMap(({ name, type, entries }) =>
+    (type === 'CNAME' || type === 'ALIAS' ? entries : []).flatMap(entry => {
+      const [site, ...parent] = nameText(targetOf(type, entry)).split('.')
+      if (parent.join('.') !== `${suffix}.`) return []
+      return `the ${type} of ${hostOf(name, domain)} does not select the site ${site}: replace it with SITE ${site}`
+    }),
+  )
+}
+
 /** Returns the host that an entry of the type MX, CNAME or ALIAS names. */
 function targetOf(type: string, entry: Entry): Name {
   return foldCase((dataOfEntry(type, entry) as { host: Name }).host)
