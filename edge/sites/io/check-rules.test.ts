@@ -24,6 +24,12 @@ describe('checking the rules of a folder', () => {
     assert.equal(rulesText(await checkRules(folder, new Set(['_redirects']))), '1 rule in _redirects')
   })
 
+  test('migrations among the files of a site with functions are reported', async () => {
+    const notesOf = async (...names: string[]) => (await checkRules(folder, new Set(names))).notes.join()
+    assert.match(await notesOf('_functions.json', 'migrations/0001.sql'), /is public.*inxt db migrate/)
+    assert.equal(await notesOf('migrations/0001.sql'), '')
+  })
+
   test('files that only look like rules are reported', async () => {
     const names = ['_redirects.txt', '_Headers', 'headers', 'a/_headers', 'netlify.toml', 'redirects.html']
     assert.deepEqual((await checkRules(folder, new Set(names))).notes, [

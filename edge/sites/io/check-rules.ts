@@ -79,11 +79,17 @@ function withoutEffect(files: ReadonlySet<string>): string[] {
   const functions =
     program === undefined || files.has('_functions.json')
       ? []
-      : [`${program} is published as a file: to run it, add a file _functions.json with the content {}`]
+      : [`${program} runs only if you add a file _functions.json with the content {}`]
+  const migrations =
+    files.has('_functions.json') && [...files].some(name => /^migrations\/[^/]+\.sql$/.test(name))
+      ? [
+          'migrations/ is public unless .inxtignore lists it; in a plain folder, only `inxt db migrate` applies it',
+        ]
+      : []
   const others = otherRuleFiles
     .filter(name => files.has(name) && !(name === '_routes.json' && files.has('_functions.json')))
     .map(name => `${name} has no effect here: write its rules in _redirects and _headers`)
-  return [...misnamed, ...functions, ...others]
+  return [...misnamed, ...functions, ...migrations, ...others]
 }
 
 export interface CheckedRules extends SiteRules {
