@@ -136,7 +136,12 @@ const reasons: Readonly<Record<string, string>> = {
 /** `config/unreadable`, in words for the user who named the file. */
 export function unreadable(path: string, cause: unknown, hint?: string): Fault {
   const { code = '', message } = cause as NodeJS.ErrnoException
-  return new Fault('config/unreadable', `${path}: ${reasons[code] ?? message}`, { cause, hint })
+  const ifDenied =
+    code === 'EACCES' ? 'Check its permissions. On a server, run the command with sudo.' : undefined
+  return new Fault('config/unreadable', `${path}: ${reasons[code] ?? message}`, {
+    cause,
+    hint: hint ?? ifDenied,
+  })
 }
 
 function cleanOnce(folder: string): Promise<void> {

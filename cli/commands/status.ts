@@ -214,7 +214,8 @@ function printProblems(
   if (edgesByProblem.size === 0) return
   terminal.line(`\n  problems with ${kind}:\n`)
   for (const [problem, edges] of edgesByProblem) {
-    const where = edges.length === reports.length ? '' : terminal.paint('dim', ` at edge ${edges.join(', ')}`)
+    const where =
+      edges.length === reports.length ? '' : terminal.paint('dim', ` (reported by edge ${edges.join(', ')})`)
     terminal.line(`  ${terminal.paint('yellow', problem)}${where}`)
   }
 }

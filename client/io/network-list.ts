@@ -56,11 +56,12 @@ export async function openDevnet(folder: string): Promise<Network> {
     if (!isFault(error, 'config/unreadable')) throw error
     if (running !== undefined && isRunning(running.chainPid)) return running
     const [added] = await listNetworks()
-    throw new Fault('config/unreadable', error.message, {
-      meaning: 'No network is selected.',
+    throw new Fault('config/unreadable', 'no network is selected', {
+      meaning: error.cause ? `${error.message}.` : `This user has chosen none, and ${folder} has no devnet.`,
       hint:
         added === undefined
-          ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`.'
+          ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`. ' +
+            'On a server, run the command with sudo, after `inxt network create` or `inxt edge join`.'
           : `Run \`inxt network use ${added}\`, or add --network.`,
     })
   }

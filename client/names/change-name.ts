@@ -168,7 +168,7 @@ export function unpublish(request: SiteRequest): Promise<ChangedName> {
   return changeName(request, async session => {
     await requireHolder(session)
     const call = await session.registrar.calls.setContenthash(session.name.label, '0x')
-    return session.send([{ what: 'set content', done: 'content is none', call }])
+    return session.send([{ what: 'set content', done: `${session.name.label} is unpublished`, call }])
   })
 }
 

@@ -21,6 +21,8 @@ const bytesMax = 256 * 1024
 export const startPageMs = 15_000
 const entities: Record<string, string> = {
   '&amp;': '&',
+  '&ndash;': '–',
+  '&mdash;': '—',
   '&lt;': '<',
   '&gt;': '>',
   '&quot;': '"',

@@ -82,7 +82,7 @@ export async function domainRelease(
 }
 
 function transactionText(transaction: string | undefined): string {
-  return transaction === undefined ? ' No change was necessary.' : ` transaction ${transaction}`
+  return transaction === undefined ? ' No change was necessary.' : `\n  transaction ${transaction}`
 }
 
 export async function domainShow(typed: string, options: ShowOptions): Promise<void> {

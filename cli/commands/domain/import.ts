@@ -84,7 +84,7 @@ function printPlan(
   terminal.line()
   printDifference(terminal, difference, isWhole)
   if (changed.length + warnings.length > 0) terminal.line()
-  for (const text of changed) terminal.line(`  ${terminal.paint('cyan', 'changed')} ${text}`)
+  for (const text of changed) terminal.line(`  ${terminal.paint('cyan', 'note')} ${text}`)
   for (const text of warnings) terminal.line(`  ${terminal.paint('yellow', 'warning')} ${text}`)
 }
 

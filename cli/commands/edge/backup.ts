@@ -92,7 +92,7 @@ export async function edgeBackup(
   if (schedule !== undefined)
     line(`  Another one follows ${period}${isStreamed ? '' : `, and the newest ${keep} are kept`}.`)
   if (!isStreamed && !(await isOffDisk(dirname(file), (await sourceOf(options)).data)))
-    line(`  It is ${paint('yellow', 'not on another disk')} than the data, and would be lost with it.`)
+    line(`  It is ${paint('yellow', 'not on a separate disk')}, so it would be lost with the data.`)
   line('  It contains the keys of this edge. Keep it secret, and on another machine.\n')
 }
 

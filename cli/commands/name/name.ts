@@ -43,7 +43,7 @@ async function nameRequest(
   return { ...request, site: label }
 }
 
-function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions): void {
+function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions, summary?: string): void {
   warnOfLateEdges(applied ?? {})
   if (json) {
     printJson({ ...changed, unconfirmedEdges: applied?.unconfirmedEdges })
@@ -51,9 +51,8 @@ function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions
   }
   const { name, owner, expiresAt, sequence, transaction } = changed
   const { line } = createTerminal()
-  line(
-    `\n  ${name}: ${owner}${neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`}, change ${sequence}`,
-  )
+  const until = neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`
+  line(`\n  ${summary ?? `${name}: ${owner}${until}, change ${sequence}`}`)
   line(transaction === null ? '  No change was necessary.\n' : `  transaction ${transaction}\n`)
 }
 
@@ -94,7 +93,9 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
 
 /** Takes a site offline; `inxt rollback` restores it. */
 export async function unpublishSite(typed: string | undefined, options: NameOptions): Promise<void> {
-  printChange(await unpublish(await nameRequest(await siteLabel(typed), options)), options)
+  const label = await siteLabel(typed)
+  const summary = `The name stays registered, and \`inxt history ${label}\` lists its versions.`
+  printChange(await unpublish(await nameRequest(label, options)), options, summary)
 }
 
 export async function nameSet(

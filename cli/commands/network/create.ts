@@ -60,7 +60,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     { kind: 'invited', key: first.key, role: 'administrator', sites: 'all' },
   ]
   const place = edgePlaceOf(settings, peerKeyOf(key))
-  const addresses = await server.terminal.step(`${suffix} is founded`, async () => {
+  const addresses = await server.terminal.step(`the network ${suffix} is created`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
     const name = options.as ?? hostname().slice(0, 64)
     const draft = `${folder}.new`

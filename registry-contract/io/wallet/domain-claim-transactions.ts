@@ -30,6 +30,7 @@ export function requireDomain(typed: string): string {
   const name = domainToASCII(typed.replace(/\.$/, ''))
   if (domainHash(name) !== undefined && !/^[0-9.]+$/.test(name)) return name
   throw new Fault('name/invalid', `${JSON.stringify(typed.slice(0, 80))} is not a domain.`, {
+    meaning: 'A domain has no scheme, port or path, and is not an IP address.',
     hint: 'Give a name such as example.com, of letters, digits and hyphens with dots between.',
   })
 }
