@@ -256,6 +256,15 @@ describe('deployment', () => {
     }
   })
 
+  test('an empty wallet gets a plan, so that its owner learns the cost', async t => {
+    const { rpc, wallet } = options
+    const balance = await wallet.balance()
+    t.after(() => rpc.call('anvil_setBalance', [wallet.address, `0x${balance.toString(16)}`]))
+    await rpc.call('anvil_setBalance', [wallet.address, '0x0'])
+    const request = { ...options, receivers: { governor: wallet.address }, file: join(folder, 'none.json') }
+    await assert.doesNotReject(planDeployment(request))
+  })
+
   test('another chain, an address without code, and other code are reported', async () => {
     const addresses = (await readAddresses(options.file))!
     const moved = (address: string): typeof addresses => ({

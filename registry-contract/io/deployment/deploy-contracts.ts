@@ -174,11 +174,10 @@ async function checkParameters({ rpc, wallet, parameters, receivers = {} }: Depl
     })
   }
   if (token.kind === 'existing') await checkToken(wallet, token.address)
+  // An empty wallet can send no ether to anybody. It is refused later, with the cost of the deployment.
+  const value = (await wallet.balance()) === 0n ? '0x0' : '0x1'
   for (const [role, address] of Object.entries(receivers)) {
-    const answer = await rpc.request('eth_call', [
-      { from: wallet.address, to: address, value: '0x1' },
-      'latest',
-    ])
+    const answer = await rpc.request('eth_call', [{ from: wallet.address, to: address, value }, 'latest'])
     if ('result' in answer) continue
     throw new Fault('input/invalid', `The ${role} ${address} does not accept ether.`, {
       hint: 'Give an account, or a contract with a `receive` function.',
