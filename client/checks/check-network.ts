@@ -9,6 +9,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts, suspectsIn } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
+import { agreedServing } from './named-edges.ts'
 import { checkPrivacy } from './privacy.ts'
 import { ReaderPath } from './reader-path.ts'
 import { changesFail, unknown } from './verdict.ts'
@@ -49,7 +50,8 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   ])
   const serving = reports.flatMap(({ status }) => status?.serving ?? [])
   const needsPage = site !== undefined
-  const reader = new ReaderPath({ suffix, edges, serving, helper, viewpoint, path, needsPage })
+  const delegable = agreedServing(reports.map(({ status }) => status))
+  const reader = new ReaderPath({ suffix, edges, serving, delegable, helper, viewpoint, path, needsPage })
   const { checks, delegation } = await reader.check(isFault(hosts) ? withOnly(site) : hosts, parent)
   const isPrivate = isEdgeUrls(network.rpc)
   const unlisted =

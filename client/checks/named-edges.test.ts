@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { askForShares } from './named-edges.ts'
+import { agreedServing, askForShares } from './named-edges.ts'
 
 const candidate = {
   address: '192.0.2.1',
@@ -31,4 +31,15 @@ test('one edge neither decides while most are silent, nor claims more than a ful
   }
   assert.deepEqual(await sharesWith(1), [])
   assert.deepEqual(await sharesWith(2), [1])
+})
+
+test('an edge that only lists itself does not count as serving', () => {
+  const statuses = [
+    { address: 'a', serving: ['a', 'b'] },
+    { address: 'b', serving: ['a', 'b'] },
+    { address: 'c', serving: ['c'] },
+    undefined,
+  ]
+  assert.deepEqual(agreedServing(statuses), ['a', 'b'])
+  assert.deepEqual(agreedServing(statuses.slice(2)), ['c'])
 })

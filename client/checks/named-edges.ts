@@ -79,3 +79,9 @@ export function isLeftOut(
   )
   return 2 * others.filter(({ serving }) => !serving.includes(address)).length > others.length
 }
+
+/** Returns the addresses that some edge lists in DNS, and that most others do not leave out. */
+export function agreedServing(statuses: Parameters<typeof isLeftOut>[1]): string[] {
+  const listed = new Set(statuses.flatMap(status => status?.serving ?? []))
+  return [...listed].filter(address => !isLeftOut(address, statuses))
+}

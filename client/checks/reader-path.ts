@@ -36,6 +36,8 @@ export interface ReaderPathOptions {
   readonly edges: readonly NetworkEdge[]
   /** Addresses of the edges that are in DNS. */
   readonly serving: readonly string[]
+  /** Addresses that are fit for new name servers. */
+  readonly delegable: readonly string[]
   /** An edge that has answered. */
   readonly helper: EdgeEndpoint | undefined
   readonly viewpoint: Viewpoint
@@ -146,8 +148,8 @@ export class ReaderPath {
   }
 
   async #checkDelegation(parent: LookupResult, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
-    const { suffix, edges, serving } = this.#options
-    this.#delegation = compareDelegation(suffix, registered, parent, serving)
+    const { suffix, edges, delegable } = this.#options
+    this.#delegation = compareDelegation(suffix, registered, parent, delegable)
     const result = delegationResult(suffix, this.#delegation)
     if (parent.kind === 'unclear') return unknown('readers', result.name, result.what, result.hint)
     if (result.state !== 'failed') return result

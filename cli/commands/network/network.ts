@@ -3,6 +3,7 @@
 import { isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
+import { agreedServing } from '../../../client/checks/named-edges.ts'
 import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
 import {
   addNetwork,
@@ -90,10 +91,7 @@ export async function networkDelegation(options: NetworkOptions & { json: boolea
   const { suffix, builtIn } = chain.addresses
   const edges = await listEdges(chain)
   const reports = edges.length === 0 ? [] : await edgeReports(await findEdges(options))
-  const unfit = unfitEdges(
-    edges,
-    reports.flatMap(({ status }) => status?.serving ?? []),
-  )
+  const unfit = unfitEdges(edges, agreedServing(reports.map(({ status }) => status)))
   // A team repairs its own server, and should not have to change the parent zone twice.
   const servers = nameServersOf(suffix, builtIn ? edges : edges.filter(edge => !unfit.includes(edge)))
   for (const { addresses } of unfit)
