@@ -43,6 +43,7 @@ test('a balance that is too low is an error, also with --yes', async () => {
   const rows: [changed: Partial<CostSummary>, message: RegExp][] = [
     [{ eth: one / 1000n }, /0x01 has 0\.001 ETH; this costs 0\.002 ETH/],
     [{ inxt: 4n * one }, /0x01 has 4 INXT; this costs 5 INXT/],
+    [{ eth: 0n, inxt: 0n }, /has 0 ETH and 0 INXT; this costs 0\.002 ETH and 5 INXT/],
   ]
   for (const [changed, message] of rows) {
     await assert.rejects(

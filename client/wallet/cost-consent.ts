@@ -61,14 +61,16 @@ export function costQuestion(cost: CostSummary): CostQuestion | undefined {
 /** Fault wallet/empty. */
 export function requireBalance(cost: CostSummary): void {
   const { wei, inxt } = totalOf(cost)
-  const fail = (currency: string, balance: bigint, needed: bigint): never => {
-    const has = `${cost.payer} has ${amountText(balance, 'down')} ${currency}`
-    throw new Fault('wallet/empty', `${has}; this costs ${amountText(needed)} ${currency}.`, {
-      hint: `Send ${currency} to ${cost.payer} and run the same command again.`,
-    })
-  }
-  if (cost.eth < wei) fail('ETH', cost.eth, wei)
-  if (cost.inxt !== undefined && cost.inxt < inxt) fail('INXT', cost.inxt, inxt)
+  const short = [
+    { currency: 'ETH', balance: cost.eth, needed: wei },
+    { currency: 'INXT', balance: cost.inxt ?? inxt, needed: inxt },
+  ].filter(({ balance, needed }) => balance < needed)
+  if (short.length === 0) return
+  const has = short.map(one => `${amountText(one.balance, 'down')} ${one.currency}`).join(' and ')
+  const costs = short.map(one => `${amountText(one.needed)} ${one.currency}`).join(' and ')
+  throw new Fault('wallet/empty', `${cost.payer} has ${has}; this costs ${costs}.`, {
+    hint: `Send ${short.map(one => one.currency).join(' and ')} to ${cost.payer} and run the same command again.`,
+  })
 }
 
 /** A `confirm` for a caller that answers questions. Faults: wallet/empty, wallet/refused. */
