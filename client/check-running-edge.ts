@@ -37,7 +37,7 @@ function checkNamed(
         : ok(name, 'DNS lists this edge'),
     ]
   if (chain.isOld) return []
-  const hint = isPrivate ? removedHint : 'It must be registered: see funds, and its log.'
+  const hint = isPrivate ? removedHint : 'A new edge needs a minute. After that, see funds, and its log.'
   return [failed(name, 'DNS does not list this edge', hint)]
 }
 

@@ -5,6 +5,7 @@
 // status and the reports of other edges replace the trial listeners.
 
 import { mkdir } from 'node:fs/promises'
+import { isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
@@ -105,7 +106,7 @@ export class MachineCheck {
     if (missing !== undefined && !missing.startsWith('127.')) {
       const hint = isMember
         ? movedHint
-        : `Behind NAT, set edge.listen to one of ${local.join(', ')}, or to 0.0.0.0.`
+        : `Correct edge.address. Behind NAT, set edge.listen to one of ${local.filter(isIPv4).join(', ')}, or to 0.0.0.0.`
       return failed(name, `this machine does not have the address ${missing}`, hint)
     }
     // Behind NAT, only other machines know the public address.
@@ -224,7 +225,8 @@ export class MachineCheck {
     }
     const missing = [
       ...(inxt < stakeMin && owner === operator ? [`${amountText(stakeMin)} INXT for the stake`] : []),
-      ...(eth < gas ? [`${amountText(gas)} ETH for the fee`] : []),
+      // Leaving and withdrawing the stake cost about as much again.
+      ...(eth < gas ? [`${amountText(2n * gas)} ETH for fees`] : []),
     ]
     if (missing.length === 0) return ok(name, `${operator} has ${balance}`)
     const faucet = `On a test network, run \`inxt wallet fund ${operator}\`.`

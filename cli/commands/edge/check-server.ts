@@ -6,7 +6,7 @@ import { isFault, withoutFault } from '../../../base/fault.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
 import { checkNetwork } from '../../../client/checks/check-network.ts'
-import { affecting, asWarning, causedBy, isAmong } from '../../../client/checks/verdict.ts'
+import { affecting, asWarning, causedBy, isAmong, unknown } from '../../../client/checks/verdict.ts'
 import { readIdentity } from '../../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
@@ -23,6 +23,13 @@ type ServerOptions = EdgeOptions & { readonly roots?: string | undefined }
 /** Faults in these checks stop changes, and all others stop readers. */
 const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
 
+const notStarted = unknown(
+  'readers',
+  'edge',
+  'the edge has not started yet',
+  'Start it, and run this command again.',
+)
+
 export async function checkServer(options: ServerOptions): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack()
   const { data, machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
@@ -31,7 +38,7 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     checkServices(),
     hasStarted ? checkNetwork(opened) : undefined,
   ])
-  const own = [...ofMachine, ...services]
+  const own = [...ofMachine, ...services, ...(hasStarted ? [] : [notStarted])]
   const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {

@@ -15,6 +15,7 @@ import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
+import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
@@ -27,7 +28,7 @@ import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
 import { printChecks } from '../../print-checks.ts'
 import { markFailed } from '../../standard-streams.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { checkSettings } from './check-server.ts'
 import { ownAddresses } from './own-addresses.ts'
 import { readSettingsFile, writeSettings } from './settings-file.ts'
@@ -75,6 +76,8 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   const results = await checkSettings({ data: folder, config: file, preset: 'internet', set: [] })
   const isReady = results.every(({ state }) => state !== 'failed')
   if (!isReady) markFailed()
+  if (text !== before && (await lockOwner(folder)) !== undefined)
+    printWarning('The edge is running with its old settings. Restart it to apply the changes.')
   if (options.json) return printJson({ file, isReady, checks: results })
   const terminal = createTerminal()
   printChecks(terminal, results)
