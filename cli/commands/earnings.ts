@@ -14,11 +14,12 @@ import type { AccountOptions } from '../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, type Terminal } from '../terminal.ts'
+import { withUsualPaths } from './edge/settings-file.ts'
 
 type EarningsOptions = EdgeOptions & { json: boolean; bonus?: boolean }
 
 async function earningsRequest(options: EarningsOptions & { yes?: boolean }): Promise<EarningsRequest> {
-  const { data, settings } = await edgeSettings(options)
+  const { data, settings } = await edgeSettings(withUsualPaths(options))
   const { json, yes = false, bonus: hasBonus } = options
   return {
     ...(await chainRequestFor({ ...edgeAccount(data, settings, options), json, yes })),

@@ -33,6 +33,7 @@ import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.t
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
+import { withUsualPaths } from './settings-file.ts'
 
 const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))
@@ -58,7 +59,7 @@ type Authorization = Infer<typeof authorizationFile>
 
 export async function edgeAuthorize(typed: string, options: EdgeOptions): Promise<void> {
   const owner = requireAddress(typed, 'an address')
-  const { data, settings } = await edgeSettings(options)
+  const { data, settings } = await edgeSettings(withUsualPaths(options))
   const { publicKey, sign } = await identityIn(data)
   await using chain = await openChainFor(edgeAccount(data, settings))
   requirePresent(chain.addresses.format)
