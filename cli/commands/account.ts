@@ -85,7 +85,10 @@ async function show(overview: AccountState, options: { json: boolean }, transact
     rows.push(['pays for', accepted || 'no name'])
   }
   for (const { entry, address, cap } of edges)
-    rows.push([`entry ${entry}`, `${address ?? 'not registered'} may bill ${amountText(cap)} INXT a period`])
+    rows.push([
+      `entry ${entry}`,
+      `${address ?? 'an edge that has left'} may bill ${amountText(cap)} INXT a period`,
+    ])
   if (terms?.dropped?.length) rows.push(['dropped', `entry ${terms.dropped.join(', ')}`])
   if (transaction !== undefined) rows.push(['transaction', transaction])
   const terminal = createTerminal()

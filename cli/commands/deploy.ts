@@ -9,6 +9,7 @@ import {
   type DeploymentRequest,
   deployContracts,
 } from '../../client/contracts/deploy-contracts.ts'
+import { durationText } from '../../client/duration-text.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Receivers, TokenSource } from '../../registry-contract/deployment/parameters.ts'
 import { payerOf, type SpendingOptions } from '../cost-confirmation.ts'
@@ -125,15 +126,16 @@ function showPlan(plan: ContractsPlan, terminal: Terminal): void {
   const { periodS, withdrawalS, burnedBips } = parameters.payments
   const { treasury, governor } = plan.receivers
   const rents = names.rentsInxt.map(rent => amountText(rent)).join(', ')
+  const span = (seconds: number): string => durationText(1000 * seconds)
   const lines: [what: string, text: string][] = [
     ['names', `under ${suffix}; a year of 1, 2, 3, 4, 5+ characters: ${rents} INXT`],
-    ['', `commitments usable after ${names.commitmentAgeMinS} s, until ${names.commitmentAgeMaxS} s`],
+    ['', `commitments usable after ${names.commitmentAgeMinS} s, until ${span(names.commitmentAgeMaxS)}`],
     ['', `premium from ${amountText(names.premiumStartInxt)} INXT`],
-    ['edges', `stake from ${amountText(edges.stakeMin)} INXT, unbonding ${edges.unbondingS} s`],
+    ['edges', `stake from ${amountText(edges.stakeMin)} INXT, unbonding ${span(edges.unbondingS)}`],
     ['', `a reporter gets ${edges.rewardBips / 100} % of a slashed stake`],
     [
       'payments',
-      `by periods of ${periodS} s, withdrawals after ${withdrawalS} s, ${burnedBips / 100} % burned`,
+      `by periods of ${span(periodS)}, withdrawals after ${span(withdrawalS)}, ${burnedBips / 100} % burned`,
     ],
     ['governor', `${governor} announces changes of policy`],
     ['treasury', `${treasury} spends the rent`],

@@ -164,7 +164,8 @@ export class OwnerAccount {
       if (this.state.now >= withdrawableAt)
         return this.#funds(`withdraw ${amountText(leaving, 'down')} INXT`, [fundsCall('withdraw')])
       throw new Fault('input/invalid', `The withdrawal is due at ${timeText(withdrawableAt)} UTC.`, {
-        hint: 'Until then edges can still collect what they earned. Try again later.',
+        meaning: 'Until then, edges can still collect what they have earned.',
+        hint: 'Try again after that time.',
       })
     }
     const wanted = amount ?? balance
@@ -192,7 +193,8 @@ export class OwnerAccount {
       'input/invalid',
       'No edge with prices answers and meets the policy. Nothing was changed.',
       {
-        hint: 'Raise --price-max, lower --score-min, or name a dropped edge. Free edges need no permission.',
+        meaning: 'Free edges serve your sites without permission to bill.',
+        hint: 'For other edges, raise --price-max, lower --score-min, or name a dropped edge.',
       },
     )
   }

@@ -18,6 +18,7 @@ export async function fundWallet(
   const { faucet } = network
   if (faucet === undefined) {
     throw new Fault('input/invalid', `the network ${network.suffix} has no faucet`, {
+      meaning: 'Only test networks give away funds.',
       hint: network.addresses?.builtIn
         ? 'Nothing to do: a private network costs nothing.'
         : 'Ask its operator how to obtain INXT. ETH for the fees comes from the chain.',

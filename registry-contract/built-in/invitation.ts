@@ -100,7 +100,9 @@ export function parseInvitation(text: string): Invitation {
   const isWhole = word.startsWith(invitationPrefix) && equalBytes(checksumOf(body), bytes.subarray(-4))
   if (!isWhole || role === undefined || role === 'none' || count === 0 || body.length < settingsAt) {
     throw new Fault('input/invalid', 'the invitation is incomplete or has a wrong character', {
-      hint: `Copy the whole string that begins with ${invitationPrefix}, or ask for a new one.`,
+      hint:
+        `Copy the whole string that begins with ${invitationPrefix}, or ask for a new one.` +
+        (word.startsWith(invitationPrefix) ? '' : ' An open network needs none: use `inxt network add`.'),
     })
   }
   const edges = decodePeers(body.subarray(headBytes, settingsAt))

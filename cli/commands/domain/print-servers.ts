@@ -25,7 +25,8 @@ export function printSilent(terminal: Terminal, addresses: readonly string[]): v
   if (addresses.length === 0) return
   terminal.line(
     `  ${terminal.paint('yellow', 'warning')} This machine gets no DNS answer from ${addresses.join(', ')}. ` +
-      'Some registries require every name server to answer. `inxt status` shows which edges run.',
+      'Some registries require every name server to answer. If an edge stays down, leave it out, or enter the ' +
+      'address of another from `inxt status`.',
   )
 }
 

@@ -77,7 +77,10 @@ async function setUpAgain(options: SetupOptions): Promise<void> {
       'input/invalid',
       `${server.data} has no edge of a private network, so an invitation is needed`,
       {
-        hint: 'Run `sudo inxt network invite edge` on another server, and `sudo inxt edge join INVITATION` here.',
+        hint:
+          joined === undefined
+            ? 'Run `sudo inxt network invite edge` on another server, and `sudo inxt edge join INVITATION` here.'
+            : 'On an open network, change the address with `inxt edge init`, and restart the edge.',
       },
     )
   }

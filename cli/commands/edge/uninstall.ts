@@ -174,7 +174,7 @@ async function leave(
   }
   if (addresses.builtIn === undefined) {
     throw new Fault('input/invalid', `${data} may have the only key to a stake or to earnings`, {
-      hint: 'Withdraw them first, with `sudo inxt edge leave` and `inxt earnings claim`.',
+      hint: 'Withdraw them with `sudo inxt edge leave`, and move them out of operator.json with `inxt wallet send`.',
     })
   }
   const peerKey = peerKeyOf((await identityIn(data)).key)

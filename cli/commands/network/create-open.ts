@@ -89,7 +89,14 @@ async function requireChain(urls: string, chainId: number, name: string): Promis
   try {
     const found = await createChain(endpoints[0]!).chainId()
     if (found !== chainId)
-      throw new Fault('chain/mismatch', `${endpoints[0]!.host} is chain ${found}, and ${name} is ${chainId}.`)
+      throw new Fault(
+        'chain/mismatch',
+        `${endpoints[0]!.host} is chain ${found}, and ${name} is ${chainId}.`,
+        {
+          meaning: 'The endpoint belongs to another chain. Nothing was sent.',
+          hint: 'Correct --chain or --rpc.',
+        },
+      )
   } finally {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
