@@ -97,6 +97,10 @@ export const faultCodes = {
     'Check that the endpoint is running and that its address is correct. `inxt status` shows which one is used.',
   ],
   'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
+  'chain/edge-left': [
+    'DNS does not list an edge that has left the registry.',
+    'Stop the edge, or run `inxt edge leave --undo` and restart it.',
+  ],
   'chain/disputed': [
     'A removed server may still be running and impersonating the network. Nothing was changed.',
     'Ask an administrator which server is right, and run `inxt network add` with its edge:// URL. ' +

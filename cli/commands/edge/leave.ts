@@ -116,15 +116,19 @@ function print(before: EdgeState, after: EdgeState, owner: string, transaction: 
   const { line } = createTerminal()
   const isOut = after.owner === undefined
   const inxt = `${amountText(isOut ? before.stake : after.stake, 'down')} INXT`
-  if (isOut) line(`\n  ${inxt} are back at ${owner}.`)
-  else if (after.withdrawableAt === 0) line(`\n  The edge is registered again, with its stake of ${inxt}.`)
+  if (isOut) {
+    line(`\n  ${inxt} are back at ${owner}.`)
+    line('  An edge stakes the funds of its wallet at its next start, so keep the service disabled.')
+  } else if (after.withdrawableAt === 0) line(`\n  The edge is registered again, with its stake of ${inxt}.`)
   else {
     line('\n  This edge was removed from DNS.')
-    const day = new Date(after.withdrawableAt).toISOString()
+    const due = new Date(after.withdrawableAt).toISOString().slice(0, 19).replace('T', ' ')
     line(
-      `  The same command returns its stake of ${inxt} from ${day} on. --undo puts the edge back before that.`,
+      `  The same command returns its stake of ${inxt} after ${due} UTC. --undo puts the edge back before that.`,
     )
-    line('  Stop its process when the TTL of its addresses has expired.')
+    line(
+      '  Stop its process when the TTL of its addresses has expired, and the parent zone lists other edges.',
+    )
     line('  Keep its data folder: that command needs it to collect the last earnings.')
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)

@@ -45,7 +45,7 @@ describe('operator', () => {
     })
     assert.equal(before - (await balance()), least + one)
     await wallet.send(operator.calls.unbond(peerKey))
-    await expectFault(operator.registerEdge(place, sign), 'chain/reverted', /EdgeLeft/)
+    await expectFault(operator.registerEdge(place, sign), 'chain/edge-left', /has left/)
     await wallet.send(operator.calls.rebond(peerKey))
     await operator.registerEdge(place, sign)
     await wallet.send(operator.calls.unbond(peerKey))
