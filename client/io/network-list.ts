@@ -150,7 +150,14 @@ export function memberKeyFile({ suffix, chainId }: Pick<Addresses, 'suffix' | 'c
 
 async function readSource(source: string): Promise<Network> {
   if (isEdgeUrls(source)) return (await import('./follow-network.ts')).profileFromEdges(source)
-  if (/^https?:\/\//i.test(source)) return parseProfile(await download(source), source)
+  if (/^https?:\/\//i.test(source)) {
+    const text = await download(source)
+    // The address of a start page, as copied from a browser.
+    const domain = /^https:\/\/([^/?#]+)\/?$/i.exec(source)?.[1]
+    return domain !== undefined && text.trimStart().startsWith('<')
+      ? profileAt(domain)
+      : parseProfile(text, source)
+  }
   const found = await findLocal(source)
   if (found !== undefined) return found
   if (/^([a-z0-9-]+\.)+[a-z][a-z0-9-]*(:\d+)?$/i.test(source) && !source.endsWith('.json'))
@@ -226,6 +233,7 @@ export async function readProfile(nameOrPath: string): Promise<Network> {
   if (found !== undefined) return found
   const names = await listNetworks()
   throw new Fault('config/unreadable', `there is no network ${nameOrPath}`, {
+    meaning: 'This user has added no network of that name, and there is no such file.',
     hint:
       names.length === 0
         ? `Add it with \`inxt network add URL\`, or start a devnet with \`inxt devnet\` (${profileName}).`
