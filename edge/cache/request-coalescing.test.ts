@@ -33,9 +33,13 @@ function slowCache(answer: Answer) {
 
 test('a crowd on two threads sends one request for a slow page, also with cookies and after a purge', async () => {
   const { crowd, purge } = slowCache(() => cacheable('page'))
-  assert.deepEqual(await crowd('/', withCookie), [1, 1])
-  purge()
   assert.deepEqual(await crowd(), [1, 1])
+  purge()
+  assert.deepEqual(await crowd('/', withCookie), [1, 1])
+})
+
+test('a crowd with cookies sends two requests for a slow page that is not yet known to be public', async () => {
+  assert.deepEqual(await slowCache(() => cacheable('page')).crowd('/', withCookie), [1, 2])
 })
 
 test('a page is shared if it has no length, or takes longer than its lifetime', async () => {
@@ -106,11 +110,11 @@ test('a fetch that comes back through another edge does not wait for itself', as
   assert.equal((await first).text, 'page')
 })
 
-test('a visitor with a cookie is answered although the long poll of another one never ends', async () => {
+test('visitors with cookies wait half a second for another one whose page never arrives', async () => {
   let count = 0
   const { get, pass } = createTestCache(() => (count++ === 0 ? new Promise<never>(() => {}) : personal()))
   void get('/poll', ...withCookie(1))
-  const second = get('/poll', ...withCookie(2))
-  pass(30_000)
-  assert.equal((await second).text, 'page')
+  const others = [2, 3, 4].map(i => get('/poll', ...withCookie(i)))
+  pass(500)
+  for (const other of others) assert.equal((await other).text, 'page')
 })

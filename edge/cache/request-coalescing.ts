@@ -78,10 +78,16 @@ interface PassedOutcome {
 }
 
 /** Why a request did not get the response that it waited for. A list has the fields by which that one varies. */
-type Missed = 'failed' | 'late' | readonly string[]
+type Missed = 'failed' | 'slow' | 'late' | readonly string[]
+
+interface Wait {
+  readonly wasShared: boolean
+  readonly mayBeAwaited: boolean
+  readonly mayBePersonal: boolean
+}
 
 /** Timeouts of waits that may yield nothing. The short one equals nginx's proxy_cache_lock. */
-const waitMs = { short: 5000, long: 30_000 }
+const waitMs = { personal: 500, short: 5000, long: 30_000 }
 /** Unsuccessful waits for other requests before a request goes to the origin itself. */
 const waitsMax = 3
 
@@ -105,11 +111,12 @@ export class RequestCoalescer {
   ): Promise<Outcome> {
     const { store, name } = this.#options
     let lane = 0
+    let isSecond = false
     let flightKey = store.flightKey(key, request.fields)
     let previous: number | undefined
     // After a miss the first waiting request is forwarded, and the others wait for that one.
     for (let waits = 0; waits < waitsMax && !this.isUnshared(key, request); waits++) {
-      const flight = store.join(key, flightKey + lane)
+      const flight = store.join(key, flightKey + 2 * lane + Number(isSecond))
       if (!(flight instanceof JoinedFlight))
         return this.#overtaken(flight, request, seen) ?? this.#forward(flight, request, fetchOrigin, true)
       try {
@@ -123,8 +130,11 @@ export class RequestCoalescer {
         const result = await this.#waitFor(flight, key, request, {
           wasShared: expected === 'shared',
           mayBeAwaited,
+          mayBePersonal: !isSecond && expected !== 'shared' && mayBePersonal(request),
         })
-        if (result === 'late' && mayBeAwaited) lane = passes
+        // The page may be slow only for that visitor. One further fetch finds out, and the others wait for it.
+        if (result === 'slow') isSecond = true
+        else if (result === 'late' && mayBeAwaited) lane = passes
         else if (result === 'late') this.#hints.note(key, request, 'private')
         else if (result !== 'failed') {
           if ('kind' in result) return result
@@ -268,7 +278,7 @@ export class RequestCoalescer {
     flight: JoinedFlight,
     key: string,
     request: IngressRequest,
-    { wasShared, mayBeAwaited }: { readonly wasShared: boolean; readonly mayBeAwaited: boolean },
+    wait: Wait,
   ): Promise<StoredOutcome | Missed> {
     const { store, now } = this.#options
     const deadlines: { head?: number; body?: number } = {}
@@ -290,10 +300,9 @@ export class RequestCoalescer {
       if (result !== 'pending' && !('announced' in result)) return share(result, result.status)
       const head = result === 'pending' ? undefined : result.announced
       if (head !== undefined && !this.#suitsWaiter(head, request)) return head.names
-      const limitMs =
-        head === undefined && mayBeAwaited ? waitMs.short : waitLimitMs(request, head, wasShared)
+      const limitMs = waitLimitMs(request, head, wait)
       const leftMs = (deadlines[head === undefined ? 'head' : 'body'] ??= now() + limitMs) - now()
-      if (leftMs <= 0) return 'late'
+      if (leftMs <= 0) return head === undefined && wait.mayBePersonal ? 'slow' : 'late'
       const next = Promise.race([changed, cancelled])
       await (Number.isFinite(leftMs) ? within(this.#options, leftMs, next) : next)
     }
@@ -421,9 +430,15 @@ const unstorableSharing = (status: number): Sharing => (status < 400 ? 'private'
 const asksForEvents = ({ fields }: IngressRequest): boolean =>
   fieldValue(fields, 'accept') === 'text/event-stream'
 
+const mayBePersonal = ({ fields, proxied }: IngressRequest): boolean =>
+  hasCredentials(fields) && !proxied?.lifetimeS
+
 /** Limits the wait for the head of a response or, once `head` has arrived, for its body of unknown length. */
-function waitLimitMs(request: IngressRequest, head: Head | undefined, wasShared: boolean): number {
+function waitLimitMs(request: IngressRequest, head: Head | undefined, wait: Wait): number {
+  const { wasShared } = wait
   if (head !== undefined) return !wasShared && mayBeEndless(head) ? waitMs.short : waitMs.long
+  if (wait.mayBePersonal) return waitMs.personal
+  if (wait.mayBeAwaited) return waitMs.short
   if (wasShared || !hasCredentials(request.fields)) return Number.POSITIVE_INFINITY
   // RFC 9111 §3.5: with Authorization, the response is private unless the origin says otherwise.
   return hasField(request.fields, 'authorization') ? waitMs.short : waitMs.long
