@@ -191,8 +191,12 @@ export function retryAfterMs({ headers }: HttpReply, now: number, waitMsMax: num
   return Number.isFinite(ms) ? Math.min(Math.max(0, ms), waitMsMax) : undefined
 }
 
-function unreachable(url: string, cause: Error): Fault {
-  return new Fault('net/unreachable', `the authority at ${url}: ${cause.message}`, { cause })
+function unreachable(url: string, cause: NodeJS.ErrnoException): Fault {
+  // Node's message recommends a flag that the service does not take.
+  const reason = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/.test(cause.code ?? '')
+    ? `its certificate is not trusted (${cause.code}); a private authority needs certificates.trustFile`
+    : cause.message
+  return new Fault('net/unreachable', `the authority at ${url}: ${reason}`, { cause })
 }
 
 /** Checks a URL from the authority: it must not lead from https to another scheme. */

@@ -346,3 +346,12 @@ test('Retry-After is read as seconds or a date, and ignored if invalid', () => {
     assert.equal(retryAfterMs(reply, at, 30_000), ms, value)
   }
 })
+
+test('the error for an untrusted authority names the setting', async () => {
+  const send = () => Promise.reject(Object.assign(new Error('any'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' }))
+  const session = createSession({ directoryUrl: home, accountKey, send, contact: [], now: () => 0 })
+  await assert.rejects(session.post(home, ''), {
+    code: 'net/unreachable',
+    message: /certificates\.trustFile/,
+  })
+})

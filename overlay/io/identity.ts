@@ -10,7 +10,7 @@ import { dirname } from 'node:path'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { makeFolder, syncFolder, writeNewSecret } from '../../base/io/file.ts'
+import { makeFolder, syncFolder, unreadable, writeNewSecret } from '../../base/io/file.ts'
 import { type PeerId, peerIdOf } from '../peer-id.ts'
 import type { Sign } from '../signature.ts'
 
@@ -50,7 +50,7 @@ async function read(path: string): Promise<string | undefined> {
   } catch (error) {
     if (error instanceof Fault) throw error
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw new Fault('config/unreadable', `the identity file ${path} cannot be read`, { cause: error })
+    throw unreadable(path, error)
   }
 }
 
