@@ -41,6 +41,7 @@ function setUp({
   source = headers,
   attests = false,
   suffix = 'inxt',
+  unfit = '',
 } = {}) {
   const clock = createTestClock(wallAt)
   const state = { endpoint, proofs: 0, reported: [] as string[] }
@@ -81,10 +82,12 @@ function setUp({
     { ipv4: '203.0.113.2', httpsPort: 443 },
     { ipv4: '203.0.113.1', ipv6: '2001:db8::1', httpsPort: 443 },
   ]
+  const loaded = new Set<string | undefined>()
   const answers = createRegistryAnswers({
     suffix,
     names,
-    near: () => edges,
+    near: site => edges.filter(({ ipv4 }) => !loaded.has(site) || ipv4 !== unfit),
+    loadEdgesOf: async site => void loaded.add(site),
     servers: () => [{ name: 'e-1f2e3d4c', address: edges[0]! }],
     awaitEdges: async () => {},
     meter: createMeter(),
@@ -100,6 +103,13 @@ function setUp({
 test('a suffix with a dot has addresses, for its dashboard', async () => {
   const { ask } = setUp({ suffix: 'cdn.example.org' })
   assert.equal(await ask('cdn.example.org A'), 'NOERROR 203.0.113.2 203.0.113.1')
+})
+
+test('an edge that the name servers omit is named for no kind of host', async () => {
+  for (const prefix of ['', 'mysite.', 'oblbzo4y--mysite.ipfs.']) {
+    const { ask } = setUp({ suffix: 'cdn.example.org', unfit: '203.0.113.2' })
+    assert.equal(await ask(`${prefix}cdn.example.org A`), 'NOERROR 203.0.113.1', prefix)
+  }
 })
 
 describe('names of the registry', () => {

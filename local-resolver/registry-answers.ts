@@ -71,7 +71,8 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     },
     edges: {
       near: (site, _client, countMax, hasIpv6, admitted) =>
-        near(site)
+        // Like the start page, the host of a version gets the edges that are fit for any site.
+        near(options.isGateway || names.latest(site)?.site ? site : startPage)
           .filter(({ ipv4 }) => ipv4 === undefined || (admitted?.has(ipv4) ?? true))
           .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
           .slice(0, countMax),
@@ -118,8 +119,9 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
       }
     }
     if (near(label === undefined ? startPage : undefined).length === 0) await awaitEdges()
-    if (label !== undefined && siteTypes.has(type) && names.latest(label)?.site)
-      await options.loadEdgesOf?.(label)
+    const site = label === undefined || label === 'ipfs' ? startPage : label
+    if (siteTypes.has(type) && (site === startPage || names.latest(site)?.site))
+      if (!options.isGateway || label === undefined) await options.loadEdgesOf?.(site)
     const answer = ask(siteTypes.has(type) ? respondSites : respond, name, type, source)
     return { ...answer, isProved }
   }

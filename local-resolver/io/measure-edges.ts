@@ -5,6 +5,7 @@
 
 import { connect } from 'node:net'
 import { realClock } from '../../base/io/clock.ts'
+import { memoize } from '../../base/memoize.ts'
 import { type Random, sample } from '../../base/random.ts'
 
 export interface MeasuredEdge {
@@ -34,8 +35,13 @@ export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Ra
   let measured: readonly EdgeTime[] = []
   let startedAt = Number.NEGATIVE_INFINITY
   let running: Promise<void> | undefined
+  // An edge that has left the registry may still accept connections.
+  const registered = memoize(edges, all => new Set(all.map(({ address }) => address)))
+  const current = (): EdgeTime[] => measured.filter(({ edge }) => registered().has(edge.address))
   const near = (): EdgeTime[] =>
-    measured.filter(({ rttMs }) => rttMs !== undefined).sort((a, b) => a.rttMs! - b.rttMs!)
+    current()
+      .filter(({ rttMs }) => rttMs !== undefined)
+      .sort((a, b) => a.rttMs! - b.rttMs!)
   const round = async (): Promise<void> => {
     const kept = near()
       .slice(0, nearestKept)
@@ -67,10 +73,10 @@ export function createEdgeTimes(edges: () => readonly MeasuredEdge[], random: Ra
   return {
     /** Returns the live edges, the nearest first. It never waits. */
     near,
-    all: () => measured,
+    all: current,
     /** Measures now, unless it was done a moment ago. Resolves when the nearest edges are known. */
     refresh(): Promise<void> {
-      if (running === undefined && (measured.length === 0 || realClock.now() - startedAt > roundMs)) {
+      if (running === undefined && (current().length === 0 || realClock.now() - startedAt > roundMs)) {
         startedAt = realClock.now()
         running = round()
       }

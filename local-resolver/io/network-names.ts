@@ -192,7 +192,7 @@ export async function openNetworkNames(
     opened = await openZones()
     await opened.load(label)
   }
-  const siteEdges = siteEdgesAmong(edges, () => near().map(({ edge }) => edge))
+  const siteEdges = siteEdgesAmong(suffix, edges, () => near().map(({ edge }) => edge))
   const { answer } = createRegistryAnswers({
     services: loadedWhenAsked(site => readRegistrations(near(), site)),
     queryEdges: (name, type) => withheld?.query(name, type),
@@ -202,7 +202,7 @@ export async function openNetworkNames(
     meter,
     awaitEdges: times.refresh,
     isGateway: sites !== undefined,
-    loadEdgesOf: gatewayOptions ? undefined : site => siteEdges.load(site),
+    loadEdgesOf: site => siteEdges.load(site),
     servers: memoize(edges, all =>
       all.map(({ peerKey, address, httpsPort }) => ({
         name: peerKey ? serverName(peerKey) : `edge-${address.replace(/[.:]+/g, '-')}`,
@@ -222,13 +222,15 @@ export async function openNetworkNames(
 }
 
 function siteEdgesAmong(
+  suffix: string,
   all: ResolverNetwork['edges'],
   near: ResolverNetwork['edges'],
 ): SiteEdges<MeasuredEdge> {
   return new SiteEdges({
     all,
     near,
-    ask: site => askForShares(near(), site),
+    // No site's policy applies to a host below `ipfs`. A suffix of one label would be taken for a site.
+    ask: site => askForShares(near(), site === startPage ? `any.ipfs.${suffix}` : site),
     now: realClock.now,
     random: realRandom,
   })
