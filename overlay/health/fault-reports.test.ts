@@ -20,6 +20,7 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     probes: 0,
     reports: 0,
     edges,
+    start,
     async pass(seconds: number): Promise<void> {
       for (let i = 0; i < seconds; i++) {
         timeouts.get((now += 1000))?.resolve()
@@ -39,10 +40,11 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     if (faults.closed.length > 0) await timeouts.get(now + 4000)!.promise
     return faults
   }
-  for (const self of members.filter(peer => !earlier.includes(peer))) {
+  function start(self: string): void {
     const reports = new FaultReports({
       self,
       members: () => members,
+      isReady: peer => edges.has(peer),
       draw: () => draw,
       now: () => now,
       ownSites: () => network.ownSites.get(self) ?? [],
@@ -60,6 +62,7 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     })
     edges.set(self, reports)
   }
+  for (const self of members) if (!earlier.includes(self)) start(self)
   return network
 }
 
@@ -109,6 +112,27 @@ test('an edge gives up a site without a jury, and its report ends if it restarts
   network.edges.delete('e10')
   await network.pass(90)
   network.assertVerdicts({})
+})
+
+test('a restarted edge gets the reports at once, and only once', async () => {
+  // Among three edges, a majority needs the restarted edge's own probe.
+  for (const [count, withinS] of [
+    [3, 7],
+    [5, 1],
+  ] as const)
+    for (let beginS = 40; beginS < 60; beginS += 3) {
+      const network = createNetwork(count)
+      network.sees = (_, to) => (to === 'e11' ? { closed: ['HTTPS'] } : {})
+      await network.pass(beginS)
+      network.edges.delete('e10')
+      await network.pass(3)
+      network.start('e10')
+      await network.pass(withinS)
+      network.assertVerdicts({ e11: { closed: ['HTTPS'] } })
+      network.reports = 0
+      await network.pass(20)
+      assert.equal(network.reports, (count - 1) ** 2)
+    }
 })
 
 test('short outages are not reported, and the probes of an edge do not grow with the network', async () => {

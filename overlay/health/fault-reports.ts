@@ -27,6 +27,8 @@ export interface FaultReportsOptions {
   readonly members: () => readonly PeerId[]
   /** Returns the edges that get reports, if these are more than `members`. */
   readonly receivers?: () => readonly PeerId[]
+  /** Whether an edge has finished starting, and serves. */
+  readonly isReady: (peer: PeerId) => boolean
   readonly draw: () => Draw
   readonly proberOf: (peer: PeerId) => Prober
   /** Passes a report to `receive` of another edge. Throws Faults. */
@@ -46,7 +48,7 @@ const sentPerTurn = 64
 const retryMs = 5000
 
 type Received = { readonly faults: ReadonlyMap<PeerId, Faults>; readonly at: number }
-type Sent = { readonly report: FaultReport; dueAt: number; isRunning: boolean }
+type Sent = { readonly report: FaultReport; dueAt: number; isRunning: boolean; wasReady: boolean }
 
 export class FaultReports {
   readonly #options: FaultReportsOptions
@@ -148,8 +150,13 @@ export class FaultReports {
   }
 
   #dueReceivers(): PeerId[] {
-    const { self, members, receivers = members, now } = this.#options
-    for (const [peer, { dueAt }] of this.#sent) if (now() - dueAt > expiryMs) this.#sent.delete(peer)
+    const { self, members, receivers = members, isReady, now } = this.#options
+    for (const [peer, sent] of this.#sent) {
+      if (now() - sent.dueAt > expiryMs) this.#sent.delete(peer)
+      else if (!isReady(peer)) sent.wasReady = false
+      // A restarted edge has lost all reports, and names faulty edges in DNS until it has them again.
+      else if (!sent.wasReady) sent.dueAt = Math.min(sent.dueAt, now())
+    }
     if (this.#own.length + this.#sent.size === 0) return []
     const dueAt = (peer: PeerId): number => {
       const sent = this.#sent.get(peer)
@@ -162,9 +169,9 @@ export class FaultReports {
   }
 
   async #send(peer: PeerId): Promise<void> {
-    const { send, now } = this.#options
+    const { send, isReady, now } = this.#options
     const isRepeated = this.#sent.get(peer)?.report === this.#own
-    const sent = { report: this.#own, dueAt: now(), isRunning: true }
+    const sent = { report: this.#own, dueAt: now(), isRunning: true, wasReady: isReady(peer) }
     this.#sent.set(peer, sent)
     // Edges of release 0.4.0 never accept a report, so there is only one early retry.
     const isDone = (await send(peer, sent.report).then(() => true, withoutFault)) ?? isRepeated

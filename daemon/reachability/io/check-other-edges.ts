@@ -144,11 +144,13 @@ function openReports(
 ): FaultReports {
   const { channel, peer: self } = network.overlay
   const targets = memoize(network.members, edges => probeTargets(edges, family.addressOf))
+  const ready = memoize(network.readyEdges, edges => new Set(edges.map(({ peer }) => peer)))
   const reports: FaultReports = new FaultReports({
     ...family,
     self,
     members: memoize(targets, all => (all.size < (family.edgesMin ?? 0) ? [] : [...all.keys()])),
     receivers: memoize(network.members, edges => edges.map(({ peer }) => peer)),
+    isReady: peer => ready().has(peer),
     draw: () => reputation.draws()[0],
     proberOf(peer) {
       let target = targets().get(peer)!
