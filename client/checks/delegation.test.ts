@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseName } from '../../resolver/wire/name.ts'
-import { compareDelegation, delegationResult, isDelegable, nameServersOf } from './delegation.ts'
+import {
+  compareDelegation,
+  delegationResult,
+  isDelegable,
+  isLastNameServer,
+  nameServersOf,
+} from './delegation.ts'
 
 test('a delegation fails if it leads to no edge, and is a warning if it only differs', () => {
   const suffix = 'cdn.example'
@@ -60,4 +66,19 @@ test('an internal suffix needs no delegation', () => {
     suffixes.filter(suffix => isDelegable(suffix, [{ dnsPort: 53 }])),
     ['internal.example.org', 'cdn.milan'],
   )
+})
+
+test('an edge is the last name server if the others in the parent zone have left', () => {
+  const edgeOf = (n: number) => ({
+    peerKey: `0x${`${n}`.repeat(64)}`,
+    addresses: [`192.0.2.${n}`],
+    dnsPort: 53,
+  })
+  const isLast = (delegated: number[]): boolean => {
+    const servers = nameServersOf('cdn.example', delegated.map(edgeOf))
+    const hosts = servers.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
+    const parent = { kind: 'delegated', hosts, ttlS: 60, ds: [] } as const
+    return isLastNameServer('cdn.example', [1, 2].map(edgeOf), edgeOf(1).peerKey, parent)
+  }
+  assert.deepEqual([[1], [1, 3], [1, 2], [2], [3]].map(isLast), [true, true, false, false, false])
 })

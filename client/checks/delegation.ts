@@ -107,6 +107,17 @@ export function compareDelegation(
   }
 }
 
+/** Whether the parent zone leads resolvers to the edge with this key, and to no other. */
+export function isLastNameServer(
+  suffix: string,
+  edges: readonly Edge[],
+  peerKey: string,
+  parent: LookupResult,
+): boolean {
+  const isCutOff = (some: readonly Edge[]) => compareDelegation(suffix, some, parent).isCutOff === true
+  return !isCutOff(edges) && isCutOff(edges.filter(edge => edge.peerKey !== peerKey))
+}
+
 /** Names that public DNS never delegates (RFC 6762 appendix G, RFC 8375). */
 const internalNames = /(^|\.)(internal|intranet|private|corp|home|lan|local|home\.arpa)$/
 

@@ -7,11 +7,13 @@
 
 import { resolve } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
+import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
@@ -28,7 +30,7 @@ import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { chainRequestFor, printerFor } from '../../request-for.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { requireNoCopy, requireOriginalGone } from './find-original.ts'
 import { ownEndpoint, withUsualPaths } from './settings-file.ts'
 
@@ -74,6 +76,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
   if (step === 'unbond' && !options.discardCopies)
     await requireOtherCopies(chain, { peerKey }, printerFor(options))
+  if (step === 'unbond') await warnOfLastNameServer(chain, peerKey, settings['domains.roots'].split(','))
   let collected = 0n
   if (step === 'withdraw' && !options.discardEarnings) {
     const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings, options) })
@@ -100,6 +103,17 @@ export async function requireNotSequencer({ rpc }: OpenChain, wallet: Wallet): P
     meaning: 'Nothing was changed.',
     hint: 'Run `sudo inxt network take-over` on another edge, and then this command again.',
   })
+}
+
+/** Only a warning: the owner of the parent zone must not be able to keep an operator from leaving. */
+async function warnOfLastNameServer(chain: OpenChain, peerKey: string, roots: string[]): Promise<void> {
+  const { suffix } = chain.addresses
+  const edges = (await listEdges(chain).catch(withoutFault)) ?? []
+  if (isDelegable(suffix, edges) && isLastNameServer(suffix, edges, peerKey, await readParent(suffix, roots)))
+    printWarning(
+      `The parent zone lists no other edge as a name server, so all names under ${suffix} fail without this one. ` +
+        'Keep it running until that zone has the records from `inxt network delegation`.',
+    )
 }
 
 /** A development chain makes blocks only on demand, so the time of its newest block may be old. */
