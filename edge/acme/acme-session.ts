@@ -9,6 +9,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { isUntrustedCertificate } from '../../base/untrusted-certificate.ts'
 import { type ExternalAccount, externalAccountBinding, signedBody } from './jws.ts'
 
 /** Sends one request. Rejects with an Error if there is no complete response. */
@@ -193,7 +194,7 @@ export function retryAfterMs({ headers }: HttpReply, now: number, waitMsMax: num
 
 function unreachable(url: string, cause: NodeJS.ErrnoException): Fault {
   // Node's message recommends a flag that the service does not take.
-  const reason = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/.test(cause.code ?? '')
+  const reason = isUntrustedCertificate(cause)
     ? `its certificate is not trusted (${cause.code}); a private authority needs certificates.trustFile`
     : cause.message
   return new Fault('net/unreachable', `the authority at ${url}: ${reason}`, { cause })

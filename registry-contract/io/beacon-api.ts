@@ -5,6 +5,7 @@ import { Fault } from '../../base/fault.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { hostWithoutKey } from '../../base/text/endpoint-url.ts'
 import type { BeaconEndpoint } from '../beacon/follow-finality.ts'
+import { requestFault } from './request-fault.ts'
 
 export interface BeaconOptions {
   /** Path and query of the URL are kept, because providers put their key there. */
@@ -33,7 +34,7 @@ export function createBeaconEndpoint(options: BeaconOptions): BeaconEndpoint & {
 
   const get = async (path: string): Promise<unknown> => {
     const { status, body } = await client.request(urlOf(url, path).href, limits).catch(cause => {
-      throw new Fault('chain/unreachable', `The beacon node ${host} does not answer.`, { cause })
+      throw requestFault(`The beacon node ${host}`, cause)
     })
     if (body === undefined)
       throw new Fault('bytes/too-large', `${host} answered with more than ${bytesMax} bytes.`)

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
+import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 import { inspect } from 'node:util'
 import { type FaultCode, isFault } from '../../base/fault.ts'
+import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { type Addresses, type ContractName, contractNames } from '../deployment/contract-addresses.ts'
 import { createBeaconEndpoint } from './beacon-api.ts'
 import { createChain } from './chain-endpoint.ts'
@@ -41,6 +43,20 @@ function byMethod(results: (method: string) => unknown): RequestListener {
 function always(result: unknown): RequestListener {
   return byMethod(() => result)
 }
+
+test('an untrusted certificate is named as the cause', async t => {
+  const { key, chain } = createTestCertificate('rpc.example')
+  await using server = createHttpsServer({ key, cert: chain }, always('0x1'))
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const rpc = createRpc({ url: `https://127.0.0.1:${(server.address() as AddressInfo).port}` })
+  t.after(() => rpc.close())
+  const expected = {
+    code: 'chain/unreachable',
+    message: /untrusted certificate/,
+    hint: /NODE_EXTRA_CA_CERTS/,
+  }
+  await assert.rejects(rpc.call('eth_chainId', []), expected)
+})
 
 test('a command repeats a read that failed, and never a transaction', async t => {
   const methods: string[] = []

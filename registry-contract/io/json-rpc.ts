@@ -13,6 +13,7 @@ import { hostWithoutKey, withoutKeys } from '../../base/text/endpoint-url.ts'
 import { isEdgeUrls } from '../built-in/edge-urls.ts'
 import { EdgeRpc } from '../built-in/io/edge-rpc.ts'
 import { limitOf } from './endpoint-limits.ts'
+import { requestFault } from './request-fault.ts'
 import { createRequestRate } from './request-rate.ts'
 import type { Rpc, RpcAnswer, RpcRefusal } from './rpc-endpoint.ts'
 
@@ -105,9 +106,8 @@ export function createRpc(options: RpcOptions): Rpc {
     if (closed.signal.aborted) throw new Fault('chain/unreachable', `The connection to ${host} is closed.`)
     onRequest(method)
     const response = await client.request(url, question).catch(cause => {
-      throw new Fault('chain/unreachable', `The Ethereum endpoint ${host} does not answer.`, {
-        cause: new Error(hideKey(cause instanceof Error ? cause.message : String(cause))),
-      })
+      const withoutKey = new Error(hideKey(cause instanceof Error ? cause.message : String(cause)))
+      throw requestFault(`The Ethereum endpoint ${host}`, cause, withoutKey)
     })
     if (response.body === undefined) {
       throw new Fault('bytes/too-large', `The Ethereum endpoint answered with more than ${bytesMax} bytes.`)
