@@ -11,7 +11,7 @@ import { type Addresses, type ContractName, contractNames } from '../deployment/
 import { createBeaconEndpoint } from './beacon-api.ts'
 import { createChain } from './chain-endpoint.ts'
 import { followChain } from './follow-chain.ts'
-import { createRpc, type Rpc } from './json-rpc.ts'
+import { createRpc, isTimeout, type Rpc } from './json-rpc.ts'
 
 /** Runs `action` against an endpoint with this listener. */
 async function against(
@@ -56,6 +56,11 @@ test('an untrusted certificate is named as the cause', async t => {
     hint: /NODE_EXTRA_CA_CERTS/,
   }
   await assert.rejects(rpc.call('eth_chainId', []), expected)
+})
+
+test('a missed deadline is recognised, so that logs are read in smaller ranges', async () => {
+  const neverAnswer = (): void => {}
+  await against(neverAnswer, rpc => assert.rejects(rpc.call('eth_getLogs', []), isTimeout), 1)
 })
 
 test('a command repeats a read that failed, and never a transaction', async t => {

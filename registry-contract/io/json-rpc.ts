@@ -106,7 +106,8 @@ export function createRpc(options: RpcOptions): Rpc {
     if (closed.signal.aborted) throw new Fault('chain/unreachable', `The connection to ${host} is closed.`)
     onRequest(method)
     const response = await client.request(url, question).catch(cause => {
-      const withoutKey = new Error(hideKey(cause instanceof Error ? cause.message : String(cause)))
+      const Cause = cause instanceof DeadlineError ? DeadlineError : Error
+      const withoutKey = new Cause(hideKey(cause instanceof Error ? cause.message : String(cause)))
       throw requestFault(`The Ethereum endpoint ${host}`, cause, withoutKey)
     })
     if (response.body === undefined) {
