@@ -99,7 +99,7 @@ export const faultCodes = {
   'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
   'chain/edge-left': [
     'DNS does not list an edge that has left the registry.',
-    'Stop the edge, or run `inxt edge leave --undo` and restart it.',
+    'Stop the edge, or register it again.',
   ],
   'chain/disputed': [
     'A removed server may still be running and impersonating the network. Nothing was changed.',

@@ -217,7 +217,10 @@ export function createEdgeTransactions({
         return payment.pay(spender, [call], async () => wanted)
       }
       requireStake(state)
-      if (state.withdrawableAt !== 0) throw new Fault('chain/edge-left', 'this edge has left the registry')
+      if (state.withdrawableAt !== 0)
+        throw new Fault('chain/edge-left', 'this edge has left the registry', {
+          hint: 'Stop the edge, or run `inxt edge leave --undo` and restart it.',
+        })
       const missing = wanted - state.stake
       const more = encode('addStake', place.peerKey, missing > 0n ? missing : 0n)
       if (missing > 0n) await payment.pay(spender, [more], async () => missing)
