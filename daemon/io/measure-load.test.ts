@@ -12,8 +12,16 @@ test('the load is that of the processor or of the limit for requests', () => {
   )
   meter.count('http.requests', 1e9)
   const load = free!()
-  assert.ok(load >= 0 && load < 2, `${load}`)
+  assert.ok(load >= 0 && load <= 1, `${load}`)
   assert.ok(limited!() > 1000)
   const later = limited!()
-  assert.ok(later < 2, `${later}: earlier requests do not count again`)
+  assert.ok(later <= 1, `${later}: earlier requests do not count again`)
+})
+
+test('CPU time that is reported late counts as one core at most', () => {
+  let reportedMs = 0
+  const threadMeters = [{ cpuMs: () => reportedMs, collect: async () => true }]
+  const load = createLoadMeter({ settings: settingsFrom([]), meter: createMeter(), threadMeters })
+  reportedMs = 1e9
+  assert.equal(load(), 1)
 })

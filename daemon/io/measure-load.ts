@@ -21,7 +21,9 @@ export function createLoadMeter({ settings, meter, threadMeters = [] }: Context)
   return () => {
     const now = read()
     const elapsedMs = Math.max(1, now.at - before.at)
-    const cpuShare = Math.max(...now.cpuMs.map((ms, at) => ms - (before.cpuMs[at] ?? ms))) / elapsedMs
+    const busyMs = Math.max(...now.cpuMs.map((ms, at) => ms - (before.cpuMs[at] ?? ms)))
+    // CPU time arrives late, with a kernel tick or a thread's report, so it can exceed the elapsed time.
+    const cpuShare = Math.min(1, busyMs / elapsedMs)
     const perS = (1000 * (now.requests - before.requests)) / elapsedMs
     before = now
     return requestsPerSMax === 0 ? cpuShare : Math.max(cpuShare, perS / requestsPerSMax)
