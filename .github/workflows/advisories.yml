@@ -19,6 +19,6 @@ jobs:
         with: { node-version: 24 }
       - name: Build the package and its SBOM
         run: npm ci
-      - uses: docker://ghcr.io/google/osv-scanner:latest
+      - uses: docker://ghcr.io/google/osv-scanner:v2.6.0
         with:
           args: scan source --lockfile dist/sbom.cdx.json
