@@ -98,6 +98,12 @@ async function refuses(command: string, message: RegExp): Promise<void> {
   assert.notEqual(code, 0)
 }
 
+async function checksApplications(upgrade: string): Promise<string> {
+  const output = await guest.run(`${upgrade} 2>&1`)
+  assert.match(output, /the applications run as before/)
+  return output
+}
+
 /** Returns a command that upgrades to a release whose launcher begins with this line. */
 const upgradeWith = (line: string): string =>
   `cd /opt/inxt; rm -rf broken; cp -al package broken; sed -i '1a ${line}' broken/bin/inxt; inxt edge upgrade broken`
@@ -196,7 +202,7 @@ describe('a server', () => {
     })
 
     test('keeps all data through an upgrade with a strict umask, and a reboot', async () => {
-      await follow('Upgrade', /apt/, line => guest.run(`umask 027; ${line}`))
+      await follow('Upgrade', /apt/, line => checksApplications(`umask 027; ${line}`))
       assert.equal((await status()).version, next)
       await runsUnderProfile()
       await guest.reboot()
@@ -228,7 +234,15 @@ describe('a server', () => {
       })
 
     test('keeps all data when the package is purged', async () => {
+      await guest.run(
+        `cp /opt/inxt/current/node_modules/inxt/deploy/systemd/inxt-resolver.service /etc/systemd/system
+        systemctl enable --now inxt-resolver`,
+      )
       await guest.run('apt-get purge inxt; test ! -L /usr/local/bin/inxt')
+      await refuses(
+        'systemctl is-active inxt-resolver || systemctl is-enabled inxt-resolver',
+        /^inactive\ndisabled/,
+      )
       assert.equal(await mainPid(), '0')
       await guest.run(`apt-get install ./inxt_${next}_amd64.deb; systemctl enable --now inxt-edge`)
       await keepsNotes()
@@ -248,7 +262,8 @@ describe('a server', () => {
 
     test('is upgraded, and goes back only with its backup', async () => {
       const backedUp = [...notes]
-      await follow('From release 0.4.0')
+      await follow('From release 0.4.0', /^tar/)
+      await follow('From release 0.4.0', /edge upgrade/, checksApplications)
       assert.equal((await status()).version, next)
       await keepsNotes()
       await refuses('inxt edge upgrade /opt/inxt/previous', /cannot open the newer data/)
