@@ -3,9 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { withChecksum } from '../../../base/checksummed-json.ts'
 import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
-import { awaitApplications, runningApplications } from './compare-applications.ts'
+import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 
 test('an upgrade names the applications that run worse than before', async t => {
   const data = await mkdtemp(join(tmpdir(), 'inxt-upgrade-test-'))
@@ -35,9 +36,13 @@ test('an upgrade names the applications that run worse than before', async t => 
     return { name, root: '', count: 1, machines }
   }
   assert.deepEqual(await runningApplications(data, read), [])
-  await writeWhole(join(data, 'hosting/applications.json'), JSON.stringify({ names: Object.keys(rows) }))
+  await writeWhole(
+    join(data, 'hosting/applications.json'),
+    withChecksum(JSON.stringify({ names: Object.keys(rows) })),
+  )
   const before = await runningApplications(data, read)
   now = 1
   const time = { now: () => now, pause: async (ms: number) => void (now += ms) }
   assert.deepEqual(await awaitApplications(before, read, time), ['failed', 'worker', 'unknown'])
+  assert.deepEqual(await unhealthyApplications(data, read), ['same', 'broken', 'failed', 'worker'])
 })

@@ -2,37 +2,38 @@
 // a restart may hand an application over to another one.
 
 import { join } from 'node:path'
-import * as v from 'valibot'
-import type { hostingApi } from '../../../base/api/hosting.ts'
-import type { ResponseOf } from '../../../base/api/route.ts'
+import type { ApplicationResponse as Application } from '../../../base/api/hosting.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
-import { readJson } from '../../../base/io/file.ts'
 import { type PollRules, poll } from '../../../base/io/poll.ts'
-import { parse } from '../../../base/schema.ts'
+import { readApplicationNames } from '../../../services/hosting/io/applications-file.ts'
 import { printWarning } from '../../terminal.ts'
 
-type Application = ResponseOf<typeof hostingApi.application>
 type Read = (name: string) => Promise<Application>
 
 const waiting: PollRules = { withinMs: 180_000, pauseMs: 2000 }
-const keptNames = v.object({ names: v.optional(v.array(v.string()), []) })
+
+export async function runningApplications(data: string, read: Read): Promise<Application[]> {
+  return (await readApplications(data, read)).filter(one => instancesOf(one).running > 0)
+}
+
+export async function unhealthyApplications(data: string, read: Read): Promise<string[]> {
+  const all = await readApplications(data, read)
+  return all.filter(one => instancesOf(one).healthy < one.count).map(({ name }) => name)
+}
 
 /** Only warns of what it cannot read, because the upgrade may be meant to repair that. */
-export async function runningApplications(data: string, read: Read): Promise<Application[]> {
+async function readApplications(data: string, read: Read): Promise<Application[]> {
   const skip = (what: string) => (error: unknown) => {
     if (!isFault(error)) throw error
     // The list may still have the name of a removed application.
     if (error.code !== 'name/invalid') printWarning(`${what} will not be checked: ${error.message}`)
     return undefined
   }
-  const file = join(data, 'hosting', 'applications.json')
-  const kept = await readJson(file)
-    .then(json => parse(keptNames, json ?? {}, 'state/broken', file))
-    .catch(skip('applications'))
+  const names = await readApplicationNames(join(data, 'hosting')).catch(skip('applications'))
   const found: Application[] = []
-  for (const name of kept?.names ?? []) {
+  for (const name of names ?? []) {
     const one = await read(name).catch(skip(`the application ${name}`))
-    if (one !== undefined && instancesOf(one).running > 0) found.push(one)
+    if (one !== undefined) found.push(one)
   }
   return found
 }

@@ -17,7 +17,7 @@ import { printJson, printWarning, resultTerminal, type Terminal } from '../../te
 import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
 import { launcherIn } from './assemble-release.ts'
-import { awaitApplications, runningApplications } from './compare-applications.ts'
+import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
 import {
   changedFiles,
@@ -125,6 +125,7 @@ async function upgradeService(
     )
   const own = ownEndpoint((await readSettingsFile(service.config)).settings)
   const readStatus = () => callEdge(own, edgeApi.status).catch(withoutFault)
+  const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
   const state = await propertyOf(edgeUnit, 'ActiveState')
   // A busy edge may miss a request, and without its status any new release that starts would count as healthy.
   const before = await poll({ withinMs: state === 'active' ? 60_000 : 0, pauseMs: 1000 }, readStatus)
@@ -134,7 +135,12 @@ async function upgradeService(
   const isSelected = current === release.folder && Object.keys(files.after).length === 0
   if (isSelected && isStopped) return { service: 'stopped' }
   const running = await executableOf(await propertyOf(edgeUnit, 'MainPID'))
-  if (isSelected && before && running.startsWith(`${release.folder}/`)) return { service: 'unchanged' }
+  if (isSelected && before && running.startsWith(`${release.folder}/`)) {
+    // A lasting failure would let the owner of an application break every run of apt.
+    for (const name of await unhealthyApplications(service.data, readApplication))
+      printWarning(`the application ${name} is not healthy. Run \`inxt app status ${name}\``)
+    return { service: 'unchanged' }
+  }
 
   if (!options.skipTrial)
     await step('it starts on a copy of the data', () =>
@@ -146,7 +152,6 @@ async function upgradeService(
     : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
   if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
 
-  const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
   const applications = before ? await runningApplications(service.data, readApplication) : []
   const hostsApplications = (): boolean => succeeds('systemctl', 'is-active', 'inxt-hosting')
   const hostedBefore = hostsApplications()

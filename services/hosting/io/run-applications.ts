@@ -16,6 +16,7 @@ import { imageArchitecture } from '../placement.ts'
 import { Reconciler, type ReconcilerOptions, type Room } from '../reconciler.ts'
 import { type FullService, sealingPurpose, withDefaults } from '../sealed-services.ts'
 import { watchApplications } from '../watch-applications.ts'
+import { applicationsFileIn, type Kept } from './applications-file.ts'
 import { exportFolder } from './export-folder.ts'
 import { openFiles } from './sealed-files.ts'
 import type { PrepareSession } from './sessions.ts'
@@ -26,12 +27,6 @@ export interface RunnerOptions
   readonly engine: Engine
   /** Called when the free room has changed. */
   readonly onFree: (free: Room) => void
-}
-
-/** The content of applications.json. */
-interface Kept {
-  readonly names?: readonly string[]
-  readonly proven?: readonly Deployment[]
 }
 
 const usageIntervalMs = 30_000
@@ -59,7 +54,7 @@ export class Runner {
       if (name.startsWith(imagesPrefix)) await rm(join(folder, name), { recursive: true, force: true })
     let kept: Kept | undefined
     const file = await openStateFile(
-      join(folder, 'applications.json'),
+      applicationsFileIn(folder),
       {
         parse: json => [json as Kept | undefined],
         text: () => `${JSON.stringify({ version: 1, ...kept })}\n`,
