@@ -221,7 +221,7 @@ export async function openNetworkNames(
   }
 }
 
-function siteEdgesAmong(
+export function siteEdgesAmong(
   suffix: string,
   all: ResolverNetwork['edges'],
   near: ResolverNetwork['edges'],
@@ -229,8 +229,8 @@ function siteEdgesAmong(
   return new SiteEdges({
     all,
     near,
-    // No site's policy applies to a host below `ipfs`. A suffix of one label would be taken for a site.
-    ask: site => askForShares(near(), site === startPage ? `any.ipfs.${suffix}` : site),
+    // Without the final dot, edges would take a suffix of one label for a site.
+    ask: site => askForShares(near(), site === startPage ? `${suffix}.` : site),
     now: realClock.now,
     random: realRandom,
   })
