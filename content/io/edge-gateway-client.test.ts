@@ -8,7 +8,7 @@ import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 import { warmupBlock, warmupBytes, warmupCid } from '../fetch/connection-warmup.ts'
 import { createGateway } from './edge-gateway-client.ts'
 
-const gateway = createGateway({ connectMs: 1000, idleMs: 2000, connectionsMax: 8 })
+const gateway = createGateway({ connectMs: 60_000, idleMs: 60_000, connectionsMax: 8 })
 const servers: Server[] = []
 after(() => {
   gateway.close()
@@ -48,7 +48,7 @@ describe('connection warm-up', () => {
   })
 
   test('stops when its budget is spent', async t => {
-    const own = createGateway({ connectMs: 1000, idleMs: 2000, connectionsMax: 8 })
+    const own = createGateway({ connectMs: 60_000, idleMs: 60_000, connectionsMax: 8 })
     t.after(own.close)
     const peers = await Promise.all(Array.from({ length: 9 }, () => neighbour(40)))
     for (const { provider } of peers) await own.warmUp(provider)

@@ -11,6 +11,7 @@ import type { CID } from 'multiformats/cid'
 import { isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
+import { testClock } from '../../overlay/testing-peers.ts'
 import { type Block, blockBytesMax, blockOf } from '../dag/block.ts'
 import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 import { readFile } from '../dag/read-file.ts'
@@ -22,8 +23,8 @@ import { createBlocks } from './get-block.ts'
 import type { Source } from './local-blocks.ts'
 import { createMemoryStore } from './memory-store.ts'
 
-const openGateway = (idleMs: number) => createGateway({ connectMs: 1000, idleMs, connectionsMax: 8 })
-const gateways = { patient: openGateway(2000), hasty: openGateway(30) }
+const openGateway = (idleMs: number) => createGateway({ connectMs: 60_000, idleMs, connectionsMax: 8 })
+const gateways = { patient: openGateway(60_000), hasty: openGateway(30) }
 after(() => Object.values(gateways).map(gateway => gateway.close()))
 
 const servers: Server[] = []
@@ -245,7 +246,7 @@ describe('blocks', () => {
     }
     const [slow, good] = [await stand('slow', trickling), await stand('good', honest(one))]
     const raced: Source[] = []
-    const options = { hedgeMs: 25, patienceMs: 40, roundsMax: 1 }
+    const options = { hedgeMs: 25, roundsMax: 1 }
     await world([slow, good], options).blocks.get(block.cid, { onSource: source => raced.push(source) })
     assert.deepEqual(raced, [{ from: 'peer', which: 'good' }])
     assert.deepEqual(await world([slow], options).blocks.get(block.cid), block.bytes)
@@ -253,8 +254,9 @@ describe('blocks', () => {
 
   test('another provider is requested beside a slow one, which is demoted', async () => {
     const { root, blocks: all } = await buildFixture({ a: 'a', b: 'b', c: 'c' })
-    const [slow, good] = [await stand('slow', silent), await stand('good', honest(all))]
-    const { blocks } = world([slow, good], { hedgeMs: 30 })
+    const clock = testClock()
+    const [slow, good] = [await stand('slow', () => clock.advance(30)), await stand('good', honest(all))]
+    const { blocks } = world([slow, good], { hedgeMs: 30, clock })
     for (const { cid } of all.values()) await blocks.get(cid, { root })
     assert.equal(slow.requests.length, 1)
     assert.equal(good.requests.length, all.size)

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import { afterEach, describe, test } from 'node:test'
+import { realClock } from '../../base/io/clock.ts'
 import { createTestIngress } from '../transcripts/testing-sites.ts'
 import { dial, get, ingressOf, last, raw, start, stopAll, waiting } from './testing-server.ts'
 
@@ -43,7 +46,15 @@ describe('strictness', () => {
     assert.equal([...got.matchAll(/HTTP\/1\.1/g)].length, 1)
   })
 
-  test('an incomplete request gets a 408', async () => {
+  test('an incomplete request gets a 408', async t => {
+    // A client that has sent nothing gets no response, so time stands still until the server has the first bytes.
+    let accepted: Socket | undefined
+    const onAccept = (event: unknown) => (accepted = (event as { socket: Socket }).socket)
+    subscribe('net.server.socket', onAccept)
+    t.after(() => unsubscribe('net.server.socket', onAccept))
+    const { now } = realClock
+    const startedAt = now()
+    t.mock.method(realClock, 'now', () => (accepted?.bytesRead ? now() : startedAt))
     const { port } = await start(createTestIngress(), { headTimeoutMs: 100 })
     assert.match(await raw(port, 'GET / HTTP/1.1\r\nHost: welc'), /^HTTP\/1\.1 408 /)
   })

@@ -145,17 +145,22 @@ test('an upload must have its announced length', async t => {
 test('a silent origin fails in time, also on a used connection and within a body', async t => {
   const answer = (socket: Socket, text: string) =>
     text.includes('/silent') || socket.write(text.includes('/half') ? ok.slice(0, -1) : ok)
-  const { read } = await open(t, answer, { headMs: 300, idleMs: 50 })
+  const { read } = await open(t, answer, { headMs: 300 })
   await read()
   assert.equal(await read({ path: '/silent' }), 'silent')
-  await assert.rejects(read({ path: '/half' }), { code: 'net/unreachable' })
+  const inBody = await open(t, answer, { headMs: 3_600_000, idleMs: 50 })
+  await assert.rejects(inBody.read({ path: '/half' }), { code: 'net/unreachable' })
 })
 
 test('the time that the origin waits for a slow client does not count', async t => {
+  let now = performance.now()
+  t.mock.method(performance, 'now', () => now)
   const answer = (socket: Socket) =>
     socket.on('data', bytes => bytes.includes('0\r\n\r\n') && socket.write(ok))
   const { read } = await open(t, answer, { headMs: 300 })
   async function* slowly(): AsyncGenerator<Uint8Array> {
+    await delay(0)
+    now += 400
     await delay(400)
     yield* parts('a')
   }

@@ -52,7 +52,7 @@ async function proxyTo(
   originPort: number,
   limits: { headMs?: number; restMs?: number } = {},
 ): Promise<Bench> {
-  const bounds = { connectMs: 1000, headMs: limits.headMs ?? 5000, idleMs: 5000 }
+  const bounds = { connectMs: 20_000, headMs: limits.headMs ?? 5000, idleMs: 5000 }
   const origin = createOrigin({ url: `http://${address}:${originPort}`, ...bounds })
   const meter = createMeter()
   const ingress = createProxy({

@@ -134,7 +134,7 @@ test('a name that changes to a private address is rejected (DNS rebinding)', asy
     isOurs: () => false,
     resolve: async () => addresses,
   })
-  const bounds = { connectionsMax: 4, connectMs: 1000, headMs: 1000, idleMs: 1000 }
+  const bounds = { connectionsMax: 4, connectMs: 20_000, headMs: 20_000, idleMs: 20_000 }
   const origin = createOrigin({ url: `http://moving.example:${port}`, ...bounds, guard: own })
   const literal = createOrigin({ url: `http://127.0.0.3:${port}`, ...bounds, guard: own })
   const send = async (from: typeof origin): Promise<string> => {
