@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { isFault } from '../../base/fault.ts'
+import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { writeNetwork, writeProfile } from '../network-profile.ts'
 import { addNetwork, listNetworks, openDevnet, rememberDevnet } from './network-list.ts'
@@ -55,6 +60,23 @@ test('a profile that cannot be downloaded has a cause, and a way without HTTPS',
     message: /network\.json: \S/,
     hint: /inxt network show/,
   })
+})
+
+test('the address of a start page leads to the profile that its domain publishes', async t => {
+  const { key, chain } = createTestCertificate('cdn.example.org')
+  const trusted = getCACertificates()
+  setDefaultCACertificates([chain])
+  t.after(() => setDefaultCACertificates(trusted))
+  const paths: unknown[] = []
+  await using server = createServer({ key, cert: chain }, ({ url }, response) => {
+    paths.push(url)
+    response.end('<!doctype html>')
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const origin = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+  for (const path of ['/', '/page'])
+    await assert.rejects(addNetwork(origin + path, {}), { code: 'state/broken' })
+  assert.deepEqual(paths, ['/', '/.well-known/inxt-network.json', '/page'])
 })
 
 test('whoever adds a network learns which token its names are paid with', async t => {
