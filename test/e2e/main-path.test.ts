@@ -254,7 +254,7 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     const rows: [args: string[], says: RegExp][] = [
       [['publish', join(folder, 'missing'), 'site', '--data', data], /missing/],
       [['publish', welcome, 'Not-A-Label!', '--data', data], /Not-A-Label!/],
-      [['publish', welcome, 'site', '--data', join(folder, 'nowhere')], /nowhere has no devnet/],
+      [['publish', welcome, 'site', '--data', join(folder, 'nowhere')], /no network in this folder/],
       [['publish', join(welcome, 'index.html'), 'site', '--data', data], /not a folder/],
     ]
     for (const [args, says] of rows) {
