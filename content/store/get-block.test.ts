@@ -11,7 +11,6 @@ import type { CID } from 'multiformats/cid'
 import { isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
-import { testClock } from '../../overlay/testing-peers.ts'
 import { type Block, blockBytesMax, blockOf } from '../dag/block.ts'
 import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 import { readFile } from '../dag/read-file.ts'
@@ -254,8 +253,10 @@ describe('blocks', () => {
 
   test('another provider is requested beside a slow one, which is demoted', async () => {
     const { root, blocks: all } = await buildFixture({ a: 'a', b: 'b', c: 'c' })
-    const clock = testClock()
-    const [slow, good] = [await stand('slow', () => clock.advance(30)), await stand('good', honest(all))]
+    // Time passes only at the slow provider, so the good one is never late.
+    let now = 1_000_000
+    const clock = { ...realClock, now: () => now }
+    const [slow, good] = [await stand('slow', () => (now += 30)), await stand('good', honest(all))]
     const { blocks } = world([slow, good], { hedgeMs: 30, clock })
     for (const { cid } of all.values()) await blocks.get(cid, { root })
     assert.equal(slow.requests.length, 1)

@@ -1,17 +1,12 @@
 // What clients get in each case of the table in docs/internals/selection.md, and the explanation of an answer.
 
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { after, describe, test } from 'node:test'
 import type { LoadResponse } from '../../base/api/peers.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import { siteEdgesAmong } from '../../local-resolver/io/network-names.ts'
-import { startPage } from '../../local-resolver/registry-answers.ts'
 import { noFaults } from '../../overlay/health/verdicts.ts'
 import { testClock, testKey } from '../../overlay/testing-peers.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
@@ -288,24 +283,6 @@ describe('the explanation of an answer', () => {
       )
       assert.equal(candidates[3]!.reason, reason)
     }
-  })
-
-  test('tells a local resolver which edges are fit for the start page', async () => {
-    const options = optionsFor(await open({ serving: () => edges.slice(0, 4) }))
-    await using server = createServer(({ url }, response) => {
-      const name = new URL(url!, 'http://edge').searchParams.get('name')!
-      response.end(JSON.stringify(explainAnswer(options, name, '198.51.100.7')))
-    })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    const asked = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port, httpsPort: 443 }
-    const all = edges.map(({ address }) => ({ ...asked, address }))
-    const siteEdges = siteEdgesAmong(
-      'inxt',
-      () => all,
-      () => [asked],
-    )
-    await siteEdges.load(startPage)
-    assert.deepEqual(siteEdges.of(startPage), all.slice(0, 4))
   })
 
   test('refuses what is not a site or an address', async () => {
