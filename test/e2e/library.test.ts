@@ -115,6 +115,24 @@ describe('the library', () => {
     assert.equal(await page(), 'second')
   })
 
+  test('a failed trial names the migrations that it has applied', async () => {
+    const migrations = { table: 'applied', files: [{ name: '1.sql', sql: 'CREATE TABLE items (a)' }] }
+    await writeWhole(
+      at('broken/_functions.json'),
+      JSON.stringify({ databases: { DB: { name: 'tried', migrations } } }),
+    )
+    await writeWhole(
+      at('broken/_worker.js'),
+      "export default { fetch: () => new Response('', { status: 500 }) }",
+    )
+    const { cid } = await inxt.publishPreview(at('broken'), site, { network })
+    await assert.rejects(inxt.promote({ network, site, version: cid }), {
+      code: 'publish/broken',
+      meaning: /tried got the migrations 1\.sql/,
+    })
+    assert.equal(await page(), 'second')
+  })
+
   test('a site follows the pins of a key until it stops', async () => {
     const { root } = await inxt.makePinningKey({ network, site })
     assert.equal((await inxt.readFollowing({ network, site })).edges[0]!.root, root)
