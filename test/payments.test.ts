@@ -18,6 +18,7 @@ import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'
 import { readSettings } from '../config/io/read-settings.ts'
+import { requireNotWithdrawn } from '../daemon/chain/withdrawal-mark.ts'
 import type {
   AccountDetails,
   AccountOverview,
@@ -658,6 +659,7 @@ describe('payments', () => {
     await deposit(empty, 10n * one)
     const { stakeWei, collectedWei } = await inxt(...leave)
     assert.deepEqual([stakeWei, collectedWei], ['0', `${2n * one}`])
+    assert.throws(() => requireNotWithdrawn(edge.folder), { code: 'chain/edge-left' })
   })
 
   test('the simulated attacker gets the caps of allowed edges at most, and otherwise nothing', async () => {

@@ -16,6 +16,7 @@ const irreplaceable = [
   'edge.json',
   'own.deny',
   'restored',
+  'withdrawn',
   'authority',
   'gateway/authority',
   'backup-schedule.json',

@@ -22,6 +22,7 @@ import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
 import { edgePlaceOf } from './edge-endpoint.ts'
 import { operatorKey } from './operator-key.ts'
+import { requireNotWithdrawn } from './withdrawal-mark.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
@@ -166,7 +167,9 @@ async function register(
   endpoint: EdgePlace,
   key: WalletKey,
 ): Promise<void> {
-  const { addresses } = chain
+  const { addresses, follower } = chain
+  // An owner may have registered the edge again from another machine.
+  if (!follower.registry.edges().some(edge => edge.peerKey === endpoint.peerKey)) requireNotWithdrawn(folder)
   const { url } = healthyEndpoint(chain)
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()

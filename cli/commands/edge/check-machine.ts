@@ -21,6 +21,7 @@ import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { contentSettings } from '../../../config/content-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
+import { requireNotWithdrawn } from '../../../daemon/chain/withdrawal-mark.ts'
 import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { lostIpv6Hint } from '../../../daemon/health/problems.ts'
@@ -223,6 +224,7 @@ export class MachineCheck {
         ? warning(name, `${what} register a new address`, hint)
         : failed(name, `${what} collect its earnings`, hint)
     }
+    requireNotWithdrawn(this.#edge.folder)
     const missing = [
       ...(inxt < stakeMin && owner === operator ? [`${amountText(stakeMin)} INXT for the stake`] : []),
       // Leaving and withdrawing the stake cost about as much again.

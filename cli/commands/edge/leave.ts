@@ -5,10 +5,12 @@
 // `--undo` restores the entry. The command reads the settings of the running edge, so it uses the same chain,
 // contracts and wallet.
 
+import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
@@ -17,6 +19,7 @@ import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
+import { returnHint, withdrawalMarkIn } from '../../../daemon/chain/withdrawal-mark.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -83,6 +86,9 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     const hasPrices = settings['payments.prices'] !== ''
     collected = await collectLastEarnings({ ...request, data, openWallet: async () => wallet }, hasPrices)
   }
+  // The mark comes first, because with --print or after a timeout the transaction outlives this command.
+  if (step === 'withdraw') await markWithdrawal(data)
+  if (step === 'rebond') await rm(withdrawalMarkIn(data), { force: true })
   let transaction: string | undefined
   if (step === 'unbond' || step === 'withdraw' || step === 'rebond') {
     const call = operator.calls[step](peerKey)
@@ -94,7 +100,14 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     const left = { peerKey, stakeWei: `${stake}`, withdrawableAt, transaction: transaction ?? null }
     return void printJson({ ...left, collectedWei: `${collected}` })
   }
-  print(before, after, wallet.address, transaction)
+  print(before, after, wallet.address, data, transaction)
+}
+
+/** A full or read-only disk must not lock the stake in. */
+async function markWithdrawal(data: string): Promise<void> {
+  await writeWhole(withdrawalMarkIn(data), '', { forOtherUser: true }).catch(error =>
+    printWarning(`${error.message}. Keep the service disabled, or its next start stakes the funds again.`),
+  )
 }
 
 export async function requireNotSequencer({ rpc }: OpenChain, wallet: Wallet): Promise<void> {
@@ -126,13 +139,13 @@ function undoStep({ withdrawableAt }: EdgeState): 'rebond' {
   throw new Fault('input/invalid', 'This edge has not left, so there is nothing to undo.')
 }
 
-function print(before: EdgeState, after: EdgeState, owner: string, transaction: string | undefined): void {
+function print(before: EdgeState, after: EdgeState, owner: string, data: string, transaction?: string): void {
   const { line } = createTerminal()
   const isOut = after.owner === undefined
   const inxt = `${amountText(isOut ? before.stake : after.stake, 'down')} INXT`
   if (isOut) {
     line(`\n  ${inxt} are back at ${owner}.`)
-    line('  An edge stakes the funds of its wallet at its next start, so keep the service disabled.')
+    line(`  ${returnHint(data)}`)
   } else if (after.withdrawableAt === 0) line(`\n  The edge is registered again, with its stake of ${inxt}.`)
   else {
     line('\n  This edge was removed from DNS.')
