@@ -25,8 +25,9 @@ export function printSilent(terminal: Terminal, addresses: readonly string[]): v
   if (addresses.length === 0) return
   terminal.line(
     `  ${terminal.paint('yellow', 'warning')} This machine gets no DNS answer from ${addresses.join(', ')}. ` +
-      'Some registries require every name server to answer. If an edge stays down, leave it out, or enter the ' +
-      'address of another from `inxt status`.',
+      'Enter all the names anyway, because some registries compare them with those that the edges report. If an ' +
+      'edge stays down, give its name the address of another from `inxt status`. If the registry refuses that, ' +
+      'run this command again once the edge is back or has left the network.',
   )
 }
 
