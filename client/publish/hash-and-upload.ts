@@ -126,7 +126,7 @@ export async function importFor(request: FolderRequest) {
       () => isCodePrivate(request),
       () => isTeam(request.network),
     ))
-  return { name, imported, edges: await edgesFor(imported, request.network) }
+  return { name, imported, edges: await edgesFor(imported, request) }
 }
 
 async function isTeam(network: Network): Promise<boolean> {
@@ -154,14 +154,28 @@ export function summaryOf(name: string, imported: Imported): FolderSummary {
  * The live edges that accept a site of this size; first those that store its earlier version. Faults: net/unreachable,
  * bytes/too-large.
  */
-async function edgesFor(imported: Imported, network: Network): Promise<readonly NetworkEdge[]> {
-  const live = requireLive(await edgeReports(network))
+async function edgesFor(imported: Imported, request: FolderRequest): Promise<readonly NetworkEdge[]> {
+  const live = requireLive(await edgeReports(request.network))
+  warnIfUndelegated(live, request)
   const stores = ({ status }: (typeof live)[number]): number =>
     Number(status.content.holds.some(root => root === imported.earlier?.root))
   return acceptingEdges(
     imported,
     live.sort((a, b) => stores(b) - stores(a)),
   )
+}
+
+/** The edges of a private network watch its delegation. That of a custom domain never counts as failing. */
+export function warnIfUndelegated(
+  live: ReturnType<typeof requireLive>,
+  { network, onWarning }: Pick<FolderRequest, 'network' | 'onWarning'>,
+): void {
+  const problems = live.flatMap(({ status }) => status.problems ?? [])
+  if (problems.some(({ kind, isFailing }) => kind === 'delegation' && isFailing))
+    onWarning?.(
+      `At the last check, ${network.suffix} was not delegated to the edges. Its URLs do not resolve until the ` +
+        'parent zone has the records from `inxt network delegation`.',
+    )
 }
 
 /** Fault bytes/too-large if there is none. */
