@@ -1,7 +1,7 @@
 // Waits until edges enforce a change of who may use a name: another owner, deploy key or scope.
 
 import { edgeApi } from '../base/api/edge.ts'
-import { withoutFault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { poll } from '../base/io/poll.ts'
 import type { Steps } from './progress.ts'
@@ -47,9 +47,15 @@ export interface AppliedChange {
 export async function confirmAtEdges(chain: OpenChain, block: number, steps: Steps): Promise<AppliedChange> {
   const edges = (await edgesInRegistry(chain).catch(withoutFault)) ?? chain.edges
   if (edges.length === 0) return { block, unconfirmedEdges: [] }
-  return steps.step('the edges apply the change', async rename => {
-    const unconfirmedEdges = await awaitAccessChange(edges, block)
-    rename(`${edges.length - unconfirmedEdges.length} of ${edges.length} edges have applied the change`)
-    return { block, unconfirmedEdges }
+  const confirming = steps.step('the edges apply the change', async rename => {
+    const late = await awaitAccessChange(edges, block)
+    if (late.length === edges.length) {
+      rename('the change is recorded, but no edge has confirmed it yet')
+      throw new Fault('net/unreachable', 'no edge has confirmed the change')
+    }
+    rename(`${edges.length - late.length} of ${edges.length} edges have applied the change`)
+    return late
   })
+  const late = await confirming.catch(withoutFault)
+  return { block, unconfirmedEdges: late ?? edges.map(({ address }) => address) }
 }
