@@ -127,6 +127,10 @@ export class AcmeAccount {
     return certificate
   }
 
+  outageOf(host: string): Promise<string | undefined> {
+    return this.#orders!.outageOf(host)
+  }
+
   /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */
   adoptPause(host: string, reason: string): Promise<void> {
     return this.#orders!.adoptPause(host, reason)

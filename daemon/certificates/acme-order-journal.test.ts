@@ -217,3 +217,15 @@ for (const [what, broken, mended] of [
     await fail()
     assert.equal(await orders.isCauseGone(host), false)
   })
+
+test('an outage lasts from a failed order until an authority answers, and a rejection is none', async t => {
+  const { state, start } = world(t)
+  const { orders, fail } = await start()
+  await fail()
+  state.isDown = true
+  assert.equal(await orders.outageOf(host), undefined)
+  const reason = await fail()
+  assert.equal(await orders.outageOf(host), reason)
+  state.isDown = false
+  assert.equal(await orders.outageOf(host), undefined)
+})

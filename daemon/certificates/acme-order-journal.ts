@@ -10,6 +10,7 @@
 // The journal also has the pauses that authorities asked for, and the circumstances of the last failure. When these
 // improve, the wait for the next order ends.
 
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -77,6 +78,8 @@ interface Failure {
 const orderLifetimeMs = 24 * 3_600_000
 /** Minimum pause, so that an authority that always asks for one second cannot exhaust the hourly limit. */
 const pauseMsMin = 60_000
+/** Short, because a visitor of another edge may be waiting. */
+const probeMs = 3000
 
 export class AcmeOrders {
   readonly #options: OrdersOptions
@@ -162,6 +165,14 @@ export class AcmeOrders {
       this.#options.dns?.inspect(host),
     ])
     return returned.length > 0 || hasImproved(failure.dns, seen)
+  }
+
+  /** Returns why the last order failed, if no authority answered then and none does now. */
+  async outageOf(host: string): Promise<string | undefined> {
+    const failure = this.#entries.get(host)?.failure
+    if (failure?.available.length !== 0 || this.#pausesOf(host).length > 0) return undefined
+    const answering = await within(realClock, probeMs, this.#answering(this.#unpaused(host)))
+    return answering?.length ? undefined : failure.reason
   }
 
   /** Keeps a pause that another edge names as its reason, for the case that this edge has to order in its place. */

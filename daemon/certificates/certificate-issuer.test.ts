@@ -4,6 +4,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
 import { encodeCertificate } from '../../overlay/records/value-formats.ts'
+import { currentCertificate } from './acme-account.ts'
 import { CertificateIssuer } from './certificate-issuer.ts'
 
 test('a certificate is issued elsewhere only if an edge announces it and hands it over', async () => {
@@ -71,4 +72,35 @@ test('an edge that cannot reach the authority reports that, not the refusal of t
     issuer.account.adoptPause = async () => {}
     await assert.rejects(issuer.obtain('shop.example.org', undefined, assert.fail), unreachable)
   }
+})
+
+test('the next edge of a team orders and renews only if the first cannot reach the authority', async () => {
+  const host = 'shop.example.org'
+  const old = currentCertificate(
+    host,
+    await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now()),
+  )
+  const ordered = { ...old, chain: 'ordered' }
+  const obtain = (outage: string | undefined, held?: typeof old, own?: typeof old) => {
+    const manager = { findExact: () => held, failureOf: () => 'rejected' }
+    const issuerOf = (peer: string): CertificateIssuer =>
+      new CertificateIssuer({
+        context: { folder: 'unused', settings: { 'domains.roots': '' } },
+        network: { follower: {}, overlay: { peer, records: { get: async () => [], publish() {} } } },
+        isPrivate: true,
+        edgesOf: () => [{ peer: 'first' }, { peer: 'next' }],
+        namedFor: () => [{ peer: 'first' }],
+        requestFrom: () => first.share(host, manager, 0),
+      } as never)
+    const [first, next] = [issuerOf('first'), issuerOf('next')]
+    first.account.outageOf = async () => outage
+    next.account.order = async () => ordered
+    next.account.adoptPause = async () => {}
+    return next.obtain(host, own, assert.fail)
+  }
+  assert.equal(await obtain('no route'), ordered)
+  assert.equal(await obtain('no route', old, old), ordered)
+  assert.deepEqual(await obtain('no route', old), old)
+  assert.equal(await obtain(undefined, old, old), undefined)
+  await assert.rejects(obtain(undefined), /rejected/)
 })

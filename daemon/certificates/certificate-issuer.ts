@@ -10,10 +10,10 @@ import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import type { StoredCertificate } from '../../edge/acme/certificate-manager.ts'
+import type { CertificateManager, StoredCertificate } from '../../edge/acme/certificate-manager.ts'
 import type { Challenge } from '../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
-import { readJsonMessage } from '../../overlay/json-messages.ts'
+import { jsonMessage, readJsonMessage } from '../../overlay/json-messages.ts'
 import { decodeCertificate, encodeCertificate } from '../../overlay/records/value-formats.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { Seal } from '../../services/io/encrypted-files.ts'
@@ -24,7 +24,7 @@ import { AcmeAccount, currentCertificate, orderMs } from './acme-account.ts'
 import type { DnsChallenges } from './dns-challenges.ts'
 import { PublicDns } from './public-dns.ts'
 
-/** Number of edges to try. The first reachable one places the order. */
+/** Number of edges to try. The first one that answers and reaches an authority places the order. */
 const orderersMax = 3
 /** No order lasts longer, so the record of an edge that crashed during an order blocks nobody for long. */
 const challengeTtlMs = 2 * orderMs
@@ -97,10 +97,12 @@ export class CertificateIssuer {
     for (const peer of ranked.slice(0, orderersMax)) {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
-        const certificate = await this.fetchFrom(edges.get(peer)!, host)
+        const { certificate, isCutOff } = await this.#request(edges.get(peer)!, host)
         // An authority that has shortened its validity issues a replacement that ends sooner.
         const isNewer = !old || certificate.notAfter > old.notAfter || certificate.notBefore > old.notBefore
-        return isNewer ? certificate : undefined
+        if (isNewer) return certificate
+        if (!isCutOff) return undefined
+        failure = new Fault('net/unreachable', `edge ${edges.get(peer)!.address} cannot reach the authority`)
       } catch (error) {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
@@ -112,6 +114,23 @@ export class CertificateIssuer {
       }
     }
     throw ownFailure ?? failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
+  }
+
+  /** Answers another edge, and tells it to try the next one if this one cannot reach an authority. */
+  async share(
+    host: string,
+    manager: Pick<CertificateManager, 'findExact' | 'failureOf'>,
+    waitMs: number,
+  ): Promise<Uint8Array | undefined> {
+    let outage = await this.account.outageOf(host)
+    // During an outage, this edge may itself be waiting for the one that asks.
+    const found = await manager.findExact(host, outage === undefined ? waitMs : 0)
+    if (found) return jsonMessage({ chain: found.chain, key: found.key, isCutOff: outage !== undefined })
+    outage ??= await this.account.outageOf(host)
+    if (outage !== undefined) throw new Fault('net/unreachable', outage)
+    const reason = manager.failureOf(host)
+    if (reason !== undefined) throw new Fault('certificate/refused', reason)
+    return undefined
   }
 
   /**
@@ -237,9 +256,14 @@ export class CertificateIssuer {
   }
 
   async fetchFrom(edge: LiveEdge, host: string): Promise<StoredCertificate> {
+    return (await this.#request(edge, host)).certificate
+  }
+
+  async #request(edge: LiveEdge, host: string) {
     const bytes = await this.#options.requestFrom(edge, host)
     try {
-      return currentCertificate(host, readJsonMessage(sharedCertificate, bytes, 'the certificate'))
+      const shared = readJsonMessage(sharedCertificate, bytes, 'the certificate')
+      return { certificate: currentCertificate(host, shared), isCutOff: shared.isCutOff }
     } catch (cause) {
       const what = `edge ${edge.address} returned no valid certificate for ${host}`
       throw new Fault('certificate/refused', what, { cause })
@@ -247,7 +271,7 @@ export class CertificateIssuer {
   }
 }
 
-const sharedCertificate = v.object({ chain: v.string(), key: v.string() })
+const sharedCertificate = v.object({ chain: v.string(), key: v.string(), isCutOff: v.optional(v.boolean()) })
 
 /** Keys cannot contain an asterisk, and hosts no underscore. */
 const recordKey = (host: string): string => `certificate/${host.replace('*', '_')}`

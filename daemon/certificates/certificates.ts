@@ -15,7 +15,6 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
-import { jsonMessage } from '../../overlay/json-messages.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
@@ -170,10 +169,7 @@ async function openAuthority(
     mayHave: createKeyAuthorization(edgesOf, isPending),
     async find(host) {
       await exposedKeys.beforeSharing(host)
-      const found = await manager.findExact(host, shareWaitMs)
-      const reason = found ? undefined : manager.failureOf(host)
-      if (reason !== undefined) throw new Fault('certificate/refused', reason)
-      return found && jsonMessage({ chain: found.chain, key: found.key })
+      return issuer.share(host, manager, shareWaitMs)
     },
     get perHourMax() {
       return settings['certificates.sharesPerPeerPerHour']
