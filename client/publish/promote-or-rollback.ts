@@ -124,9 +124,12 @@ class StoredVersion {
   }
 
   /** Fault input/invalid unless the folder is this version, with private or with public code. */
-  async #import(folder: string): Promise<{ imported: Imported; key?: Uint8Array }> {
+  async #import(
+    folder: string,
+    include = this.#request.include ?? [],
+  ): Promise<{ imported: Imported; key?: Uint8Array }> {
     const root = this.#root
-    const scan = await scanFolder(folder, this.#request)
+    const scan = await scanFolder(folder, { ...this.#request, include })
     const imported = await hashFiles(scan)
     if (formatCid(imported.root) === root) return { imported }
     if (!scan.files.has(optionsFile))
@@ -136,6 +139,10 @@ class StoredVersion {
     const encrypted = await sealPrivateFiles(scan)
     const again = await hashFiles(encrypted.scan)
     if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
+    // Release 0.4.0 published them as files.
+    const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))
+    if (migrations.some(path => !include.includes(path)))
+      return this.#import(folder, [...include, ...migrations])
     throw new Fault(
       'input/invalid',
       `${folder} is not the version ${root}, or another machine has encrypted its code`,

@@ -195,3 +195,16 @@ describe('the files of a site', () => {
     }
   })
 })
+
+test('the migrations of a database are left out, unless they are included or a page links to them', async () => {
+  const paths = ['migrations/1.sql', 'migrations/2.sql', 'migrations/birds.html']
+  const top = await folder(paths, {
+    '_functions.json': '{ "databases": { "DB": { "name": "shop" } } }',
+    'index.html': '<a href="migrations/2.sql">',
+  })
+  const { files, reasons } = await scan(top)
+  assert.deepEqual(reasons, { 'migrations/1.sql': 'migration' })
+  assert.ok(!files.includes('migrations/1.sql'))
+  assert.deepEqual((await scan(top, { include: ['migrations'] })).reasons, {})
+  assert.deepEqual((await scan(await folder(paths, { '_functions.json': '{}' }))).reasons, {})
+})

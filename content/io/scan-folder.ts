@@ -38,6 +38,7 @@ const skipReasons = {
   secret: 'it may contain secrets',
   ignored: 'it is ignored',
   imported: 'the functions contain it, and no page refers to it',
+  migration: 'it is a migration, which `inxt db migrate` applies',
   broken: 'the symbolic link is broken',
   outside: 'the symbolic link points outside the folder',
   loop: 'the symbolic link points to a folder that contains it',
@@ -108,21 +109,33 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
     options.isConfined === true,
   )
   const added = [...filesOf(options.generated), ...filesOf(bundle?.files)]
-  if (added.length === 0) return scan
+  const migrations = await migrationsOf(scan)
+  if (added.length + migrations.length === 0) return scan
   const whole = replaceFiles(scan, bundle?.replaces ?? (() => false), added)
   const imported = await serverOnlyFiles(whole.files, [
     ...(options.bundled ?? []),
     ...(bundle?.sources ?? []),
+    ...migrations.map(({ source }) => source),
   ])
   const { isIncluded } = createSelection(folder, options)
   for (const path of imported)
     if (path.split('/').some((_, i, names) => isIncluded(names.slice(0, i + 1).join('/'))))
       imported.delete(path)
+  const entryOf = (path: string): SkippedEntry => ({
+    path,
+    reason: migrations.some(file => file.path === path) ? 'migration' : 'imported',
+  })
   return {
     ...replaceFiles(whole, path => imported.has(path), []),
-    skipped: [...Array.from(imported, path => ({ path, reason: 'imported' as const })), ...scan.skipped],
+    skipped: [...Array.from(imported, entryOf), ...scan.skipped],
     sourcesElsewhere: bundle?.sourcesElsewhere ?? [],
   }
+}
+
+/** Returns the migrations of a plain folder whose functions have a database, with Drizzle's copies of the schema. */
+async function migrationsOf(scan: FolderScan): Promise<ScannedFile[]> {
+  if (!/"databases"\s*:/.test((await textOf(scan, '_functions.json')) ?? '')) return []
+  return [...scan.files.values()].filter(({ path }) => /^migrations\/(.+\.sql|meta\/.+\.json)$/.test(path))
 }
 
 /** Lists the files without bundling functions. Throws the Faults of `scanFolder`. */
