@@ -107,7 +107,7 @@ export class MachineCheck {
     if (missing !== undefined && !missing.startsWith('127.')) {
       const hint = isMember
         ? movedHint
-        : `Correct edge.address. Behind NAT, set edge.listen to ${local.filter(isIPv4).join(', ')} or 0.0.0.0.`
+        : `Correct edge.address. Behind NAT, set edge.listen to ${[...local.filter(isIPv4), '0.0.0.0'].join(' or ')}.`
       return failed(name, `this machine does not have the address ${missing}`, hint)
     }
     // Behind NAT, only other machines know the public address.
