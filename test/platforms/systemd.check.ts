@@ -33,7 +33,7 @@ describe('under systemd', () => {
         .replaceAll('sudo ', '')
         .replaceAll('inxt-0.5.0-linux-x64', releaseName(process.arch))
         .replace('$(npm root -g)', '/opt/inxt/current/node_modules')
-        .replace('https://inxt.example.org/network.json', '31337-network.json')
+        .replace('network add inxt.example.org', 'network add 31337-network.json')
         .replace('203.0.113.7', address)
       // The wallet of a new edge is empty.
       await (command.startsWith('inxt edge init') ? machine.attempt(command) : machine.run(command))
