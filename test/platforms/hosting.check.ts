@@ -75,10 +75,10 @@ describe('applications under systemd', () => {
   const userOfEdge = async (): Promise<string> =>
     (await machine.run(`ps -o user= -p ${await mainPid('inxt-edge')}`)).trim()
 
-  async function keepsRunning(command: string): Promise<void> {
+  async function keepsRunning(command: string, output = /^/): Promise<void> {
     const [before, runtime] = [await programs(), await mainPid('inxt-hosting')]
     assert.notEqual(before, '')
-    await machine.run(command)
+    assert.match(await machine.run(command), output)
     await keepsNotes()
     assert.equal(await programs(), before)
     assert.notEqual(await mainPid('inxt-hosting'), runtime)
@@ -141,6 +141,9 @@ describe('applications under systemd', () => {
     keepsRunning(
       `ln -sfn /shared/new/${release} /opt/inxt/current; inxt edge join; systemctl restart inxt-edge`,
     ))
+
+  test('the application runs on during `edge upgrade`, which checks it', () =>
+    keepsRunning('inxt edge upgrade inxt.tar.gz', /✔ the applications run as before/))
 
   test('the application runs on after a crash of the runtime', () =>
     keepsRunning(
