@@ -379,6 +379,7 @@ async function openNaming(
     subdomains,
     zones,
     isPending,
+    isZoneLoading: name => !domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined,
   })
   const privacy = openPrivacy({
     siteBytesMax: context.settings['content.siteBytesMax'],

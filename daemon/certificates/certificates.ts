@@ -24,6 +24,7 @@ import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { awaitChallenge } from './await-challenge.ts'
+import { awaitZone } from './await-zone.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
 import type { ChallengeTable } from './challenge-table.ts'
@@ -47,6 +48,8 @@ export interface CertificateSources {
   readonly zones: () => readonly Zone[]
   /** Whether the owner's zone for a host is not served yet. */
   readonly isPending: (host: string) => boolean
+  /** Whether this edge has just started, and may still lack the records of a host's domain. */
+  readonly isZoneLoading: (host: string) => boolean
 }
 
 /** Returns undefined if there is no authority. Faults: config/invalid, config/unreadable. */
@@ -148,7 +151,7 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, challenges, isPending, isPrivate, namedFor }: CertificateSources,
+  { domains, challenges, isPending, isZoneLoading, isPrivate, namedFor }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -214,7 +217,11 @@ async function openAuthority(
     : undefined
   return {
     exposedKeys,
-    find: name => manager.find(name),
+    find: awaitZone(
+      name => manager.find(name),
+      isZoneLoading,
+      () => settings['certificates.handshakeWaitMs'],
+    ),
     challenge: name => manager.challenge(name),
     challengeText: awaitChallenge(async (host, token) =>
       isServed(host) ? issuer.httpChallenge(host, token) : undefined,
