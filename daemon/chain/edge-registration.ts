@@ -22,7 +22,7 @@ import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
 import { edgePlaceOf } from './edge-endpoint.ts'
 import { operatorKey } from './operator-key.ts'
-import { requireNotWithdrawn } from './withdrawal-mark.ts'
+import { isWithdrawn, returnHint } from './withdrawal-mark.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
@@ -167,9 +167,7 @@ async function register(
   endpoint: EdgePlace,
   key: WalletKey,
 ): Promise<void> {
-  const { addresses, follower } = chain
-  // An owner may have registered the edge again from another machine.
-  if (!follower.registry.edges().some(edge => edge.peerKey === endpoint.peerKey)) requireNotWithdrawn(folder)
+  const { addresses } = chain
   const { url } = healthyEndpoint(chain)
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()
@@ -184,6 +182,7 @@ async function register(
     owner,
     stake,
     sentFolder,
+    withdrawnHint: isWithdrawn(folder) ? returnHint(folder) : undefined,
   }
   const registered = await registerInProcess(registration, sign)
   log.info({ owner: registered }, 'this edge is registered')

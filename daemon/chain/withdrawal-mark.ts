@@ -7,11 +7,13 @@ import { Fault } from '../../base/fault.ts'
 
 export const withdrawalMarkIn = (folder: string): string => join(folder, 'withdrawn')
 
+export const isWithdrawn = (folder: string): boolean => existsSync(withdrawalMarkIn(folder))
+
 export const returnHint = (folder: string): string =>
   `To stake again, delete ${withdrawalMarkIn(folder)} and restart the edge.`
 
 /** Fault chain/edge-left. */
 export function requireNotWithdrawn(folder: string): void {
-  if (existsSync(withdrawalMarkIn(folder)))
+  if (isWithdrawn(folder))
     throw new Fault('chain/edge-left', 'this edge has left the registry', { hint: returnHint(folder) })
 }

@@ -2,7 +2,7 @@
 // parent.
 
 import { once } from 'node:events'
-import { isFault } from '../../../base/fault.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { isEdgeUrls } from '../../built-in/edge-urls.ts'
 import { offerWalletKey } from '../../built-in/io/offer-keys.ts'
@@ -19,12 +19,16 @@ const signByParent: SignByEdge = async bytes => {
 }
 
 async function register(registration: EdgeRegistration): Promise<ChildMessage> {
-  const { url, chainId, key, addresses, place, stake, owner, sentFolder } = registration
+  const { url, chainId, key, addresses, place, stake, owner, sentFolder, withdrawnHint } = registration
   if (isEdgeUrls(url)) offerWalletKey(key)
   const rpc = createRpcs(url)[0]!
   try {
     const wallet = await createWallet({ rpc, chainId, key, sentFolder })
-    await createEdgeTransactions({ wallet, addresses, owner }).registerEdge(place, signByParent, stake)
+    const operator = createEdgeTransactions({ wallet, addresses, owner })
+    // The edge's own copy of the registry may predate the withdrawal, or a later registration by its owner.
+    if (withdrawnHint !== undefined && (await operator.edgeState(place.peerKey)).owner === undefined)
+      throw new Fault('chain/edge-left', 'this edge has left the registry', { hint: withdrawnHint })
+    await operator.registerEdge(place, signByParent, stake)
     return { owner: owner ?? wallet.address }
   } catch (error) {
     if (!isFault(error)) throw error

@@ -24,6 +24,8 @@ export interface EdgeRegistration {
   readonly owner?: string | undefined
   /** In INXT wei. */
   readonly stake: bigint
+  /** Advice for an edge whose stake was withdrawn. Such an edge updates an entry, but creates none. */
+  readonly withdrawnHint?: string | undefined
   /** See `WalletOptions`. */
   readonly sentFolder?: string | undefined
 }
