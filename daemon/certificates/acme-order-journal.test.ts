@@ -25,6 +25,7 @@ function world(t: TestContext) {
   const state = {
     reply: { status: 403, headers: {} } as Omit<HttpReply, 'body'>,
     isDown: false,
+    requests: 0,
     nameServer: edge,
     hasRoot: true,
     parentRecords: '',
@@ -34,6 +35,7 @@ function world(t: TestContext) {
   }
   const ordered: string[] = []
   const send = async ({ url }: { url: string }): Promise<HttpReply> => {
+    state.requests++
     if (state.isDown) throw new Error('refused')
     const { origin, pathname } = new URL(url)
     if (pathname === '/order') ordered.push(`${origin}/dir`)
@@ -225,7 +227,9 @@ test('an outage lasts from a failed order until an authority answers, and a reje
   state.isDown = true
   assert.equal(await orders.outageOf(host), undefined)
   const reason = await fail()
-  assert.equal(await orders.outageOf(host), reason)
+  state.requests = 0
+  assert.deepEqual(await Promise.all([orders.outageOf(host), orders.outageOf(host)]), [reason, reason])
+  assert.equal(state.requests, 1)
   state.isDown = false
   assert.equal(await orders.outageOf(host), undefined)
 })

@@ -10,6 +10,7 @@
 // The journal also has the pauses that authorities asked for, and the circumstances of the last failure. When these
 // improve, the wait for the next order ends.
 
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
@@ -84,6 +85,7 @@ const probeMs = 3000
 export class AcmeOrders {
   readonly #options: OrdersOptions
   readonly #entries = new Map<string, JournalEntry>()
+  readonly #probes = createSingleFlight<string[]>()
   /** A type that failed comes last, because the cause is usually a port that other hosts use too. */
   #types: readonly ChallengeType[]
 
@@ -171,7 +173,10 @@ export class AcmeOrders {
   async outageOf(host: string): Promise<string | undefined> {
     const failure = this.#entries.get(host)?.failure
     if (failure?.available.length !== 0 || this.#pausesOf(host).length > 0) return undefined
-    const answering = await within(realClock, probeMs, this.#answering(this.#unpaused(host)))
+    const authorities = this.#unpaused(host)
+    // Any edge can cause a probe, which may outlast this wait.
+    const probe = this.#probes.join(authorities.join(), () => this.#answering(authorities))
+    const answering = await within(realClock, probeMs, probe)
     return answering?.length ? undefined : failure.reason
   }
 

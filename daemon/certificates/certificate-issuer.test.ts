@@ -104,3 +104,24 @@ test('the next edge of a team orders and renews only if the first cannot reach t
   assert.equal(await obtain(undefined, old, old), undefined)
   await assert.rejects(obtain(undefined), /rejected/)
 })
+
+test('a blocked edge gets the renewal from the next one, but a rejection stands', async () => {
+  const host = 'shop.example.org'
+  const renewed = currentCertificate(
+    host,
+    await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now()),
+  )
+  const old = { ...renewed, notAfter: renewed.notAfter - 1000 }
+  const issuer = new CertificateIssuer({
+    context: { folder: 'unused', settings: { 'domains.roots': '' } },
+    network: { follower: {}, overlay: { peer: 'self', records: { get: async () => [], withdraw() {} } } },
+    edgesOf: () => [{ peer: 'self' }, { peer: 'other' }],
+    namedFor: () => [{ peer: 'self' }],
+    requestFrom: async () => utf8(JSON.stringify(renewed)),
+  } as never)
+  issuer.account.order = () => Promise.reject(new Fault('certificate/refused', 'status 403'))
+  issuer.account.outageOf = async () => 'status 403'
+  assert.deepEqual(await issuer.obtain(host, old, assert.fail), renewed)
+  issuer.account.outageOf = async () => undefined
+  await assert.rejects(issuer.obtain(host, old, assert.fail), { code: 'certificate/refused' })
+})

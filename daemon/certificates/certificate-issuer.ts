@@ -107,8 +107,11 @@ export class CertificateIssuer {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
         if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
-        if (!isFault(error, 'net/unreachable') && (isPrivate || !isOfOther))
-          throw isOfOther ? (ownFailure ?? error) : error
+        // A firewall or a proxy may refuse in place of the authority, and only for this edge.
+        const isOutage =
+          isFault(error, 'net/unreachable') ||
+          (!isOfOther && isFault(error) && (await this.account.outageOf(host)) !== undefined)
+        if (!isOutage && (isPrivate || !isOfOther)) throw isOfOther ? (ownFailure ?? error) : error
         if (!isOfOther) ownFailure = error
         failure = error
       }
