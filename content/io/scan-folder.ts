@@ -38,7 +38,7 @@ const skipReasons = {
   secret: 'it may contain secrets',
   ignored: 'it is ignored',
   imported: 'the functions contain it, and no page refers to it',
-  migration: 'it is a migration, which `inxt db migrate` applies',
+  migration: 'it is a database migration, and no page refers to it',
   broken: 'the symbolic link is broken',
   outside: 'the symbolic link points outside the folder',
   loop: 'the symbolic link points to a folder that contains it',
