@@ -34,3 +34,13 @@ test('a password is reported while any program still uses it', () => {
     [[], ['redis:shop'], ['redis:shop'], []],
   )
 })
+
+test("the key that `inxt purge` signs for itself is not reported, and does not hide a program's key", () => {
+  const expiring = new ExpiringCredentials()
+  const use = (untilAt: number): string[] => {
+    expiring.note({ kind: 'purge', site: 'shop', untilAt }, 0)
+    return expiring.findings([], 0).map(({ cause }) => cause)
+  }
+  const warning = 'a purge key of shop expires at 1970-01-03 00:00 UTC'
+  assert.deepEqual([use(600_000), use(day(2)), use(600_000)], [[], [warning], [warning]])
+})

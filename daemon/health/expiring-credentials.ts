@@ -10,6 +10,8 @@ import type { Finding } from './warnings.ts'
 const dayMs = 86_400_000
 /** A key with a shorter lifetime was made for one job. */
 const lifetimeMsMin = 3 * dayMs
+/** `inxt purge` signs a key for ten minutes, by a clock that may be ahead. */
+const ownPurgeKeyMsMax = 2 * 3_600_000
 const kinds = {
   redis: { noun: 'Redis password', command: 'inxt redis' },
   purge: { noun: 'purge key', command: 'inxt key purge' },
@@ -20,6 +22,7 @@ export class ExpiringCredentials {
 
   note(credential: ShownCredential, date: number): void {
     const { kind, site, untilAt } = credential
+    if (kind === 'purge' && untilAt - date < ownPurgeKeyMsMax) return
     if (untilAt - date <= noticeMs) this.#shown.set(`${kind}:${site}`, { ...credential, usedAt: date })
   }
 
