@@ -36,6 +36,9 @@ export const unverifiedFactor = 3
 /** Members that a `synced` frame leaves out to make room for a bare ping, which is smaller than two members. */
 const sparedForPing = 2
 
+/** Gossip skips departed members, so the latest ones are told of a departure directly. */
+const departedToldMax = 16
+
 export class Membership implements StateMachine<Message, MembershipEvent, Address> {
   readonly #options: MembershipOptions
   readonly #tuning: MembershipTuning
@@ -115,12 +118,13 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
 
   /**
    * Announces that this peer leaves, and stops. Most members learn of it immediately, the others within a few
-   * periods.
+   * periods. It still listens for departures, because an edge answers DNS queries for a while after its own.
    */
   leave(): MembershipEffect[] {
     if (this.#hasLeft()) return []
     this.#state.leave()
-    return this.#announceSelf(2)
+    const departed = this.#state.table.lost().filter(({ status }) => status === 'left')
+    return [...this.#announceSelf(2), ...departed.slice(-departedToldMax).map(to => this.#pingOnce(to))]
   }
 
   /** Raises the incarnation, which tells all members that something about this peer has changed. */
@@ -173,12 +177,13 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
 
   receive(message: Message, from: Address, now: number): MembershipEffect[] {
     const { sender } = message
-    if (this.#hasLeft() || sender.id === this.self().id) return []
+    if (sender.id === this.self().id || (this.#hasLeft() && sender.status !== 'left')) return []
     this.#frames.tick(now)
     // A sender must be at the address that it claims. Otherwise one signed frame could direct the probes of the
     // whole group at a third party.
     if (!sameAddress(sender, from)) return refused('source')
     if (!sameAddress(message.to, this.self())) return refused('misdirected')
+    if (this.#hasLeft()) return this.#state.apply(sender, sender.id, now).map(emit)
     const known = this.#state.table.get(sender.id)
     const isAnswer = this.#detector.expects(message, from) || this.#antiEntropy.expects(message, from)
     // Stamps are remembered for members only, because the number of other senders is unbounded.

@@ -26,6 +26,7 @@ describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
   let others: readonly NetworkEdge[]
   let leaver: NetworkEdge
   let running: EdgeProcess
+  let next: EdgeProcess
 
   before(async () => {
     const place = stack.use(await reservePlace())
@@ -37,6 +38,7 @@ describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
     await writeFile(join(folder, 'large.bin'), randomBytes(fileBytes))
     await publish(data, folder, 'large')
     running = stack.use(EdgeProcess.adopt(data, leaver))
+    next = stack.use(EdgeProcess.adopt(data, others.at(-1)!))
     await Promise.all([running.stop(), isNamed(false)])
     // More time to leave than the test takes.
     await running.start(
@@ -74,6 +76,12 @@ describe('an edge that stops', { skip: toolsMissing('dig') }, () => {
     const [address] = await digShort(others[0]!.address, leaver.dnsPort, 'large.inxt')
     assert.equal((await fetchSite({ ...leaver, address: address! }, 'welcome.inxt', '/')).status, 200)
     assert.ok(running.pid, 'it still serves')
+
+    const namesNext = async (): Promise<boolean> =>
+      (await digShort(leaver.address, leaver.dnsPort, 'large.inxt')).includes(others.at(-1)!.address)
+    await until('it names another edge', 60_000, async () => (await namesNext()) || undefined)
+    await next.stop()
+    await until('it drops an edge that left later', 60_000, async () => !(await namesNext()) || undefined)
 
     process.kill(running.pid!, 'SIGTERM')
     await until('it accepts no more connections', 60_000, () =>
