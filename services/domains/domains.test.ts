@@ -118,13 +118,12 @@ test('saved domains are served at once and saved again', async t => {
 
 test('reports problems and counts look-ups', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-domains-'))
-  t.after(() => rm(folder, { recursive: true }))
   await writeFile(
     join(folder, 'domains.json'),
     confirmedText([kept(claims[2]!, [Uint8Array.of(1, 2, 13, 2, 9)])]),
   )
   const { domains, meter, close } = await open(folder)
-  t.after(close)
+  t.after(() => close().then(() => rm(folder, { recursive: true })))
   const { served, problems } = domains.status()
   assert.deepEqual(
     [served, problems.map(({ domain, site }) => `${domain} ${site}`)],
