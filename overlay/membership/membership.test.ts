@@ -332,17 +332,18 @@ describe('membership', () => {
     assert.equal(subject.wakeAt(), Number.POSITIVE_INFINITY)
   })
 
-  test('members that leave at about the same time learn of each other', () => {
+  test('a member that has left hears of later departures, but keeps the last other member', () => {
     const goodbyeOf = (number: number) =>
       ping(signMember({ ...testMember(number), status: 'left' }, testKey(number).sign))
     const subject = acquainted([1, 2, 3])
     subject.receive(goodbyeOf(1), testMember(1), 0)
     const told = sends(subject.leave()).map(({ to }) => to.port)
     assert.deepEqual(told.sort(), [7001, 7002, 7003])
+    const forged = ping({ ...testMember(3), status: 'left' })
+    assert.deepEqual(kinds(subject.receive(forged, testMember(3), 1)), ['refused'])
     const effects = subject.receive(goodbyeOf(2), testMember(2), 1)
     assert.deepEqual([kinds(effects), sends(effects)], [['left'], []])
-    const forged = ping({ ...testMember(3), status: 'left' })
-    assert.deepEqual(kinds(subject.receive(forged, testMember(3), 2)), ['refused'])
+    subject.receive(goodbyeOf(3), testMember(3), 2)
     assert.deepEqual(ids(subject.routable()), [testMember(3).id])
   })
 

@@ -183,7 +183,7 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     // whole group at a third party.
     if (!sameAddress(sender, from)) return refused('source')
     if (!sameAddress(message.to, this.self())) return refused('misdirected')
-    if (this.#hasLeft()) return this.#state.apply(sender, sender.id, now).map(emit)
+    if (this.#hasLeft()) return this.#noteLaterDeparture(sender, now)
     const known = this.#state.table.get(sender.id)
     const isAnswer = this.#detector.expects(message, from) || this.#antiEntropy.expects(message, from)
     // Stamps are remembered for members only, because the number of other senders is unbounded.
@@ -194,6 +194,12 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     if (tick === 'replayed') return refused('replayed')
     if (tick === 'old' && !isAnswer) return this.#answerStranger(message, from, now)
     return this.#applyFrame(message, from, now)
+  }
+
+  /** The last other member stays: a peer that has left hears of no return, so it cannot know that it is alone. */
+  #noteLaterDeparture(member: Member, now: number): MembershipEffect[] {
+    if (this.routable().every(({ id }) => id === member.id)) return []
+    return this.#state.apply(member, member.id, now).map(emit)
   }
 
   #applyFrame(message: Message, from: Address, now: number): MembershipEffect[] {
