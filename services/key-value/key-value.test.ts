@@ -4,6 +4,7 @@ import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
 import { removeFormerValues } from './former-values.ts'
 import { TestStores } from './testing-edges.ts'
+import { spaceOf } from './value-spaces.ts'
 
 type Edge = Awaited<ReturnType<TestStores['open']>>
 
@@ -60,6 +61,28 @@ test('an edge that has not seen the sale yet neither gives nor gets values', asy
   await put(first!, 'new', 'other')
   await network.pass(12_000)
   assert.deepEqual([await get(first!, 'late'), await get(late, 'other')], [undefined, undefined])
+})
+
+test('a confirmed code key is readable everywhere, also if only its edge knew the new name', async () => {
+  const numbers = [1, 2, 3, 4, 5]
+  let confirmed = 0
+  for (const first of numbers.keys()) {
+    const network = new TestStores()
+    const views = numbers.map(() => new Map<string, string>())
+    const edges: Edge[] = []
+    for (const [i, owners] of views.entries()) edges.push(await network.open(numbers[i]!, { owners }))
+    views[first]!.set('shop', ann)
+    const space = spaceOf(edges[first]!.host.tenures.keyOf('shop'), 'code-keys')
+    const refusal = await edges[first]!.values.put(space, 'id', utf8('key'), plain).catch(error => error)
+    if (refusal !== undefined) {
+      assert.equal(refusal.code, 'net/unreachable')
+      continue
+    }
+    confirmed++
+    for (const owners of views) owners.set('shop', ann)
+    for (const { values } of edges) assert.notEqual(await values.get(space, 'id'), undefined)
+  }
+  assert.equal(confirmed, 3)
 })
 
 test('values that were handed over reach the buyer, also at a home that missed the offer', async () => {

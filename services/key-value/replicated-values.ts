@@ -426,9 +426,11 @@ export class ReplicatedValues {
     return [await this.#replaceHomes(site, question, errors[0])]
   }
 
-  /** Answers from the store of this edge because no home answers. Throws `fault` if it does not serve the site. */
+  /** Answers from the store of this edge because no home answers. Throws `fault` if it cannot take their place. */
   async #replaceHomes(site: string, question: Question, fault: unknown): Promise<Answer> {
-    if (!this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
+    // A version goes live as soon as its key is confirmed, and edges look for that key only at the homes.
+    const needsHome = question.kind === 'put' && isSpaceOf('code-keys', site)
+    if (needsHome || !this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
     const answer = await answerFrom(this.#store, question)
     if (question.kind === 'put' || question.kind === 'swap') {
       this.#copiedTo.delete(site)
