@@ -52,7 +52,7 @@ const connectMs = 3000
 /** Longer than any edge is frozen. */
 const silenceMs = 40_000
 
-/** `had` remembers the last response by URL. */
+/** `seenVersions` remembers the last response by URL. */
 export function send(wanted: Wanted, target: Target, seenVersions: Map<string, Seen>): Promise<Outcome> {
   const { manner, host, kind } = wanted
   const path = kind === 'missing' ? `/${wanted.path}.not` : `/${wanted.path}`
@@ -94,9 +94,9 @@ export function send(wanted: Wanted, target: Target, seenVersions: Map<string, S
         if (bodyCheck?.take(bytes) === false) end('wrong bytes', `of no one version after ${after} bytes`)
       },
       end() {
-        const { bytes = 0, due = 0, seenVersions: now } = bodyCheck?.result() ?? {}
+        const { bytes = 0, due = 0, seen } = bodyCheck?.result() ?? {}
         if (bytes !== due) return end('cut', `ended after ${bytes} of ${due} bytes`)
-        if (now !== undefined) seenVersions.set(host + path, now)
+        if (seen !== undefined) seenVersions.set(host + path, seen)
         end('good', '')
       },
       failed(why) {
@@ -129,7 +129,7 @@ interface BodyCheck {
   bytes(): number
   /** Returns false if the bytes belong to no version. */
   take(part: Buffer): boolean
-  result(): { readonly bytes: number; readonly due: number; readonly seenVersions: Seen | undefined }
+  result(): { readonly bytes: number; readonly due: number; readonly seen: Seen | undefined }
 }
 
 function checkHead({ status, headers, versions }: Head, wanted: Wanted, before: Seen | undefined): BodyCheck {
@@ -156,7 +156,7 @@ function checkHead({ status, headers, versions }: Head, wanted: Wanted, before: 
       const { etag } = headers
       const version = left[0]
       const isKnown = due > 0 && etag !== undefined && version !== undefined && left.length === 1
-      return { bytes, due, seenVersions: isKnown ? { etag, bytes: version } : undefined }
+      return { bytes, due, seen: isKnown ? { etag, bytes: version } : undefined }
     },
   }
 }
@@ -177,7 +177,7 @@ function wrongStatus(
     resume: before === undefined ? [206] : [...(isSame ? [206] : []), ...(isOther ? [200] : [])],
     revalidate: [...(isSame ? [304] : []), ...(isOther ? [200] : [])],
   }[kind]
-  return due.includes(status) ? undefined : `status ${status} in target of ${due.join(' or ')}`
+  return due.includes(status) ? undefined : `status ${status} instead of ${due.join(' or ')}`
 }
 
 function wrongLengths(
@@ -188,10 +188,10 @@ function wrongLengths(
 ): string | undefined {
   const range = `bytes ${first}-${last}/${sizeBytes}`
   if (isPart && headers['content-range'] !== range) {
-    return `Content-Range ${headers['content-range']} in target of ${range}`
+    return `Content-Range ${headers['content-range']} instead of ${range}`
   }
   if (due > 0 && headers['content-length'] !== `${due}`) {
-    return `Content-Length ${headers['content-length']} in target of ${due}`
+    return `Content-Length ${headers['content-length']} instead of ${due}`
   }
   return undefined
 }
