@@ -34,7 +34,7 @@ import { createGrantCheck } from './http/check-grant.ts'
 import type { Network } from './live-network.ts'
 import type { TeamPrivacy } from './privacy/team-privacy.ts'
 import type { Reputation } from './reputation/reputation.ts'
-import type { AdmittedTo } from './selection/admitted-edges.ts'
+import type { Admission } from './selection/admitted-edges.ts'
 import type { EdgeSelector } from './selection/select-edges.ts'
 
 export interface BaseParts {
@@ -65,7 +65,7 @@ export interface HostParts
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
   readonly ownerZones: SiteAdmissionSources['zones']
-  readonly admittedTo: AdmittedTo
+  readonly admission: Pick<Admission, 'admittedTo' | 'policies'>
 }
 
 export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseHost {
@@ -144,7 +144,7 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
     edgesOf,
     registeredEdgesOf: label => admit(label, network.registered()),
     trustedEdgesOf(label) {
-      const admitted = parts.admittedTo(label)
+      const admitted = parts.admission.admittedTo(label)
       return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
     },
     getBlock: (cid, root, signal) => content.blocks.get(cid, { root, ...(signal && { signal }) }),
@@ -158,6 +158,7 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
         )
       })
     },
+    onPolicyRead: action => parts.admission.policies.onRead((_, isRead) => isRead && action()),
     zonesVersion: zones,
   }
 }

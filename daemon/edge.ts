@@ -475,7 +475,7 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     isUnpaid: early.isUnpaid,
     isIsolated: (label, root) => naming.otherVersions.kept.isIsolated(label, root),
     siteRules: early.siteRules,
-    admittedTo: admission.admittedTo,
+    admission,
     origins,
     tenures,
     countryOfClient,

@@ -164,6 +164,7 @@ export class TestNetwork {
         trustedEdgesOf: members,
         logs: new SiteLogs(),
         onZoneReplaced() {},
+        onPolicyRead() {},
         zonesVersion: () => this,
       }),
       peers: only<Peers>({

@@ -4,6 +4,7 @@ import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { retry } from '../../base/io/poll.ts'
 import { codeKeyPurpose } from '../../content/private-files.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
@@ -14,6 +15,9 @@ import { PrivateEdges } from '../io/private-edges.ts'
 import { cidOf } from './point-name.ts'
 import type { Session } from './publication-session.ts'
 import { whenRegistered } from './upload-missing-blocks.ts'
+
+/** Time for the home edges of a site to learn of its new name, or to be replaced if they are down. */
+const awaitHomes = { withinMs: 20_000, pauseMs: 200, pauseMsMax: 2000 }
 
 /** Returns whether every edge of the network may read the key. Faults: net/unreachable, secret/refused, chain/*. */
 export function sendCodeKey(
@@ -34,7 +38,11 @@ export function sendCodeKey(
         callEdge(channel.encrypted({ address, httpPort }), publisherApi.setCodeKey, call),
       )
     }
-    await askInTurn(edges, send, isFault)
+    await retry(
+      awaitHomes,
+      () => askInTurn(edges, send, isFault),
+      error => isFault(error, 'net/unreachable'),
+    )
     return isOpen
   })
 }

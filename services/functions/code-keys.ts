@@ -3,6 +3,7 @@
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { retry } from '../../base/io/poll.ts'
 import { codeKeyBytes, codeKeyPurpose, keyIdOf } from '../../content/private-files.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -12,14 +13,21 @@ import { spaceOf } from '../key-value/value-spaces.ts'
 import { labelOfTenure } from '../tenures.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
-/** Faults: function/unavailable if this edge may not read the key, function/failed if no edge has it. */
+/** A new key may be at a single home, so a busy one is asked again. */
+const busyHome = { withinMs: 3000, pauseMs: 200 }
+
+/** Faults: function/unavailable if this edge cannot read the key, function/failed if no edge has it. */
 export async function readCodeKey(
   values: ReplicatedValues,
   tenure: string,
   keyId: string,
 ): Promise<Uint8Array> {
   const label = labelOfTenure(tenure)
-  const found = await values.get(spaceOf(tenure, 'code-keys'), keyId).catch(cause => {
+  const space = spaceOf(tenure, 'code-keys')
+  const find = async () =>
+    (await values.get(space, keyId)) ??
+    retry(busyHome, () => values.getOrConfirmAbsent(space, keyId), isFault)
+  const found = await find().catch(cause => {
     if (!isFault(cause)) throw cause
     throw new Fault('function/unavailable', `this edge cannot read the key of the code of ${label}`, {
       cause,

@@ -85,6 +85,18 @@ test('a confirmed code key is readable everywhere, also if only its edge knew th
   assert.equal(confirmed, 3)
 })
 
+test('a home that learns of a new name late gets its first value', async () => {
+  const [network, first] = await setUp(1)
+  const owners = new Map<string, string>()
+  const late = await network.open(2, { owners })
+  await network.pass(12_000)
+  await put(first!, 'kept')
+  owners.set('shop', ann)
+  await network.pass(12_000)
+  await network.stop(1)
+  assert.equal(await get(late), 'kept')
+})
+
 test('values that were handed over reach the buyer, also at a home that missed the offer', async () => {
   const [network, ...edges] = await setUp(1, 2, 3)
   await put(edges[0]!, 'customer')

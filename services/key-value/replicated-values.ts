@@ -133,6 +133,12 @@ export class ReplicatedValues {
     return found?.value && found
   }
 
+  /** Undefined only if every home says that it lacks the value. Fault net/unreachable. */
+  async getOrConfirmAbsent(site: string, key: string): Promise<StoredValue | undefined> {
+    const found = await this.#read(site, key, true)
+    return found?.value && found
+  }
+
   /**
    * Returns what this edge and each reachable home have. `isBehind` says that an edge has a higher version, but does
    * not give it to this one yet. Edges that were silent are asked only to reach `countMin`.
@@ -178,7 +184,7 @@ export class ReplicatedValues {
   }
 
   /** The result may be a deletion. */
-  async #read(site: string, key: string): Promise<StoredValue | undefined> {
+  async #read(site: string, key: string, needsAll = false): Promise<StoredValue | undefined> {
     this.#requireClock()
     let isAnswered = false
     let fault: unknown
@@ -195,6 +201,7 @@ export class ReplicatedValues {
         fault = error
       }
     }
+    if (needsAll && fault !== undefined) throw fault
     if (isAnswered) return undefined
     this.#options.requireIntact?.(site)
     if (!this.#isOwn(site)) throw fault ?? noHome(site)
@@ -454,7 +461,7 @@ export class ReplicatedValues {
     } catch (error) {
       if (!isFault(error, 'net/unreachable')) throw error
       this.#silentUntil.set(home, now() + silentMs)
-      if (question.kind === 'put' && this.#copiedTo.get(question.site)?.delete(home))
+      if (question.kind === 'put' && (this.#copiedTo.get(question.site)?.delete(home) ?? true))
         this.#options.onReplaced?.()
       throw error
     }

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { codeKeyBytes, keyIdOf } from '../../content/private-files.ts'
+import { TestStores } from '../key-value/testing-edges.ts'
+import { spaceOf } from '../key-value/value-spaces.ts'
+import { ann } from '../testing-host.ts'
+import { readCodeKey } from './code-keys.ts'
+
+test('a key counts as lost only when every home has answered', async () => {
+  const network = new TestStores()
+  network.owners.set('shop', ann)
+  const { values, host } = await network.open(1)
+  const owners = new Map<string, string>()
+  const holder = await network.open(2, { owners })
+  const tenure = host.tenures.keyOf('shop')
+  const key = new Uint8Array(codeKeyBytes).fill(7)
+  const stored = { value: key, version: 1, metadata: undefined, expiresAt: undefined }
+  await holder.store.put(spaceOf(tenure, 'code-keys'), keyIdOf(key), stored)
+  await assert.rejects(readCodeKey(values, tenure, keyIdOf(key)), { code: 'function/unavailable' })
+  owners.set('shop', ann)
+  assert.deepEqual([...(await readCodeKey(values, tenure, keyIdOf(key)))], [...key])
+  await assert.rejects(readCodeKey(values, tenure, 'other'), { code: 'function/failed' })
+})
