@@ -158,7 +158,7 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
         )
       })
     },
-    onPolicyRead: action => parts.admission.policies.onRead((_, isRead) => isRead && action()),
+    onPolicyReplaced: action => parts.admission.policies.onRead((_, isReplaced) => isReplaced && action()),
     zonesVersion: zones,
   }
 }

@@ -164,7 +164,7 @@ export class TestNetwork {
         trustedEdgesOf: members,
         logs: new SiteLogs(),
         onZoneReplaced() {},
-        onPolicyRead() {},
+        onPolicyReplaced() {},
         zonesVersion: () => this,
       }),
       peers: only<Peers>({

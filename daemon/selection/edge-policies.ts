@@ -32,7 +32,7 @@ export interface SitePolicies {
   /** Returns the policy that was read last, and reads nothing. */
   known(label: string): KnownPolicy | undefined
   /** Calls `action` after each attempt to read a file. */
-  onRead(action: (label: string, isRead: boolean) => void): void
+  onRead(action: (label: string, isReplaced: boolean) => void): void
 }
 
 export function createSitePolicies(
@@ -41,7 +41,7 @@ export function createSitePolicies(
 ): SitePolicies {
   const sites = new LRUCache<string, KnownPolicy>(entriesUpTo(sitesMax))
   const reading = new Set<string>()
-  const actions: ((label: string, isRead: boolean) => void)[] = []
+  const actions: ((label: string, isReplaced: boolean) => void)[] = []
   const read = async (root: string): Promise<EdgePolicy | undefined> => {
     const signal = AbortSignal.timeout(timeoutMs)
     const found = await content.resolve(root, policyFile, signal)
@@ -54,6 +54,7 @@ export function createSitePolicies(
   const load = async (label: string, root: string): Promise<void> => {
     if (reading.size >= readingMax || reading.has(label)) return
     reading.add(label)
+    const before = sites.peek(label)?.policy
     try {
       sites.set(label, { root, policy: await read(root) })
     } catch (error) {
@@ -62,7 +63,7 @@ export function createSitePolicies(
       else if (!isFault(error)) log.warn({ err: error, label }, 'reading the edges of a site failed')
     } finally {
       reading.delete(label)
-      for (const action of actions) action(label, sites.peek(label)?.root === root)
+      for (const action of actions) action(label, sites.peek(label)?.policy !== before)
     }
   }
   const policyOf: SitePolicies['policyOf'] = (label, root) => {

@@ -16,7 +16,7 @@ test('a key counts as lost only when every home has answered', async () => {
   const key = new Uint8Array(codeKeyBytes).fill(7)
   const stored = { value: key, version: 1, metadata: undefined, expiresAt: undefined }
   await holder.store.put(spaceOf(tenure, 'code-keys'), keyIdOf(key), stored)
-  await assert.rejects(readCodeKey(values, tenure, keyIdOf(key)), { code: 'function/unavailable' })
+  await assert.rejects(readCodeKey(values, tenure, keyIdOf(key)), { code: 'function/limited' })
   owners.set('shop', ann)
   assert.deepEqual([...(await readCodeKey(values, tenure, keyIdOf(key)))], [...key])
   await assert.rejects(readCodeKey(values, tenure, 'other'), { code: 'function/failed' })

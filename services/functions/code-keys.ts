@@ -16,7 +16,10 @@ import { requireAdmitted } from './secret-routes.ts'
 /** A new key may be at a single home, so a busy one is asked again. */
 const busyHome = { withinMs: 3000, pauseMs: 200 }
 
-/** Faults: function/unavailable if this edge cannot read the key, function/failed if no edge has it. */
+/**
+ * Faults: function/unavailable if this edge may not read the key, function/limited while a home is silent,
+ * function/failed if no edge has the key.
+ */
 export async function readCodeKey(
   values: ReplicatedValues,
   tenure: string,
@@ -24,14 +27,15 @@ export async function readCodeKey(
 ): Promise<Uint8Array> {
   const label = labelOfTenure(tenure)
   const space = spaceOf(tenure, 'code-keys')
-  const find = async () =>
-    (await values.get(space, keyId)) ??
-    retry(busyHome, () => values.getOrConfirmAbsent(space, keyId), isFault)
-  const found = await find().catch(cause => {
+  const what = `this edge cannot read the key of the code of ${label}`
+  let found = await values.get(space, keyId).catch(cause => {
+    throw isFault(cause) ? new Fault('function/unavailable', what, { cause }) : cause
+  })
+  found ??= await retry(busyHome, () => values.getOrConfirmAbsent(space, keyId), isFault).catch(cause => {
     if (!isFault(cause)) throw cause
-    throw new Fault('function/unavailable', `this edge cannot read the key of the code of ${label}`, {
-      cause,
-    })
+    // With function/unavailable, the request would move on to edges that wait for the same home.
+    const meaning = 'An edge that may have the key does not answer.'
+    throw new Fault('function/limited', what, { cause, meaning, hint: 'Try again in a few seconds.' })
   })
   if (found?.value !== undefined && keyIdOf(found.value) === keyId) return found.value
   throw new Fault('function/failed', `no edge has the key of this version of ${label}`, {

@@ -182,7 +182,7 @@ function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule)
       values.admissionChanged(space, idsOf(formerEdges))
     copies.changed()
   })
-  sites.onPolicyRead(() => copies.changed())
+  sites.onPolicyReplaced(() => copies.changed())
   // A zone is fetched and validated some time after the chain has named it.
   let known = sites.zonesVersion()
   host.every(copyDelayMs, 'following the zones of sites', async () => {

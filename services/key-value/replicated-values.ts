@@ -461,7 +461,8 @@ export class ReplicatedValues {
     } catch (error) {
       if (!isFault(error, 'net/unreachable')) throw error
       this.#silentUntil.set(home, now() + silentMs)
-      if (question.kind === 'put' && (this.#copiedTo.get(question.site)?.delete(home) ?? true))
+      const { kind, site } = question
+      if (kind === 'put' && (this.#copiedTo.get(site)?.delete(home) ?? this.rankOf(site) >= 0))
         this.#options.onReplaced?.()
       throw error
     }
