@@ -221,7 +221,7 @@ export interface HostedSites extends RegisteredSites {
   readonly logs: SiteLogs
   /** Calls `action` when the owner's zone was replaced, with the live edges that the former zone admitted. */
   onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
-  /** Calls `action` when the `_edges` of a site is new or gone, which may change `trustedEdgesOf`. */
+  /** Calls `action` when a new version has or drops an `_edges` file, which may change `trustedEdgesOf`. */
   onPolicyReplaced(action: () => void): void
   /** Returns the same object until any zone changes. */
   zonesVersion(): object

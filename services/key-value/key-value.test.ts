@@ -97,6 +97,18 @@ test('a home that learns of a new name late gets its first value', async () => {
   assert.equal(await get(late), 'kept')
 })
 
+test('a code key that reached a single home is copied to the others', async () => {
+  const [network, first, second] = await setUp(1, 2, 3)
+  const site = spaceOf(first!.host.tenures.keyOf('shop'), 'code-keys')
+  await first!.values.put(site, 'old', utf8('key'), plain)
+  await network.pass(12_000)
+  const value = { ...plain, value: utf8('key'), version: 1 }
+  await first!.values.answer({ kind: 'put', site, values: [['new', value]] })
+  await network.pass(12_000)
+  await network.stop(1)
+  assert.notEqual(await second!.values.get(site, 'new'), undefined)
+})
+
 test('values that were handed over reach the buyer, also at a home that missed the offer', async () => {
   const [network, ...edges] = await setUp(1, 2, 3)
   await put(edges[0]!, 'customer')

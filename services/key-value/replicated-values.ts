@@ -4,7 +4,7 @@
 // Every site has a few home edges, chosen by rendezvous hashing. A value is written to all of them and read from the
 // nearest that answers, so a dead edge costs one deadline once, and no value. The highest version of a key wins,
 // and a write goes above the versions that the homes have, whatever the clocks said. If no home answers, this edge
-// takes their place until they have returned or have been replaced.
+// takes their place until they have returned or have been replaced, except for the keys of private code.
 
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
@@ -43,7 +43,7 @@ export interface ReplicatedValuesOptions {
   readonly requireIntact?: (site: string) => void
   /** Returns undefined if the round trip is unknown. */
   readonly rttMs?: (edge: string) => number | undefined
-  /** Called when a home has missed a value of this edge: `copyToNewHomes` gives it to that home. */
+  /** Called when a home may have missed a value of this edge: `copyToNewHomes` gives it to that home. */
   readonly onReplaced?: () => void
   /** Stores `incompleteSites` across a restart. */
   readonly formerHomes?: Pick<FormerHomesOptions, 'restored' | 'onChange'>
@@ -110,7 +110,10 @@ export class ReplicatedValues {
   async answer(question: Question): Promise<Answer> {
     this.#options.requireIntact?.(question.site)
     if (this.#former.has(question.site)) await this.#former.prepare(question)
-    return answerFrom(this.#store, question)
+    const answer = await answerFrom(this.#store, question)
+    // The sender may keep no copy for the homes that it did not reach.
+    if (storesCodeKey(question)) this.#copyAgain(question.site)
+    return answer
   }
 
   /**
@@ -436,14 +439,15 @@ export class ReplicatedValues {
   /** Answers from the store of this edge because no home answers. Throws `fault` if it cannot take their place. */
   async #replaceHomes(site: string, question: Question, fault: unknown): Promise<Answer> {
     // A version goes live as soon as its key is confirmed, and edges look for that key only at the homes.
-    const needsHome = question.kind === 'put' && isSpaceOf('code-keys', site)
-    if (needsHome || !this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
+    if (storesCodeKey(question) || !this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
     const answer = await answerFrom(this.#store, question)
-    if (question.kind === 'put' || question.kind === 'swap') {
-      this.#copiedTo.delete(site)
-      this.#options.onReplaced?.()
-    }
+    if (question.kind === 'put' || question.kind === 'swap') this.#copyAgain(site)
     return answer
+  }
+
+  #copyAgain(site: string): void {
+    this.#copiedTo.delete(site)
+    this.#options.onReplaced?.()
   }
 
   /** Whether this edge serves the site, and so may store its values. */
@@ -521,5 +525,7 @@ export class ReplicatedValues {
     return this.#lastVersion
   }
 }
+
+const storesCodeKey = ({ kind, site }: Question): boolean => kind === 'put' && isSpaceOf('code-keys', site)
 
 const noHome = (site: string): Fault => new Fault('net/unreachable', `no edge stores the values of ${site}`)
