@@ -77,7 +77,7 @@ export const faultCodes = {
     'Its owner must fix it. `inxt dev` shows the same error.',
   ],
   'function/limited': [
-    'The functions of the site have used up their share of the edge.',
+    'The functions of the site have used up their share of the edge, or wait for another edge.',
     'Try again in a few seconds. docs/publishing/functions.md lists the limits.',
   ],
   'function/unavailable': [

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
 import { codeKeyBytes, keyIdOf } from '../../content/private-files.ts'
+import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { TestStores } from '../key-value/testing-edges.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import { ann } from '../testing-host.ts'
@@ -20,4 +22,19 @@ test('a key counts as lost only when every home has answered', async () => {
   owners.set('shop', ann)
   assert.deepEqual([...(await readCodeKey(values, tenure, keyIdOf(key)))], [...key])
   await assert.rejects(readCodeKey(values, tenure, 'other'), { code: 'function/failed' })
+})
+
+test('an edge that learns of its exclusion while it waits for a key passes the request on', async () => {
+  let refusals = 0
+  const values = new ReplicatedValues({
+    store: await new TestStores().disk(1),
+    self: 'excluded',
+    edgesOf: () => (refusals < 2 ? ['home', 'excluded'] : ['home']),
+    now: () => 1000 * refusals,
+    async ask() {
+      refusals++
+      throw new Fault('net/unreachable', 'the home refuses')
+    },
+  })
+  await assert.rejects(readCodeKey(values, 'shop', 'id'), { code: 'function/unavailable' })
 })

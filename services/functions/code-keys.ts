@@ -28,11 +28,16 @@ export async function readCodeKey(
   const label = labelOfTenure(tenure)
   const space = spaceOf(tenure, 'code-keys')
   const what = `this edge cannot read the key of the code of ${label}`
-  let found = await values.get(space, keyId).catch(cause => {
-    throw isFault(cause) ? new Fault('function/unavailable', what, { cause }) : cause
-  })
-  found ??= await retry(busyHome, () => values.getOrConfirmAbsent(space, keyId), isFault).catch(cause => {
-    if (!isFault(cause)) throw cause
+  const read = () =>
+    values.get(space, keyId).catch(cause => {
+      throw isFault(cause) ? new Fault('function/unavailable', what, { cause }) : cause
+    })
+  // This edge may learn only while it waits that `_edges` excludes it.
+  const readAgain = async () => (await read()) ?? values.getOrConfirmAbsent(space, keyId)
+  const isSilence = (error: unknown): boolean => isFault(error, 'net/unreachable')
+  let found = await read()
+  found ??= await retry(busyHome, readAgain, isSilence).catch(cause => {
+    if (!isSilence(cause)) throw cause
     // With function/unavailable, the request would move on to edges that wait for the same home.
     const meaning = 'An edge that may have the key does not answer.'
     throw new Fault('function/limited', what, { cause, meaning, hint: 'Try again in a few seconds.' })
