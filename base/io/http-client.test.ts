@@ -212,6 +212,19 @@ describe('connections', () => {
     own.close()
   })
 
+  for (const kind of ['connection', 'stream'])
+    test(`a ${kind} that expired during a long computation is not reused`, async t => {
+      const own = createHttpClient({ connectionsMax: 1, idleConnectionMs: 50 })
+      t.after(() => own.close())
+      const { url, sockets } = await serve((_, response) => response.end('yes'))
+      const open = async () => connect(Number(new URL(url).port), '127.0.0.1')
+      const options = { ...bounds, ...(kind === 'stream' && { connect: open }) }
+      await own.request(url, options)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
+      for (const socket of sockets) socket.destroy()
+      assert.equal((await own.request(url, options)).status, 200)
+    })
+
   test('a response may take longer than the idle time of a connection', async () => {
     const own = createHttpClient({ connectionsMax: 1, idleConnectionMs: 1000 })
     const { url, sockets } = await serve((_, response) => void delay(1100).then(() => response.end('yes')))

@@ -11,6 +11,7 @@ import type { Duplex } from 'node:stream'
 import { createKeyedSemaphore } from '../concurrency/keyed-semaphore.ts'
 import { TransientMap } from '../transient-map.ts'
 import { openTcp, proxyFor, startTls } from './https-proxy.ts'
+import { IdleConnections } from './idle-connections.ts'
 import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
@@ -98,6 +99,8 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
   }
   if ((address ?? guard ?? localAddress) === undefined) honourProxy(secure.agent)
   const streams = streamAgent(pool)
+  const agents = [plain.agent, streams, secure.agent]
+  const idle = idleConnectionMs ? new IdleConnections(agents, idleConnectionMs) : undefined
   const running = new TransientMap<number, ClientRequest>()
   let requests = 0
   return {
@@ -110,6 +113,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const pooled =
         connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
+      idle?.closeExpired()
       const request = send(url, { method, headers, ...way })
       const id = requests++
       running.set(id, request)
@@ -117,14 +121,13 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
         return await responseTo(request, requestOptions)
       } finally {
         running.delete(id)
+        if (request.socket) idle?.release(request.socket)
         stream?.destroy()
       }
     },
     close() {
       for (const request of running.values()) request.destroy(new Error('the HTTP client was closed'))
-      plain.agent.destroy()
-      streams.destroy()
-      secure.agent.destroy()
+      for (const agent of agents) agent.destroy()
     },
   }
 }
