@@ -212,18 +212,37 @@ describe('connections', () => {
     own.close()
   })
 
+  const compute = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150)
+
   for (const kind of ['connection', 'stream'])
-    test(`a ${kind} that expired during a long computation is not reused`, async t => {
-      const own = createHttpClient({ connectionsMax: 1, idleConnectionMs: 50 })
-      t.after(() => own.close())
-      const { url, sockets } = await serve((_, response) => response.end('yes'))
-      const open = async () => connect(Number(new URL(url).port), '127.0.0.1')
-      const options = { ...bounds, ...(kind === 'stream' && { connect: open }) }
-      await own.request(url, options)
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
-      for (const socket of sockets) socket.destroy()
-      assert.equal((await own.request(url, options)).status, 200)
-    })
+    for (const moment of ['after', 'before'])
+      test(`a ${kind} that closes during a computation ${moment} the response is not reused`, async t => {
+        const own = createHttpClient({ connectionsMax: 1 })
+        t.after(() => own.close())
+        const closeUnnoticed = (): void => {
+          for (const socket of sockets) socket.destroy()
+          compute()
+        }
+        const { url, sockets } = await serve((_, response) =>
+          response.end('yes', () => moment === 'before' && sockets.size === 1 && closeUnnoticed()),
+        )
+        const open = async () => connect(Number(new URL(url).port), '127.0.0.1')
+        const options = { ...bounds, ...(kind === 'stream' && { connect: open }) }
+        await own.request(url, options)
+        if (moment === 'after') closeUnnoticed()
+        assert.equal((await own.request(url, options)).status, 200)
+      })
+
+  test('closing the client aborts a request that waits for the check of its pool', async () => {
+    const own = createHttpClient({ connectionsMax: 1 })
+    const { url, sockets } = await serve((_, response) => response.end('yes'))
+    await own.request(url, bounds)
+    compute()
+    const request = own.request(url, bounds)
+    own.close()
+    await assert.rejects(request, /the HTTP client was closed/)
+    assert.equal(sockets.size, 1)
+  })
 
   test('a response may take longer than the idle time of a connection', async () => {
     const own = createHttpClient({ connectionsMax: 1, idleConnectionMs: 1000 })

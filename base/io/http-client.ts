@@ -10,8 +10,8 @@ import { isIPv6, type LookupFunction, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createKeyedSemaphore } from '../concurrency/keyed-semaphore.ts'
 import { TransientMap } from '../transient-map.ts'
+import { ClosedConnections } from './closed-connections.ts'
 import { openTcp, proxyFor, startTls } from './https-proxy.ts'
-import { IdleConnections } from './idle-connections.ts'
 import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
 
@@ -100,9 +100,10 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
   if ((address ?? guard ?? localAddress) === undefined) honourProxy(secure.agent)
   const streams = streamAgent(pool)
   const agents = [plain.agent, streams, secure.agent]
-  const idle = idleConnectionMs ? new IdleConnections(agents, idleConnectionMs) : undefined
+  const closedConnections = new ClosedConnections(agents)
   const running = new TransientMap<number, ClientRequest>()
   let requests = 0
+  let closings = 0
   return {
     async request(url, requestOptions) {
       // For an IP address, the look-up function is not called.
@@ -113,7 +114,9 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const pooled =
         connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
-      idle?.closeExpired()
+      const [closingsBefore, dropping] = [closings, stream ? undefined : closedConnections.drop()]
+      if (dropping) await dropping
+      if (closings > closingsBefore) throw clientClosed()
       const request = send(url, { method, headers, ...way })
       const id = requests++
       running.set(id, request)
@@ -121,16 +124,18 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
         return await responseTo(request, requestOptions)
       } finally {
         running.delete(id)
-        if (request.socket) idle?.release(request.socket)
         stream?.destroy()
       }
     },
     close() {
-      for (const request of running.values()) request.destroy(new Error('the HTTP client was closed'))
+      closings++
+      for (const request of running.values()) request.destroy(clientClosed())
       for (const agent of agents) agent.destroy()
     },
   }
 }
+
+const clientClosed = (): Error => new Error('the HTTP client was closed')
 
 const proxyMs = 20_000
 
