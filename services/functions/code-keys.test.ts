@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { codeKeyBytes, keyIdOf } from '../../content/private-files.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { TestStores } from '../key-value/testing-edges.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import { ann } from '../testing-host.ts'
-import { readCodeKey } from './code-keys.ts'
+import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 
 test('a key counts as lost only when every home has answered', async () => {
   const network = new TestStores()
@@ -19,7 +21,13 @@ test('a key counts as lost only when every home has answered', async () => {
   const stored = { value: key, version: 1, metadata: undefined, expiresAt: undefined }
   await holder.store.put(spaceOf(tenure, 'code-keys'), keyIdOf(key), stored)
   await assert.rejects(readCodeKey(values, tenure, keyIdOf(key)), { code: 'function/limited' })
+  const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
+  const routes = codeKeyRoutes(Object.assign(host, { publishers }), values)
+  const has = (id: string) => callRoute(routes, publisherApi.hasCodeKey, { params: { id } })
+  await assert.rejects(has(keyIdOf(key)), { code: 'net/unreachable' })
   owners.set('shop', ann)
+  assert.deepEqual(await has(keyIdOf(key)), { isStored: true })
+  assert.deepEqual(await has(keyIdOf(new Uint8Array(codeKeyBytes))), { isStored: false })
   assert.deepEqual([...(await readCodeKey(values, tenure, keyIdOf(key)))], [...key])
   await assert.rejects(readCodeKey(values, tenure, 'other'), { code: 'function/failed' })
 })

@@ -63,7 +63,7 @@ export function codeKeyRoutes(host: Host, values: ReplicatedValues): Routes {
     }),
     ...serve(publisherApi.hasCodeKey, publishers, async ({ caller: { grant }, params }) => {
       requireAdmitted(host, grant.name)
-      return { isStored: (await values.get(spaceFor(grant.name), params.id)) !== undefined }
+      return { isStored: (await values.getOrConfirmAbsent(spaceFor(grant.name), params.id)) !== undefined }
     }),
   }
 }

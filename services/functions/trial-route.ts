@@ -100,7 +100,13 @@ export function trialRoute(
     await rereadSecrets(label)
     // The live version is first, because the other one may use up the CPU time of the site.
     const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
-    const { appliedMigrations, missingMigrations } = await migrate(label, root)
+    const migrated = await migrate(label, root).catch(error => {
+      if (!isFault(error, 'function/limited')) throw error
+      return { cause: error.message }
+    })
+    // After an error, the command would go live without a trial.
+    if ('cause' in migrated) return { tried: { status: 503, ...migrated }, ...(live && { live }) }
+    const { appliedMigrations, missingMigrations } = migrated
     const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
     // Commands of release 0.4.0 read only the status.
     if (missingMigrations.length > 0)
