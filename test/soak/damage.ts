@@ -4,6 +4,7 @@
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
+import type { CheckResult } from '../../client/check-result.ts'
 import { backUp } from './actions.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
@@ -55,14 +56,15 @@ async function repairOnlyServer(soak: Soak, server: Host): Promise<void> {
       throw new Violation(rule, `${server} serves ${found} for ${fact.name} from a damaged folder`)
   }
   // Without a report, the next check requires that nothing is lost.
-  if ((await server.run('inxt edge repair')).code === 0) return
-  for (const words of ['doctor', `edge backup ${soak.backups.get(server)}`]) {
-    const { code, stdout, stderr } = await server.run(
-      `NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem inxt ${words}`,
-    )
-    if (code === 0 || !/damaged/.test(stdout + stderr))
-      throw new Violation(rule, `\`inxt ${words}\` does not report the damage: ${stdout}${stderr}`)
-  }
+  const listed = await server.run('inxt edge repair --json')
+  if (listed.code === 0) return
+  const { remaining }: { remaining: { file: string }[] } = JSON.parse(listed.stdout)
+  await requireDamageReport(server, 'doctor', ({ checks = [] }) =>
+    checks.some(({ name }) => name === 'damage'),
+  )
+  await requireDamageReport(server, `edge backup ${soak.backups.get(server)}`, ({ lost = [] }) =>
+    remaining.some(({ file }) => `${lost}`.includes(file)),
+  )
   await server.stopEdge('SIGTERM')
   const { code, stdout, stderr } = await server.run(
     `inxt edge repair --from ${soak.backups.get(server)} --yes`,
@@ -70,4 +72,17 @@ async function repairOnlyServer(soak: Soak, server: Host): Promise<void> {
   if (code !== 0) throw new Violation(rule, `the repair failed: ${stdout}${stderr}`)
   await server.startEdge()
   soak.count('repairs from a backup')
+}
+
+async function requireDamageReport(
+  server: Host,
+  words: string,
+  namesDamage: (json: { checks?: CheckResult[]; lost?: string[] }) => boolean,
+): Promise<void> {
+  const { code, stdout, stderr } = await server.run(
+    `NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem inxt ${words} --json`,
+  )
+  const json = stdout.startsWith('{') ? JSON.parse(stdout) : {}
+  if (code === 0 || !(json.error?.code === 'state/broken' || namesDamage(json)))
+    throw new Violation(rule, `\`inxt ${words}\` does not report the damage: ${stdout}${stderr}`)
 }
