@@ -30,7 +30,7 @@ export interface SiteServices {
 
 /** Shorter than the time in which a failed service must be gone. */
 const freshMs = 1000
-/** Without an edge, earlier services are better than none. */
+/** How long stale services are returned while no edge answers. */
 const keptMs = 60_000
 const sitesMax = 1000
 

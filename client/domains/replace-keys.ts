@@ -67,7 +67,7 @@ export function requireDsKnown(
   })
 }
 
-/** Returns the secrets that the edges sign with, and that are none of the DNSKEY records `own`. */
+/** Returns the edges' signing keys that are not among the DNSKEY records `own`. */
 export function inheritedOf(secrets: readonly Secret[], own: readonly string[]): Secret[] {
   return secrets.filter(({ id }) => !own.includes(id)).slice(0, inheritedMax)
 }

@@ -27,7 +27,7 @@ contract LastingNameRegistry is NameRegistry {
         return spender == _members || super._isAuthorized(holder, spender, tokenId);
     }
 
-    /// @dev This is the latest expiry that the word of a name can hold.
+    /// @dev Returns the latest expiry that fits the storage word of a name.
     function _termEnd(bytes32, uint256, uint256) internal pure override returns (uint256) {
         return type(uint40).max;
     }

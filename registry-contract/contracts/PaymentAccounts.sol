@@ -134,7 +134,7 @@ contract PaymentAccounts is InxtSpender, Powers, ReentrancyGuardTransient {
     /// @param changeableAt When they can be replaced
     error ApproversRecent(uint256 changeableAt);
 
-    /// @notice These approvers do not sign for the account, or did not at that time.
+    /// @notice The approvers do not sign for the account, or did not at that time.
     /// @param payer Owner of the account
     /// @param approvers As given
     error ApproversMismatch(address payer, bytes24 approvers);

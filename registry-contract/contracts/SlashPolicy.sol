@@ -40,7 +40,7 @@ contract SlashPolicy is EIP712 {
     }
 
     struct Part {
-        /// @notice Its number, from 0.
+        /// @notice Zero-based position of the part.
         uint64 index;
         bytes data;
         /// @notice The SHA-256 state that the edge signed after this part.

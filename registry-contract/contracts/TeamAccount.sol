@@ -7,7 +7,7 @@ import {TeamRegistry} from "./TeamRegistry.sol";
 
 /// @title The account that owns the names, claims and funds of one team.
 /// @author The INXT authors
-/// @notice It has no state. The TeamRegistry that created it decides who may send which call. `multicall` joins
+/// @notice Stateless: the TeamRegistry that created it decides who may send which call. `multicall` joins
 /// calls of `execute`, such as an approval and a payment.
 contract TeamAccount is ERC721Holder, Multicall {
     /// @notice The members and keys of this team.

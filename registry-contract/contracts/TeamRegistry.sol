@@ -60,9 +60,9 @@ contract TeamRegistry {
     struct Holder {
         /// @notice None after a removal or revocation.
         Role role;
-        /// @notice This change has the sites, and the scopes and expiry of a key.
+        /// @notice Index of the change that holds the sites, and the scopes and expiry of a key.
         uint40 grant;
-        /// @notice With this change a member last joined, or a key got its sponsor.
+        /// @notice Index of the change by which a member last joined, or a key got its sponsor.
         uint40 since;
         /// @notice Only a key has one.
         address sponsor;

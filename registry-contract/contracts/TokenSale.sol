@@ -36,11 +36,11 @@ contract TokenSale is ReentrancyGuardTransient {
         uint64 opensAt;
         /// @notice The first second after it.
         uint64 closesAt;
-        /// @notice Below it there are refunds.
+        /// @notice Total below which buyers are refunded.
         uint128 minimumWei;
-        /// @notice Its tokens without a bonus are all that is sold.
+        /// @notice Price of all tokens for sale, without a bonus.
         uint128 capWei;
-        /// @notice A purchase above it is large.
+        /// @notice Threshold above which a purchase counts as large.
         uint128 largeWei;
         /// @notice How long after the close there are refunds, in seconds.
         uint64 refundTerm;
@@ -158,7 +158,7 @@ contract TokenSale is ReentrancyGuardTransient {
     /// @param caller The caller
     error NothingDue(address caller);
 
-    /// @notice This was done already.
+    /// @notice The step was already completed.
     error AlreadyDone();
 
     /// @notice The tokens are frozen.

@@ -194,7 +194,7 @@ export class ChangeLogs {
   #verify(key: string): Promise<void> {
     return this.#mutex(key, async () => {
       const [log, file] = [this.#logs.get(key), this.#fileOf(key)]
-      if (log !== undefined && (await this.#open(file).mend(log))) this.#options.damage.noteRepaired(file)
+      if (log !== undefined && (await this.#open(file).repair(log))) this.#options.damage.noteRepaired(file)
     })
   }
 

@@ -54,7 +54,7 @@ export class GraphReader {
     if (from.length > idLengthMax || to.length > idLengthMax)
       throw this.#error(`has an id of more than ${idLengthMax} characters`)
     if (!Number.isFinite(weight))
-      throw this.#error(`has the weight "${weightText.slice(0, 40)}", which is no number`)
+      throw this.#error(`has the weight "${weightText.slice(0, 40)}", which is not a number`)
     if (this.#from.length === edgesMax)
       throw new Fault('input/invalid', `${this.#name} has more than ${edgesMax} lines with ratings`)
     this.#from.push(this.#node(from))

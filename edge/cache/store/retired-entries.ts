@@ -15,7 +15,7 @@ import { RowList } from './row-list.ts'
 export interface EntriesOptions extends Clock {
   /** Counts the readers of each entry under its id. */
   readonly counts: SharedCounts
-  /** Without them, all bodies are in memory. */
+  /** Disk store for bodies; if absent, all bodies stay in memory. */
   readonly files?: BodyFiles | undefined
 }
 

@@ -96,7 +96,7 @@ export class LogFile {
   }
 
   /** Writes `log` again if the file is damaged or has no seal. Returns whether it was damaged. Faults as `write`. */
-  async mend(log: ChangeLog): Promise<boolean> {
+  async repair(log: ChangeLog): Promise<boolean> {
     const isSealed = await checkLogFile(this.#path).catch(withoutFault)
     if (isSealed) return false
     this.#end = undefined
