@@ -1,5 +1,6 @@
 // `inxt network remove`, and `inxt edge leave` on a private network.
 
+import { poll } from '../../../base/io/poll.ts'
 import { hostOf } from '../../../client/checks/delegation.ts'
 import { openToRead } from '../../../client/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
@@ -36,6 +37,9 @@ interface RemoveOptions extends AdministrationOptions {
   discardCopies?: boolean
 }
 
+/** The edge tries to register every 15 s. */
+const ownEntry = { withinMs: 40_000, pauseMs: 500 }
+
 export async function networkRemove(typed: string, options: RemoveOptions): Promise<void> {
   const { request, settings } = await administrator(options)
   const asked = {
@@ -57,7 +61,20 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
     )
   const outcome = { names, ...endedOf(removal, options), lateKeys, unconfirmedEdges, invitations }
   await using chain = await openToRead(request.network)
+  if (settings !== undefined && member.address !== undefined && member.address !== settings['edge.address'])
+    await awaitOwnEntry(chain, settings['edge.address'])
   await reportRemoval({ chain, settings }, member, outcome, options)
+}
+
+/** A server that was restored at a new address can register it only after the lost servers are removed. */
+async function awaitOwnEntry({ rpc, addresses }: Administration['chain'], address: string): Promise<void> {
+  const isRegistered = async () =>
+    (await edgesOn(rpc, addresses)).some(edge => edge.addresses.includes(address))
+  if (await poll(ownEntry, isRegistered)) return
+  printWarning(
+    `this server has not registered ${address} yet, so the records below may have its former address. ` +
+      'Run `sudo inxt doctor` before you change them.',
+  )
 }
 
 /** Fault input/declined. */
