@@ -6,6 +6,7 @@ import { type NameServer, nameServersOf } from '../../registry-contract/names/na
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
+import { type GlueChange, glueChanges } from '../checks/glue.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import { claimantNames } from './claimant-names.ts'
@@ -32,6 +33,8 @@ export interface DomainReport {
   readonly signer: Signer | undefined
   /** The name servers and DS records in the parent zone. */
   readonly parent: ReturnType<typeof delegationOf>
+  /** Name servers whose addresses at the registrar are not those of the edges. */
+  readonly glue: readonly GlueChange[]
   /** The only claim, with the name servers still to be entered at the registrar. */
   readonly pending: { readonly claim: ClaimEntry; readonly servers: readonly NameServer[] } | undefined
 }
@@ -70,6 +73,7 @@ export async function readDomain(
     served && evaluated.kind !== 'served'
       ? { claim: served, servers: nameServersOf(served, edges) }
       : undefined
+  const servers = parent.hosts.map(server => ({ ...server, host: server.host.replace(/\.$/, '') }))
   return {
     claims: rows,
     verdict: evaluated.kind,
@@ -78,6 +82,7 @@ export async function readDomain(
     security,
     signer,
     parent,
+    glue: evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges) : [],
     pending,
   }
 }

@@ -123,14 +123,21 @@ describe('a custom domain', { skip }, () => {
     await until('the domain', 60_000, async () =>
       /^127/m.test(await dig(`@${edge}`, '+short', 'example.com', 'A')) ? true : undefined,
     )
-    assert.match(await typed(show), /no DS: the zone is treated as unsigned/)
+    const shown = await typed(show)
+    assert.match(shown, /no DS: the zone is treated as unsigned/)
+    assert.doesNotMatch(shown, /change to/)
+    const [, movedHost, movedTo] = glue[1]!
+    await delegate('com', com(3, delegation.replace(`A ${movedTo}\n`, 'A 127.9.9.9\n')))
+    const advice = new RegExp(`${movedHost} +127\\.9\\.9\\.9 +\\d`)
+    await until('advice on the dead glue', 60_000, async () => advice.exec(await typed(show)) ?? undefined)
+    await delegate('com', com(4, delegation))
 
     const printed = await typed(publishZone)
     const ds = [...printed.matchAll(/^ *example\.com\. IN (DS .*)$/gm)].map(
       ([, record]) => `example ${record}\n`,
     )
     assert(ds.length > 0, printed)
-    await delegate('com', com(3, `${delegation}${ds.join('')}`))
+    await delegate('com', com(5, `${delegation}${ds.join('')}`))
     await until('the DS', 60_000, async () =>
       (await dig(`@${one}`, '+short', 'example.com', 'DS')) === '' ? undefined : true,
     )

@@ -13,7 +13,13 @@ import { securityText } from '../../../resolver/delegation/explain-domain-proble
 import { type AccountOptions, findNetwork, openChainFor } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
-import { printContested, printHostRecords, printServers, printSilent } from './print-servers.ts'
+import {
+  printContested,
+  printGlueChanges,
+  printHostRecords,
+  printServers,
+  printSilent,
+} from './print-servers.ts'
 
 interface SpendOptions extends AccountOptions {
   yes: boolean
@@ -96,6 +102,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     security,
     signer,
     parent,
+    glue,
     pending,
   } = await readDomain({
     ...requestOn(network, options),
@@ -115,6 +122,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       claims: rows.map(({ ownerName: _, ...claim }) => claim),
       ...result,
       ...parent,
+      glue,
     })
   }
   const { builtIn } = await addressesOf(network)
@@ -145,6 +153,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     const secure = count === 0 ? 'no DS: the zone is treated as unsigned' : `DS: ${parent.ds?.join(', ')}`
     terminal.line(`  ${count === undefined ? 'the servers of the parent disagree about DS' : secure}`)
   }
+  printGlueChanges(terminal, glue)
   const problem =
     security === 'island' && signer?.facts.hasLeft
       ? 'is signed, but its parent has no DS record: replace the key before you add one'

@@ -1,6 +1,7 @@
 // Prints what the owner of a domain enters at its registrar, or at its DNS provider.
 
 import { secondServerHint } from '../../../base/text/second-server-hint.ts'
+import type { GlueChange } from '../../../client/checks/glue.ts'
 import type { HostRecord } from '../../../client/domains/host-records.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../../registry-contract/names/name-servers.ts'
@@ -45,4 +46,14 @@ export function printHostRecords(terminal: Terminal, records: readonly HostRecor
     records.map(({ name, type, data }) => [name, type, data]),
   )
   terminal.line()
+}
+
+export function printGlueChanges(terminal: Terminal, glue: readonly GlueChange[]): void {
+  for (const [domain, hosts] of Map.groupBy(glue, ({ domain }) => domain)) {
+    terminal.line(`\n  Change these name servers and their addresses (glue) at the registrar of ${domain}:\n`)
+    terminal.table(
+      ['name server', 'now', 'change to'],
+      hosts.map(({ host, present, wanted }) => [host, present.join(', ') || 'missing', wanted.join(', ')]),
+    )
+  }
 }

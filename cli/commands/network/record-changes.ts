@@ -10,6 +10,7 @@ import type { Addresses } from '../../../registry-contract/deployment/contract-a
 import { readTeam } from '../../../registry-contract/io/read-team.ts'
 import type { Rpc } from '../../../registry-contract/io/rpc-endpoint.ts'
 import { printWarning, type Terminal } from '../../terminal.ts'
+import { printGlueChanges } from '../domain/print-servers.ts'
 import { printDelegation } from './delegation.ts'
 
 export interface RecordChanges extends GlueCheck {
@@ -37,13 +38,7 @@ export async function findRecordChanges(
 
 export function printRecordChanges(terminal: Terminal, suffix: string, changes: RecordChanges): void {
   printDelegation(terminal, suffix, changes.delegation)
-  for (const [domain, hosts] of Map.groupBy(changes.glue, ({ domain }) => domain)) {
-    terminal.line(`\n  Change these name servers and their addresses (glue) at the registrar of ${domain}:\n`)
-    terminal.table(
-      ['name server', 'now', 'change to'],
-      hosts.map(({ host, present, wanted }) => [host, present.join(', ') || 'missing', wanted.join(', ')]),
-    )
-  }
+  printGlueChanges(terminal, changes.glue)
   if (changes.uncheckedDomains.length > 0)
     terminal.line(`\n  The name servers of ${listed(changes.uncheckedDomains)} could not be read.`)
 }
