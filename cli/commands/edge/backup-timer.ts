@@ -67,6 +67,7 @@ WantedBy=timers.target
 export function requireTimers(): void {
   if (!existsSync('/run/systemd/system')) {
     throw new Fault('config/invalid', 'A schedule needs systemd, which is not running on this machine.', {
+      meaning: 'No backup was scheduled.',
       hint: 'Let cron run this command with --keep or --pipe, and without --schedule.',
     })
   }
