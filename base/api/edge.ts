@@ -105,7 +105,14 @@ export type EdgeProblem = Infer<typeof edgeProblem>
 export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
 
 const trialResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
-export type TrialResult = Infer<typeof trialResult>
+const functionsTrial = v.object({
+  ...trialResult.entries,
+  isUnavailable: about(
+    v.optional(v.boolean()),
+    'Set if the edge runs no functions, not even without a sandbox.',
+  ),
+})
+export type TrialResult = Infer<typeof functionsTrial>
 
 /** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
 export const withdrawnMax = 5000
@@ -167,7 +174,7 @@ const edgeStatus = v.object({
   }),
   names: wholeNumber,
   sandbox: about(
-    v.optional(v.object({ functions: trialResult, stores: trialResult })),
+    v.optional(v.object({ functions: functionsTrial, stores: trialResult })),
     'At startup, the edge tests the runtime of functions and the engine of stores in their sandboxes.',
   ),
   backup: about(

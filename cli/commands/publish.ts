@@ -26,7 +26,7 @@ import type { Publication } from '../../client/publish/publish.ts'
 import { findFaultyFronts, type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
-import { skipText } from '../../content/io/scan-folder.ts'
+import { canBeIncluded, skipText } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { findEdges, findNetwork } from '../open-chain.ts'
 import { type OpenedProject, openProject, siteLabel } from '../project.ts'
@@ -329,8 +329,10 @@ class PublishCommand {
     if (notes.length > 0) line()
     for (const note of notes.slice(0, notesShown)) printNote(this.#terminal, note)
     if (notes.length > notesShown) line(`  and ${notes.length - notesShown} more; --json lists all`)
-    if (skipped.length > 0)
-      line('  --include PATH publishes one of them, --hidden those whose names begin with a dot')
+    if (skipped.some(canBeIncluded))
+      line('  --include PATH publishes an excluded file, --hidden those whose names begin with a dot')
+    if (skipped.some(({ reason }) => reason === 'outside'))
+      line('  To publish the targets of such links, publish a copy that `cp -rL` has made.')
   }
 
   #printServerCode({ serverCode }: Pick<Publication, 'serverCode'>): void {
@@ -340,8 +342,9 @@ class PublishCommand {
     this.#terminal.line(`  the server code${guarded} ${readerTexts[readers]}`)
   }
 
-  #printPages({ startPage: page, guardedPage }: RequestedPages, name: string): void {
+  #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {
     const { line, paint } = this.#terminal
+    if (noRuntime) line(`  ${paint('yellow', 'warning')} ${noRuntime.what}\n  ${noRuntime.hint}`)
     if (guardedPage?.status === 200) {
       const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
       printNote(this.#terminal, what)

@@ -4,16 +4,20 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { CheckResult } from '../check-result.ts'
 import { failed, ok, warning } from '../check-result.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { followsText } from '../publish/point-name.ts'
 import { collectReceipts } from '../publish/receipts.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
+import { readAccess } from '../publish/version-access.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
+import { checkFunctionRuntime } from './function-runtime.ts'
 import { findUnnamed } from './named-edges.ts'
 import { affecting } from './verdict.ts'
 import { reachedAt } from './zone-path.ts'
@@ -24,14 +28,25 @@ const refusalHint = "The site is on the operator's deny list there. Only the ope
 export async function checkSite(options: NetworkCheckOptions, site: string): Promise<CheckResult[]> {
   const { network, chain, viewpoint } = options
   const edges = network.edges.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
-  const [own, { checks }] = await Promise.all([
+  const [own, { checks, reports }] = await Promise.all([
     isFault(chain) ? [] : checkName(chain, edges, site),
     checkNetwork({ ...options, site }),
   ])
   // Without a version, the reader's path would only repeat that.
   const hasFailed = own.some(({ state }) => state === 'failed')
   const shown = checks.filter(({ name }) => !hasFailed || ['edges', 'changes', 'chain'].includes(name))
-  return [...own.map(result => affecting('readers', result)), ...shown]
+  const noRuntime = hasFailed ? undefined : checkFunctionRuntime(reports)
+  const isAffected = noRuntime && !isFault(chain) && (await hasFunctions(chain, edges, site))
+  return [...own.map(result => affecting('readers', result)), ...shown, ...(isAffected ? [noRuntime] : [])]
+}
+
+async function hasFunctions(chain: OpenChain, edges: readonly NetworkEdge[], name: string): Promise<boolean> {
+  const { contenthash } = await readName(chain.reader, chain.addresses, name)
+  const root = await liveVersion(edges, name, contenthash)
+  if (root === undefined) return false
+  using blocks = readBlocksFrom(edges, chain)
+  const access = await readAccess(blocks.get, parseCid(root)).catch(withoutFault)
+  return access?.hasFunctions ?? false
 }
 
 async function checkName(

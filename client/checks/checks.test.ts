@@ -11,6 +11,7 @@ import type { EdgeReport } from '../status.ts'
 import { sample, suspectsIn } from './choose-hosts.ts'
 import { checkSignatures } from './dnssec.ts'
 import { checkChanges, checkEdges } from './edges.ts'
+import { checkFunctionRuntime } from './function-runtime.ts'
 import { ReaderPath } from './reader-path.ts'
 import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
 import type { ZonePath } from './zone-path.ts'
@@ -179,4 +180,17 @@ test('the hint of an edge names that edge, because it is read on other machines'
   const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.' }]
   const status = { ...report!.status, problems } as EdgeStatus
   assert.equal(checkEdges([{ ...report!, status }], false).at(-1)!.hint, 'Repeat it on 192.0.2.1.')
+})
+
+test('functions get a warning only if no edge that answers runs them', () => {
+  const withTrial = (functions: object) => ({ sandbox: { functions } })
+  const missing = withTrial({ works: false, what: 'do not run: workerd is missing', isUnavailable: true })
+  const check = (...statuses: (object | undefined)[]) =>
+    checkFunctionRuntime(
+      statuses.map(status => ({ edge: edgeAt('192.0.2.1'), status: status as EdgeStatus })),
+    )
+  assert.match(check(undefined, missing, missing)!.what, /503 \(192\.0\.2\.1: do not run: workerd is missing/)
+  for (const other of [withTrial({ works: false, what: 'have no sandbox' }), withTrial({ works: true }), {}])
+    assert.equal(check(missing, other), undefined)
+  assert.equal(check(undefined), undefined)
 })

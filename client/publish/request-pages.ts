@@ -1,7 +1,11 @@
 // Requests pages of a new version as a visitor does.
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
+import type { CheckResult } from '../check-result.ts'
 import { type FrontFault, findFrontFault } from '../checks/front-fault.ts'
+import { checkFunctionRuntime } from '../checks/function-runtime.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { edgeReports } from '../status.ts'
 import type { Publication, PublishRequest } from './publish.ts'
 import { requestStartPage, type StartPage } from './start-page.ts'
 
@@ -9,6 +13,8 @@ export interface RequestedPages {
   readonly startPage?: StartPage
   /** Response to an unauthenticated request for one of the guarded files. */
   readonly guardedPage?: StartPage & { readonly path: string }
+  /** Warning that the version has functions, and no edge runs them. */
+  readonly noRuntime?: CheckResult
 }
 
 type Version = Pick<Publication, 'urls' | 'holders' | 'serverCode'> &
@@ -25,12 +31,20 @@ export async function requestPages(
   const { hostname, search } = new URL(url)
   const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))
   const startPage = await request('/')
+  const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
+  const pages = { startPage, ...(noRuntime && { noRuntime }) }
   const path = serverCode?.guardedPath
-  if (path === undefined) return { startPage }
+  if (path === undefined) return pages
   return {
-    startPage,
+    ...pages,
     guardedPage: { path, ...(path === '/' ? startPage : await request(path)) },
   }
+}
+
+/** Asks one edge first, so that a dead one delays no publication in a network that runs functions. */
+async function findNoRuntime(edges: readonly NetworkEdge[], first: NetworkEdge) {
+  const check = async (edges: readonly NetworkEdge[]) => checkFunctionRuntime(await edgeReports({ edges }))
+  return (await check([first])) && check(edges)
 }
 
 /** Returns the edges that have the version and are named by DNS, but at which browsers do not get it. */

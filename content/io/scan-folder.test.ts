@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { SelectionOptions } from './excluded-files.ts'
-import { scanFolder } from './scan-folder.ts'
+import { canBeIncluded, scanFolder } from './scan-folder.ts'
 
 let home = ''
 before(async () => {
@@ -176,6 +176,11 @@ describe('the files of a site', () => {
       gone: 'broken',
       self: 'broken',
     })
+    const included = await scanFolder(top, {
+      include: ['.env', '.git', '.git/config', 'env.txt', 'config.txt', 'passwd'],
+    })
+    assert.deepEqual(included.skipped.filter(canBeIncluded), [])
+    assert.ok(included.skipped.some(({ path }) => path === 'passwd'))
   })
 
   test('pipes and names that are not UTF-8 are listed', async () => {

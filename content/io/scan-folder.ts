@@ -33,12 +33,17 @@ export interface ScannedFolder {
   readonly entries: ReadonlyMap<string, ScannedFile | ScannedFolder>
 }
 
-const skipReasons = {
+/** Reasons that `include` overrides. */
+const exclusions = {
   hidden: 'its name begins with a dot',
   secret: 'it may contain secrets',
   ignored: 'it is ignored',
   imported: 'the functions contain it, and no page refers to it',
   migration: 'it is a database migration, and no page refers to it',
+} as const
+
+const skipReasons = {
+  ...exclusions,
   broken: 'the symbolic link is broken',
   outside: 'the symbolic link points outside the folder',
   loop: 'the symbolic link points to a folder that contains it',
@@ -64,6 +69,8 @@ export interface FolderScan {
 /** Bind mounts and links can nest folders infinitely. */
 const depthMax = 256
 const filesMax = 2_000_000
+
+export const canBeIncluded = ({ reason }: SkippedEntry): boolean => reason in exclusions
 
 export function skipText({ path, reason }: SkippedEntry): string {
   return `${path}: ${skipReasons[reason]}`

@@ -15,10 +15,15 @@ import type { Problems } from './problems.ts'
 const repeatMs = 60_000
 
 export async function tryFunctions(settings: Settings): Promise<TrialResult> {
-  if (settings['functions.run'] === 'off') return { works: true, what: 'switched off by functions.run' }
+  if (settings['functions.run'] === 'off')
+    return { works: true, what: 'switched off by functions.run', isUnavailable: true }
+  const isRequired = settings['functions.sandbox'] === 'required'
   return tryFunction(settings).then(
     () => ({ works: true, what: 'run in a sandbox' }),
-    error => resultOf(error, settings['functions.sandbox'] === 'required' ? 'do not run' : 'have no sandbox'),
+    error => ({
+      ...resultOf(error, isRequired ? 'do not run' : 'have no sandbox'),
+      ...((isRequired || findProgram('workerd') === undefined) && { isUnavailable: true }),
+    }),
   )
 }
 

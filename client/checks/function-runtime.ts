@@ -1,0 +1,17 @@
+// Finds out whether any edge runs functions. A static start page works without them, so a visit does not show it.
+
+import { printableText } from '../../base/text/printable-text.ts'
+import { type CheckResult, warning } from '../check-result.ts'
+import type { EdgeReport } from '../status.ts'
+import { doctorHint } from './edges.ts'
+
+/** Returns a warning if no edge that answers runs functions. One is enough, because the others pass requests on. */
+export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResult | undefined {
+  const live = reports.flatMap(({ edge, status }) =>
+    status === undefined ? [] : { address: edge.address, trial: status.sandbox?.functions },
+  )
+  if (live.length === 0 || !live.every(({ trial }) => trial?.isUnavailable)) return undefined
+  const { address, trial } = live[0]!
+  const what = `no edge runs functions, so they answer 503 (${address}: ${trial!.what})`
+  return warning('functions', printableText(what), doctorHint(address))
+}
