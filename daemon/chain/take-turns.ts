@@ -9,9 +9,8 @@ import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import { PollTurns, type TurnReport, turnsMax } from '../../registry-contract/sync/poll-turns.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import { ReportRecipients } from './report-recipients.ts'
 
-/** Reports go to this many edges on each side in the order of the registry. They pass on what they find. */
-const neighboursPerSide = 8
 /** A report can move the next read, so the time is checked at this interval. */
 const checkMs = 200
 const reportBytes = 17
@@ -51,7 +50,7 @@ export class ChainTurns implements PollSchedule {
   }
 
   /** Until this is called, the edge takes every turn itself. */
-  connect({ overlay, members, standing }: Pick<Network, 'overlay' | 'members' | 'standing'>): void {
+  connect({ overlay, members, registered, standing }: Network): void {
     const onBug = (err: unknown): void =>
       this.#log.error({ err }, 'a report on the chain failed because of a bug')
     const requests = new PeerRequests(overlay.channel, {
@@ -64,16 +63,12 @@ export class ChainTurns implements PollSchedule {
       },
       onBug,
     })
+    const recipients = new ReportRecipients(overlay.peer)
     this.#send = report => {
       // A turn at a frozen endpoint would only postpone those of the others.
       if (standing.isBehind) return
-      const edges = members()
-      const own = edges.findIndex(({ peer }) => peer === overlay.peer)
-      for (const [i, { peer }] of own < 0 ? [] : edges.entries()) {
-        const distance = Math.min(Math.abs(i - own), edges.length - Math.abs(i - own))
-        if (distance > 0 && distance <= neighboursPerSide)
-          requests.ask(peer, encodeReport(report)).catch(withoutFault).catch(onBug)
-      }
+      for (const peer of recipients.next(members(), registered()))
+        requests.ask(peer, encodeReport(report)).catch(withoutFault).catch(onBug)
     }
   }
 }
