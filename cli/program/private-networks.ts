@@ -75,6 +75,10 @@ function onOpenChain(command: Command): Command {
       new Option('--chain <name>', `create an open network on this chain: ${chains}`).conflicts(ofServer),
     )
     .option('--rpc <url>', 'with --chain: your Ethereum endpoint (default: a public one)')
+    .option(
+      '--public-rpc <url>',
+      'with --chain: endpoint in the profile that others get (default: a public one)',
+    )
     .option('--yes', 'with --chain: accept the cost without a prompt', false)
 }
 
@@ -94,7 +98,7 @@ export function addPrivateNetworks(network: Command): void {
   )
     .description('create a private network with this server as its first edge, or with --chain an open one')
     .action(async options => {
-      if ((options.chain ?? options.rpc ?? options.wallet) === undefined)
+      if ((options.chain ?? options.rpc ?? options.publicRpc ?? options.wallet) === undefined)
         return (await import('../commands/network/create.ts')).networkCreate(options)
       return (await import('../commands/network/create-open.ts')).createOpenNetwork(options)
     })

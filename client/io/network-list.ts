@@ -194,11 +194,18 @@ async function download(url: string): Promise<string> {
     return body.toString('utf8')
   } catch (cause) {
     // A host with several addresses fails with one error for each, and with an empty message.
-    const { message } = (cause instanceof AggregateError ? cause.errors[0] : cause) as Error
-    throw new Fault('net/unreachable', `${url}: ${message}`, {
+    const { message, code } = (
+      cause instanceof AggregateError ? cause.errors[0] : cause
+    ) as NodeJS.ErrnoException
+    // OpenSSL's text for a refused handshake is a dump of its error queue.
+    const isRefused = code === 'EPROTO'
+    const advice = isRefused
+      ? 'A new network may lack its certificate: try again in a minute.'
+      : 'Check the address.'
+    throw new Fault('net/unreachable', `${url}: ${isRefused ? 'the TLS handshake failed' : message}`, {
       cause,
       meaning: 'The profile of the network could not be downloaded.',
-      hint: 'Check the address. For a network without HTTPS, add a file with the output of `inxt network show`.',
+      hint: `${advice} For a network without HTTPS, add a file with the output of \`inxt network show\`.`,
     })
   } finally {
     client.close()

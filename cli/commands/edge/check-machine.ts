@@ -21,7 +21,7 @@ import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { contentSettings } from '../../../config/content-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
-import { requireNotWithdrawn } from '../../../daemon/chain/withdrawal-mark.ts'
+import { isWithdrawn, requireNotWithdrawn } from '../../../daemon/chain/withdrawal-mark.ts'
 import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { lostIpv6Hint } from '../../../daemon/health/problems.ts'
@@ -63,6 +63,8 @@ const behindChainMsMax = 60_000
 
 export class MachineCheck {
   readonly #edge: CheckedEdge
+  /** Set by the check of the funds. */
+  #isUnbonding = false
 
   constructor(edge: CheckedEdge) {
     this.#edge = edge
@@ -74,7 +76,7 @@ export class MachineCheck {
     const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
     const status = await callEdge(own, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)
     const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
-    return [
+    const checks = [
       await this.#checkAddress(),
       ...(status === undefined
         ? await checkPorts(settings, others)
@@ -87,6 +89,10 @@ export class MachineCheck {
       ...(await checkSandbox(settings, status)),
       await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
     ]
+    // DNS rightly omits an edge that has left, and the check of the funds says so.
+    const hasLeft = this.#isUnbonding || isWithdrawn(this.#edge.folder)
+    const isExplained = hasLeft && checks.some(({ name, state }) => name === 'funds' && state === 'failed')
+    return isExplained ? checks.filter(({ name }) => name !== 'reachability') : checks
   }
 
   async #isLeftOut(address: string): Promise<boolean> {
@@ -215,6 +221,7 @@ export class MachineCheck {
     const gas = BigInt(String(price)) * BigInt(guessGas(1.2 * registerGas, commitGas))
     const balance = `${amountText(inxt, 'down')} INXT, ${amountText(eth, 'down')} ETH`
     if (state?.owner !== undefined) {
+      this.#isUnbonding = state.withdrawableAt !== 0
       const stake = checkStake(state)
       const fee = BigInt(String(price)) * BigInt(guessGas(Number(claimGas + billGas), commitGas))
       if (stake.state !== 'ok' || eth >= fee) return stake

@@ -19,7 +19,7 @@ import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
-import { returnHint, withdrawalMarkIn } from '../../../daemon/chain/withdrawal-mark.ts'
+import { isWithdrawn, returnHint, withdrawalMarkIn } from '../../../daemon/chain/withdrawal-mark.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -75,7 +75,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const original = await readOriginal(data)
   if (original !== undefined) await requireOriginalGone(data, original)
   const operator = createEdgeTransactions({ wallet, addresses })
-  const before = await ownState(chain, operator, peerKey)
+  const before = await ownState(chain, operator, peerKey, data)
   const step = options.undo ? undoStep(before) : nextStep(before, await newestTime(wallet))
   if (step === 'unbond' && !options.discardCopies)
     await requireOtherCopies(chain, { peerKey }, printerFor(options))
@@ -163,14 +163,21 @@ function print(before: EdgeState, after: EdgeState, owner: string, data: string,
 }
 
 /** The contract would reject the call, too, but its reason is less clear. */
-async function ownState(chain: OpenChain, operator: EdgeTransactions, peerKey: string): Promise<EdgeState> {
+async function ownState(
+  chain: OpenChain,
+  operator: EdgeTransactions,
+  peerKey: string,
+  data: string,
+): Promise<EdgeState> {
   const state = await operator.edgeState(peerKey)
   if (state.owner === operator.address) return state
   const edges = await edgesOn(chain.rpc, chain.addresses)
   const owner = state.owner ?? edges.find(edge => edge.peerKey === peerKey)?.owner
   if (owner === undefined) {
     throw new Fault('input/invalid', `This edge is not registered: ${peerKey}.`, {
-      hint: 'There is nothing to leave, and no stake. An edge registers itself when it starts with a wallet.',
+      hint: isWithdrawn(data)
+        ? `Its stake is already withdrawn. ${returnHint(data)}`
+        : 'There is nothing to leave, and no stake. An edge registers itself when it starts with a wallet.',
     })
   }
   throw new Fault('input/invalid', `The edge belongs to ${owner}, and the wallet is ${operator.address}.`, {

@@ -18,6 +18,7 @@ interface OpenOptions {
   chain?: string
   domain: string
   rpc?: string
+  publicRpc?: string
   wallet?: string
   passphraseFile?: string
   yes: boolean
@@ -32,11 +33,12 @@ export async function createOpenNetwork(options: OpenOptions): Promise<void> {
   const [chainId, { name: chain, publicRpc }] = chainNamed(options.chain)
   const founder = await founderOf(options.wallet ?? defaultWalletFile())
   const rpc = options.rpc ?? publicRpc!
+  const sharedRpc = options.publicRpc ?? publicRpc!
   await requireChain(rpc, chainId, chain!)
   const { addresses, file, profile } = await deployNetwork({
     ...options,
     rpc,
-    publicRpc: publicRpc!,
+    publicRpc: sharedRpc,
     suffix,
     out: join(settingsFolder(), 'deployments', suffix),
     supply: supplyInxt,
@@ -52,6 +54,7 @@ export async function createOpenNetwork(options: OpenOptions): Promise<void> {
   line(`\n  ${suffix} is on ${chain}, and commands use it now. Your wallet has all INXT and all powers.`)
   line(`\n  1. Copy the profile to each server: ${paint('cyan', profile)}`)
   line('  2. There, run: sudo inxt edge init /var/lib/inxt --config /etc/inxt/edge.json --network FILE')
+  line(`     The profile names the endpoint ${sharedRpc}. Add --rpc URL for another one.`)
   line(
     '  3. Here, send each edge the funds that it asks for: inxt wallet send ADDRESS AMOUNT --currency inxt',
   )
@@ -63,7 +66,7 @@ function chainNamed(name: string | undefined): (typeof publicChains)[number] {
   if (found !== undefined) return found
   const what =
     name === undefined
-      ? '--rpc and --wallet need --chain'
+      ? '--rpc, --public-rpc and --wallet need --chain'
       : `--chain: there is no chain ${JSON.stringify(name)}`
   throw new Fault('input/invalid', what, {
     hint: `Use one of ${publicChains.map(([, chain]) => chain.name).join(', ')}, or \`inxt network deploy\`.`,

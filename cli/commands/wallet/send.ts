@@ -12,7 +12,7 @@ export function requireAmount(text: string): bigint {
   const wei = parseAmount(text)
   if (wei !== undefined) return wei
   throw new Fault('input/invalid', `${JSON.stringify(text)} is not an amount`, {
-    hint: 'Use a positive number such as 0.5.',
+    hint: 'Use a positive number such as 0.5 or 1000, without commas.',
   })
 }
 
