@@ -19,3 +19,11 @@ test('an edge that has left the registry gets one more report, and a dead one no
   assert.deepEqual(next(), ['staying', 'leaving'])
   assert.deepEqual(next(), ['staying'])
 })
+
+test('an edge that reads of its own departure first tells its former neighbours once', () => {
+  const recipients = new ReportRecipients('self')
+  const [all, rest] = [edges('self', 'a', 'b'), edges('a', 'b')]
+  recipients.next(all, all)
+  assert.deepEqual(recipients.next(rest, rest), ['a', 'b'])
+  assert.deepEqual(recipients.next(rest, rest), [])
+})
