@@ -35,7 +35,7 @@ export async function savedZones(backup: UnpackedBackup): Promise<SavedItem[]> {
     async extract(file) {
       const sets = log.hasZone ? log.recordSets() : await publishedSets(backup, domain, root!)
       await writeFile(file, zoneFileOf(log, sets.filter(isOwn), []), 'latin1')
-      // An import signs a zone by default. The option leaves one that is signed by now as it is.
+      // An import signs a zone by default. The option does not affect a zone that has been signed since.
       const options = log.hasZone && !log.settings.signing ? ['--unsigned'] : []
       return { command: path => ['domain', 'import', domain, path, ...options] }
     },

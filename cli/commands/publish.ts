@@ -332,7 +332,7 @@ class PublishCommand {
     if (skipped.some(canBeIncluded))
       line('  --include PATH publishes an excluded file, --hidden those whose names begin with a dot')
     if (skipped.some(({ reason }) => reason === 'outside'))
-      line('  To publish the targets of such links, publish a copy that `cp -rL` has made.')
+      line('  To publish a file outside the folder, replace its link with a copy.')
   }
 
   #printServerCode({ serverCode }: Pick<Publication, 'serverCode'>): void {

@@ -13,5 +13,9 @@ export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResul
   if (live.length === 0 || !live.every(({ trial }) => trial?.isUnavailable)) return undefined
   const { address, trial } = live[0]!
   const what = `no edge runs functions, so they answer 503 (${address}: ${trial!.what})`
-  return warning('functions', printableText(what), doctorHint(address))
+  return warning(
+    'functions',
+    printableText(what),
+    `${doctorHint(address)} Edges repeat this check every minute.`,
+  )
 }

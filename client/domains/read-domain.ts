@@ -74,6 +74,7 @@ export async function readDomain(
       ? { claim: served, servers: nameServersOf(served, edges) }
       : undefined
   const servers = parent.hosts.map(server => ({ ...server, host: server.host.replace(/\.$/, '') }))
+  const glue = evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges) : []
   return {
     claims: rows,
     verdict: evaluated.kind,
@@ -82,7 +83,10 @@ export async function readDomain(
     security,
     signer,
     parent,
-    glue: evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges) : [],
+    // Glue that only lacks the IPv6 address works.
+    glue: glue.filter(
+      ({ present, wanted }) => present.length === 0 || present.some(one => !wanted.includes(one)),
+    ),
     pending,
   }
 }

@@ -110,7 +110,11 @@ class StoredVersion {
   async ensureCodeKey(keyId: string): Promise<void> {
     const { name, folder } = this.#request
     const { hasCodeKey, sendCodeKey } = await import('./code-key.ts')
-    if (await hasCodeKey(this.#session, this.#grant, keyId)) return
+    const isStored = await hasCodeKey(this.#session, this.#grant, keyId).catch(error => {
+      // While a home edge is silent, the key from the folder can be sent again.
+      if (folder === undefined || !isFault(error, 'net/unreachable')) throw error
+    })
+    if (isStored) return
     const key = folder === undefined ? undefined : (await this.#import(folder)).key
     if (key === undefined)
       throw new Fault(

@@ -2,25 +2,29 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
+import { noBody } from '../../edge/semantics/body.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { trialRoute } from './trial-route.ts'
 
-test('a version fails its trial while the key of its code cannot be read', async () => {
+test('a version whose code key cannot be read fails beside a working one, and is untested otherwise', async () => {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
   const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
   const host = Object.assign(network.start(1), { publishers })
-  Object.assign(host.sites, { rootOf: () => undefined })
+  Object.assign(host.sites, { rootOf: () => 'live' })
+  let liveStatus = 200
   const cause = 'this edge cannot read the key of the code of shop'
   const wait = () => Promise.reject(new Fault('function/limited', cause))
   const routes = trialRoute(host, {
-    functions: { optionsOf: wait, find: wait, request: wait },
+    functions: { optionsOf: wait, find: async () => undefined, request: wait },
     databasesOf: () => assert.fail('no migration may run'),
-    pipeline: () => undefined,
+    pipeline: () => async () => ({ status: liveStatus, fields: [], body: noBody, sizeBytes: 0 }),
     rereadSecrets: async () => {},
   })
   const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
-  const answer = await callRoute(routes, publisherApi.tryVersion, { params })
-  assert.deepEqual(answer, { tried: { status: 503, cause } })
+  const attempt = () => callRoute(routes, publisherApi.tryVersion, { params })
+  assert.deepEqual(await attempt(), { tried: { status: 503, cause }, live: { status: 200 } })
+  liveStatus = 500
+  await assert.rejects(attempt(), { code: 'function/limited' })
 })

@@ -101,11 +101,11 @@ export function trialRoute(
     // The live version is first, because the other one may use up the CPU time of the site.
     const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
     const migrated = await migrate(label, root).catch(error => {
-      if (!isFault(error, 'function/limited')) throw error
+      // After an error, the command goes live without a trial and says so. That must not replace a working version.
+      if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
       return { cause: error.message }
     })
-    // After an error, the command would go live without a trial.
-    if ('cause' in migrated) return { tried: { status: 503, ...migrated }, ...(live && { live }) }
+    if ('cause' in migrated) return { tried: { status: 503, ...migrated }, live }
     const { appliedMigrations, missingMigrations } = migrated
     const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
     // Commands of release 0.4.0 read only the status.

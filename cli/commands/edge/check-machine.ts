@@ -89,7 +89,7 @@ export class MachineCheck {
       ...(await checkSandbox(settings, status)),
       await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
     ]
-    // DNS rightly omits an edge that has left, and the check of the funds says so.
+    // The funds check already explains why DNS omits an edge that has left.
     const hasLeft = this.#isUnbonding || isWithdrawn(this.#edge.folder)
     const isExplained = hasLeft && checks.some(({ name, state }) => name === 'funds' && state === 'failed')
     return isExplained ? checks.filter(({ name }) => name !== 'reachability') : checks

@@ -1,5 +1,6 @@
 // `inxt network remove`, and `inxt edge leave` on a private network.
 
+import { withoutFault } from '../../../base/fault.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { hostOf } from '../../../client/checks/delegation.ts'
 import { openToRead } from '../../../client/open-to-read.ts'
@@ -69,7 +70,9 @@ export async function networkRemove(typed: string, options: RemoveOptions): Prom
 /** A server that was restored at a new address can register it only after the lost servers are removed. */
 async function awaitOwnEntry({ rpc, addresses }: Administration['chain'], address: string): Promise<void> {
   const isRegistered = async () =>
-    (await edgesOn(rpc, addresses)).some(edge => edge.addresses.includes(address))
+    (await edgesOn(rpc, addresses).catch(withoutFault))?.some(edge => edge.addresses.includes(address))
+  if (await isRegistered()) return
+  createTerminal(process.stderr).line(`\n  Waiting for this server to register ${address}.`)
   if (await poll(ownEntry, isRegistered)) return
   printWarning(
     `this server has not registered ${address} yet, so the records below may have its former address. ` +
