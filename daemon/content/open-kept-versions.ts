@@ -33,7 +33,7 @@ export interface VersionsPart {
   readonly routes: Routes
   /** Whether a version was live in a team, whoever published it. Ask `kept.mayRun` first, which reads the chain. */
   readonly keepsFiles: (label: string, root: string) => boolean
-  /** Returns the version that the first label of a host names. */
+  /** Returns the version that the first label of a host names. Fault net/unreachable if their list is damaged. */
   find(hostLabel: string): Promise<Site | undefined>
   /** Calls `action` as soon as a note is stored. The change of the network follows later, once for a batch. */
   onNote(action: () => void): void
@@ -180,6 +180,7 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
       if (!kept.has(label, hostLabel)) await asked.get(label)
       if (cancelChange !== undefined) changed()
       const found = await kept.find(label, hostLabel)
+      if (found === undefined) notes.requireIntact()
       return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
     },
     routes: {
