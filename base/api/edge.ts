@@ -131,6 +131,10 @@ const edgeStatus = v.object({
   ipv6: about(v.string(), 'Empty if the edge has no IPv6 address.'),
   version: v.string(),
   commit: v.optional(v.string()),
+  features: about(
+    v.optional(texts),
+    'What the edge can do that earlier releases cannot, such as `rules`. Absent up to release 0.5.0.',
+  ),
   startedAt: v.number(),
   isWithheld: about(
     v.optional(v.boolean()),
@@ -223,8 +227,8 @@ const edgeStatus = v.object({
     siteBytesMax: v.optional(v.number()),
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
-    opensPrivateCode: about(v.optional(v.boolean()), 'Edges of release 0.2.0 run public code only.'),
-    enforcesRules: about(v.optional(v.boolean()), 'Edges up to release 0.4.0 ignore the rules of sites.'),
+    opensPrivateCode: about(v.optional(v.boolean()), 'For commands up to release 0.5.0; see `features`.'),
+    enforcesRules: about(v.optional(v.boolean()), 'For commands of release 0.5.0; see `features`.'),
     holds: about(texts, 'The roots whose content is stored completely.'),
   }),
   domains: about(

@@ -1,0 +1,61 @@
+// What an edge can do that earlier releases cannot. An edge announces the names of this table in its status, and
+// client/edge-features.ts requires them.
+//
+// Add a row when a command relies on something new in edges. Names are public, so they never change.
+
+export const features = {
+  'private-code': { release: '0.3.0', phrase: 'encrypted code' },
+  'proxy-file': { release: '0.3.0', phrase: 'support for _proxy.json' },
+  'private-services': { release: '0.3.0', phrase: 'private services' },
+  'deploy-key-scopes': { release: '0.3.0', phrase: 'scopes of deploy keys' },
+  'redis-revocation': { release: '0.3.0', phrase: 'revocation of Redis passwords' },
+  'record-changes': { release: '0.3.0', phrase: 'changes of single DNS records' },
+  teams: { release: '0.4.0', phrase: 'teams' },
+  'copy-hand-over': { release: '0.4.0', phrase: 'the hand-over of copies' },
+  notifications: { release: '0.4.0', phrase: 'notifications' },
+  rules: { release: '0.5.0', phrase: 'rules' },
+  'tunnel-origins': { release: '0.5.0', phrase: 'tunnels as origins' },
+  'origin-buffer': { release: '0.5.0', phrase: '"buffer" in _proxy.json' },
+  'required-keys': { release: '0.5.0', phrase: 'required keys' },
+  'object-metadata': { release: '0.5.0', phrase: 'metadata of objects' },
+  'restore-points': { release: '0.5.0', phrase: 'restore points' },
+} as const satisfies Record<string, FeatureRow>
+
+interface FeatureRow {
+  /** First release with the feature. */
+  readonly release: `${number}.${number}.${number}`
+  /** Noun phrase that completes "release 0.4.0, which lacks …". */
+  readonly phrase: string
+}
+
+export type Feature = keyof typeof features
+
+/** The oldest release whose edges can be in one network with this one. */
+export const oldestPeerRelease = '0.4.0'
+
+/** The part of an edge's status that says what the edge can do. */
+export interface Announcement {
+  readonly version: string
+  readonly features?: readonly string[] | undefined
+}
+
+/** Edges up to release 0.5.0 announce no list, so their version decides. */
+export function hasFeature(edge: Announcement, feature: Feature): boolean {
+  return edge.features?.includes(feature) ?? !isBefore(edge.version, features[feature].release)
+}
+
+/** Returns a text such as `release 0.4.0`. Release 0.2.0 reports the version 0.1.0. */
+export function releaseText({ version }: Announcement): string {
+  return isBefore(version, '0.3.0') ? 'release 0.2.0 or earlier' : `release ${numbersOf(version).join('.')}`
+}
+
+/** A version that is not three numbers comes before every release. */
+export function isBefore(version: string, release: string): boolean {
+  const other = numbersOf(release)
+  const differences = numbersOf(version).map((number, i) => number - other[i]!)
+  return (differences.find(difference => difference !== 0) ?? 0) < 0
+}
+
+function numbersOf(version: string): number[] {
+  return /^(\d{1,6})\.(\d{1,6})\.(\d{1,6})/.exec(version)?.slice(1).map(Number) ?? [0, 0, 0]
+}
