@@ -8,6 +8,7 @@ import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
 import { privateDefaults } from '../config/private-defaults.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
+import { offerEdgeSecret } from './offer-edge-secret.ts'
 import type { AccountOptions } from './open-chain.ts'
 import type { PrintOptions } from './print-transactions.ts'
 
@@ -18,7 +19,7 @@ export interface EdgeOptions extends PrintOptions {
   set: string[]
 }
 
-/** Faults: input/invalid without a folder, config/invalid, config/unreadable. */
+/** Also offers the edge its local secret. Faults: input/invalid without a folder, config/invalid, config/unreadable. */
 export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings & { data: string }> {
   const { data } = options
   if (data === undefined) {
@@ -36,6 +37,7 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       },
     )
   }
+  offerEdgeSecret(data, given.settings)
   return { data, ...given }
 }
 

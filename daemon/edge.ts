@@ -55,11 +55,11 @@ import { createBaseHost, createHost } from './create-host.ts'
 import { openDns } from './dns/dns.ts'
 import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
 import { createNames } from './dns/site-names.ts'
-import { collectMeters, type EdgeContext, listenAddresses, type ServiceContext } from './edge-context.ts'
+import { collectMeters, type EdgeContext, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
 import { Health } from './health/health.ts'
-import { isThisMachine } from './health/public-status.ts'
+import { openStatusSecret } from './health/status-secret.ts'
 import { watchSandboxes } from './health/try-sandboxes.ts'
 import { zoneEnds } from './health/warnings.ts'
 import { type CheckSuffix, Watch } from './health/watch.ts'
@@ -446,9 +446,7 @@ function reportStatus(
     zones: () => naming.ownerZones.status(),
     certificates: naming.certificates?.status,
   })
-  const own = listenAddresses(context.settings)
-  const seesDetails = (client: string): boolean => chain.builtIn === undefined || isThisMachine(client, own)
-  return { reachability, status, seesDetails, watch }
+  return { reachability, status, watch }
 }
 
 /** Opens what an edge does for the owners of sites: admission and the other services. */
@@ -542,7 +540,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     watch: reports.watch,
     reachability: reports.reachability,
     status: reports.status,
-    seesDetails: reports.seesDetails,
+    seesDetails: chain.builtIn ? await openStatusSecret(context) : () => true,
     services,
     origins: sites.origins,
     tenures: sites.tenures,

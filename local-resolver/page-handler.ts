@@ -1,12 +1,14 @@
 // The HTTP interface of the local resolver: its page, and the routes of base/resolver-api.ts.
 //
-// Clients that may use the resolver can read its state. Changes, and the names that others have looked up, are for this
-// machine and for those who have signed in. Requests from other web pages are rejected.
+// Clients that may use the resolver can read its state. Changes, and the names that others have looked up, need the
+// password or the local secret. This machine is trusted by its address only while there is no password. Requests from
+// other web pages are rejected.
 
 import type { QueryOf, ResponseOf, RouteDefinition } from '../base/api/route.ts'
 import { fromUtf8 } from '../base/bytes.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { isUrl } from '../base/io/download-lists.ts'
+import { secretField } from '../base/io/local-secret.ts'
 import { type Explanation, type ResolverStatus, resolverApi } from '../base/resolver-api.ts'
 import { type Infer, parse, parseJson, type Schema } from '../base/schema.ts'
 import { isFromOtherPage } from '../edge/cross-origin-check.ts'
@@ -74,13 +76,11 @@ export function createPageHandler(resolver: LocalResolver, pageFile: PageFile): 
       return (await pageFile(path)) ?? problem(404, 'there is nothing at this path')
     }
     const token = fieldValue(fields, 'authorization')?.replace(/^Bearer /, '') ?? ''
-    // A proxy on this machine passes on the requests of others.
-    const isProxied = ['forwarded', 'x-forwarded-for', 'x-real-ip'].some(
-      name => fieldValue(fields, name) !== undefined,
-    )
+    const { passwordHash } = resolver.settings
     const isAdmitted =
-      (!isProxied && isThisMachine(client)) || signIn.isSignedIn(token, resolver.settings.passwordHash, now)
-    if (!isAdmitted && !openRoutes.includes(key)) return problem(401, 'other machines must sign in for this')
+      resolver.pageSecret.isIn(fieldValue(fields, secretField)) ||
+      (passwordHash === '' ? isDirectlyFromHere(request) : signIn.isSignedIn(token, passwordHash, now))
+    if (!isAdmitted && !openRoutes.includes(key)) return signInNeeded(passwordHash !== '')
     const parameters = Object.fromEntries(new URLSearchParams(search))
     const query = route.query && parse(route.query, parameters, 'input/invalid', 'the query')
     const text =
@@ -102,6 +102,21 @@ export function createPageHandler(resolver: LocalResolver, pageFile: PageFile): 
     })
     return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
   }
+}
+
+const proxyFields = [
+  'forwarded',
+  'via',
+  'x-forwarded-for',
+  'x-forwarded-host',
+  'x-forwarded-proto',
+  'x-real-ip',
+]
+
+/** Recognises the usual proxies, but not all. nginx adds no field by default, and forwards with HTTP/1.0. */
+function isDirectlyFromHere({ client, fields, version }: IngressRequest): boolean {
+  const isProxied = version === '1.0' || proxyFields.some(name => fieldValue(fields, name) !== undefined)
+  return !isProxied && isThisMachine(client)
 }
 
 function handlersOf(resolver: LocalResolver, signIn: PageSignIn): Handlers {
@@ -282,6 +297,20 @@ async function explain(
 }
 
 function problem(status: number, what: string): IngressResponse {
-  const hint = status === 401 ? 'Sign in with the password of the resolver.' : 'See docs/resolver.md.'
-  return errorJson(status, { what, meaning: 'The request was not carried out.', hint })
+  return errorJson(status, {
+    what,
+    meaning: 'The request was not carried out.',
+    hint: 'See docs/resolver.md.',
+  })
+}
+
+function signInNeeded(hasPassword: boolean): IngressResponse {
+  const hint = hasPassword
+    ? 'Sign in at the page. Run a command on the machine of the resolver, as its user, or with sudo for the service.'
+    : 'Set a password with `inxt resolver password` on the machine of the resolver.'
+  const fault = new Fault('access/denied', 'this request needs the password of the resolver', {
+    hint,
+    meaning: 'The request was not carried out.',
+  })
+  return { ...faultJson(fault), status: 401 }
 }

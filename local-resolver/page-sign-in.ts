@@ -1,4 +1,4 @@
-// The sign-in of other machines at the page of the local resolver: one password, of which only a hash is stored.
+// The sign-in at the page of the local resolver: one password, of which only a hash is stored.
 
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'

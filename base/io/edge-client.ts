@@ -19,6 +19,7 @@ import {
 } from './http-client.ts'
 import { upgrade } from './http-upgrade.ts'
 import { proofHeaders } from './key-proofs.ts'
+import { secretHeaders } from './local-secret.ts'
 import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
@@ -65,6 +66,7 @@ export async function callEdge<R extends JsonRoute>(
     target: targetOf(route, call),
     headers: {
       ...(await proofHeaders(edge)),
+      ...(await secretHeaders(edge, route.path)),
       ...(authorization !== undefined && { authorization }),
       ...(isJson && { 'content-type': 'application/json' }),
     },

@@ -3,6 +3,7 @@
 
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
+import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { listenAddressText } from '../../base/io/listen.ts'
 import { createLog } from '../../base/io/log.ts'
 import type { Network } from '../../client/network-profile.ts'
@@ -34,6 +35,7 @@ export async function startDevnetResolver(
       network: await resolverNetwork(network, stack, log),
       folder: join(data, 'resolver'),
       pageOf,
+      secretFolder: cacheFolder(),
       gateway: undefined,
       cacheFile: undefined,
       log,

@@ -5,7 +5,7 @@
 //
 //   GET /healthz            200 while the process and its threads for HTTP and DNS answer
 //   GET /readyz             200 while the edge serves; 503 while it starts or stops, or if /healthz fails
-//   GET /status             what /inxt/status shows to this machine
+//   GET /status             what /inxt/status shows for the local secret
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`
 //

@@ -99,6 +99,7 @@ const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 /** Rebuildable files that a backup leaves out. */
 const leftOut = [
   'lock',
+  'local-secret',
   'edge.log',
   'requests.sqlite',
   'lost+found',

@@ -2,9 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { applicationSource } from '../../services/hosting/pod-addresses.ts'
 import { Problems } from './problems.ts'
-import { isThisMachine, publicStatus, strangersStatus } from './public-status.ts'
+import { publicStatus, strangersStatus } from './public-status.ts'
 
 test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
   const problems = new Problems(silentLog)
@@ -25,15 +24,6 @@ test('other machines learn the kind and the weight of each problem, but no name 
   const weights = (one: EdgeStatus) => one.problems!.map(({ kind, isFailing }) => [kind, isFailing])
   assert.deepEqual(weights(shown), weights(status))
   assert.deepEqual(shown.chain.obstacle, { what: 'cannot store changes ([path]: EIO)', hint: 'Open 53/udp.' })
-})
-
-test('only the addresses of the server count as its own', () => {
-  const clients = ['127.0.0.1', '::1', '::ffff:192.0.2.1', '192.0.2.2', '10.0.0.1', '']
-  assert.deepEqual(
-    clients.filter(client => isThisMachine(client, ['192.0.2.1'])),
-    clients.slice(0, 3),
-  )
-  assert.ok(!isThisMachine(applicationSource, []))
 })
 
 test('the status for a caller without a key names no site, zone or version', () => {

@@ -1,9 +1,8 @@
-// What other machines see of the status in a private network: which problems an edge has, without the sites, hosts
-// and files that they concern.
+// What callers without the local secret see of the status in a private network: which problems an edge has, without the
+// sites, hosts and files that they concern.
 
 import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
 import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
-import { applicationSource } from '../../services/hosting/pod-addresses.ts'
 import { effectOf } from './problems.ts'
 
 /** The texts of these kinds contain names. */
@@ -74,11 +73,4 @@ export function strangersStatus(whole: EdgeStatus): EdgeStatus {
     zones: { ...status.zones, problems: [] },
     certificates: { ...status.certificates, letters: [], problems: [] },
   }
-}
-
-/** `own` are the addresses at which the edge listens. */
-export function isThisMachine(client: string, own: readonly string[]): boolean {
-  const address = client.replace(/^::ffff:/, '')
-  if (address === applicationSource) return false
-  return address.startsWith('127.') || address === '::1' || own.includes(address)
 }

@@ -8,6 +8,7 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { publicStatus, strangersStatus } from '../health/public-status.ts'
+import type { SeesDetails } from '../health/status-secret.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
 import { cacheStatus } from './cached-status.ts'
@@ -21,7 +22,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
   /** Other clients get the `publicStatus`. */
-  readonly seesDetails: (client: string) => boolean
+  readonly seesDetails: SeesDetails
   readonly isStranger: KeyCheck['isStranger']
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
@@ -38,7 +39,7 @@ export function createRoutes(options: RoutesOptions): Routes {
   const minimal = cacheStatus(() => strangersStatus(options.status()), options.steadyNow)
   return {
     ...serve(edgeApi.status, async request => {
-      if (options.seesDetails(request.client)) return status()
+      if (options.seesDetails(request)) return status()
       return (await options.isStranger(request)) ? minimal() : reduced()
     }),
     ...serve(edgeApi.holders, async ({ params, client }) => {

@@ -19,6 +19,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
 import type { Health } from '../health/health.ts'
+import type { SeesDetails } from '../health/status-secret.ts'
 import type { Watch } from '../health/watch.ts'
 import type { Network } from '../live-network.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
@@ -37,7 +38,7 @@ export interface HttpSources {
   readonly reachability: Pick<Reachability, 'connect'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
-  readonly seesDetails: (client: string) => boolean
+  readonly seesDetails: SeesDetails
   readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
   readonly readers: HttpWorkers
   /** Content that is served under a host for each CID. Undefined turns that off. */

@@ -50,7 +50,7 @@ export class NetworkAnswers {
   }
 
   edges(now: number): Promise<NetworkOverview> {
-    // An edge reveals the names and paths behind its problems to callers on its own machine.
+    // An edge reveals the names and paths behind its problems for its local secret, which this process may have.
     const shown = this.#options.isTeamAddress ? publicStatus : undefined
     if (this.#asked === undefined || now - this.#asked.at > keptMs)
       this.#asked = {

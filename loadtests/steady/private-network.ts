@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
 import { poll } from '../../base/io/poll.ts'
 import type { Testbed } from '../../test/bed/testbed.ts'
 import {
@@ -147,7 +148,9 @@ export class PrivateNetwork implements AsyncDisposable {
 
   /** The sequencer is edge 1. */
   status(edge = 1): Promise<EdgeStatus> {
-    return callEdge({ address: this.#machines.address(edge), httpPort }, edgeApi.status, {
+    const endpoint = { address: this.#machines.address(edge), httpPort }
+    offerSecret({ ...endpoint, files: [join(this.folder, `edge-${edge}`, edgeSecretFile)] })
+    return callEdge(endpoint, edgeApi.status, {
       timeoutMs: 30_000,
     })
   }

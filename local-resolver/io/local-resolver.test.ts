@@ -3,24 +3,29 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { offerSecret } from '../../base/io/local-secret.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { addressText } from '../../base/ip-address.ts'
+import { resolverApi } from '../../base/resolver-api.ts'
 import type { Field, IngressRequest } from '../../edge/semantics/message.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { createPageHandler } from '../page-handler.ts'
 import { LocalResolver } from './local-resolver.ts'
+import { pageSecretFile } from './page-secret.ts'
 
 const other = '192.0.2.9'
 
-async function open(t: TestContext, text: string) {
+async function open(t: TestContext, text: string, pageAddress = 'off') {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-resolver-'))
   const file = join(folder, 'resolver.yaml')
   await writeFile(join(folder, 'list.txt'), '! a list\n||ads.example^\n')
@@ -28,7 +33,7 @@ async function open(t: TestContext, text: string) {
   const pageOf = (resolver: LocalResolver) => createPageHandler(resolver, async () => undefined)
   const start = () =>
     LocalResolver.start({
-      given: { listen: ['127.0.0.1:0'], page: 'off', router: 'never' },
+      given: { listen: ['127.0.0.1:0'], page: pageAddress, router: 'never' },
       configurationFile: file,
       roots: ['127.0.0.1'],
       serverPort: 9,
@@ -38,6 +43,7 @@ async function open(t: TestContext, text: string) {
       folder,
       cacheFile: undefined,
       pageOf,
+      secretFolder: folder,
       system: {
         signature: async () => '',
         read: async () => ({ isConnected: true, servers: [], domains: [] }),
@@ -54,6 +60,7 @@ async function open(t: TestContext, text: string) {
     folder,
     file,
     status: () => resolver.status(),
+    pagePort: () => Number(new URL(resolver.listeners.page!).port),
     async restart() {
       await resolver[Symbol.asyncDispose]()
       resolver = await start()
@@ -211,12 +218,47 @@ describe('the local resolver', { concurrency: true }, () => {
     const pause = async () =>
       (await call('/pause?minutes=0', {}, other, ['authorization', `Bearer ${token}`])).status
     assert.equal(await pause(), 200)
-    await call('/password', { password: 'another horse' })
+    await call('/password', { password: 'another horse' }, other, ['authorization', `Bearer ${token}`])
     assert.equal(await pause(), 401)
     const tries = await Promise.all(
       Array.from({ length: 12 }, () => call('/sign-in', { password: 'x' }, other)),
     )
     assert.deepEqual(new Set(tries.map(({ status }) => status)), new Set([403, 429]))
+  })
+
+  test('asks this machine for the password too, unless a command sends the local secret', async t => {
+    const { call, folder, pagePort, restart } = await open(t, 'queryLog: clients\n', '127.0.0.1:0')
+    const page = () => ({ address: '127.0.0.1', httpPort: pagePort() })
+    const secretFile = () => pageSecretFile(folder, { address: '127.0.0.1', port: pagePort() })
+    const pause = () => callEdge(page(), resolverApi.pause, { query: { minutes: 0 } })
+    const asNginx = connect(pagePort(), '127.0.0.1')
+    asNginx.write('GET /queries HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n')
+    assert.match((await asNginx.toArray()).join(''), /^HTTP\/1.. 401/)
+    await pause()
+
+    await call('/password', { password: 'correct horse' })
+    for (const target of [
+      '/pause?minutes=1',
+      '/flush',
+      '/check',
+      '/login',
+      '/settings',
+      '/rule',
+      '/password',
+    ])
+      assert.equal((await call(target, {})).status, 401, target)
+    assert.equal((await call('/queries')).status, 401)
+    assert.deepEqual((await call('/status')).access, { isAdmitted: false, hasPassword: true })
+    await assert.rejects(pause(), { code: 'access/denied', hint: /sudo/ })
+    offerSecret({ ...page(), files: [secretFile()] })
+    await pause()
+
+    const [oldFile, oldSecret] = [secretFile(), (await readFile(secretFile(), 'utf8')).trim()]
+    await restart()
+    assert.equal(existsSync(oldFile), oldFile === secretFile())
+    assert.equal((await call('/queries', undefined, '127.0.0.1', ['inxt-secret', oldSecret])).status, 401)
+    offerSecret({ ...page(), files: [secretFile()] })
+    await pause()
   })
 
   test('keeps its log and its days over a restart, and deletes a log that is switched off', async t => {

@@ -40,6 +40,7 @@ import {
   openNetworkNames,
   type ResolverNetwork,
 } from './network-names.ts'
+import { PageSecret } from './page-secret.ts'
 import { ResolverListeners } from './resolver-listeners.ts'
 import type { SavedQueries } from './saved-queries.ts'
 import { systemNetwork } from './system-network.ts'
@@ -57,6 +58,8 @@ export interface LocalResolverOptions extends RecursionBase {
    */
   readonly gateway: (GatewayOptions & { readonly settings: Settings }) | undefined
   readonly pageOf: (resolver: LocalResolver) => Handler
+  /** Folder in which commands look for the local secret. */
+  readonly secretFolder: string
   /** Defaults to this machine's network. */
   readonly system?: NetworkSource
   readonly log: Log
@@ -83,6 +86,7 @@ export class LocalResolver implements AsyncDisposable {
   names: NetworkNames | undefined
   gateway: LocalGateway | undefined
   readonly listeners: ResolverListeners
+  readonly pageSecret: PageSecret
   readonly #options: LocalResolverOptions
   readonly #stack = new AsyncDisposableStack()
   readonly #inTurn = createKeyedMutex()
@@ -150,7 +154,8 @@ export class LocalResolver implements AsyncDisposable {
       later: afterThisTurn,
     })
     const serving = { respond: this.#responder.respond, repeated, meter: this.#meter, log }
-    this.listeners = new ResolverListeners(serving, options.pageOf(this))
+    this.pageSecret = new PageSecret(options.secretFolder, log)
+    this.listeners = new ResolverListeners(serving, options.pageOf(this), this.pageSecret)
   }
 
   get recursor(): NetworkRecursor {

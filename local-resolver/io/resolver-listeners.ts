@@ -13,6 +13,7 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import type { ServeOptions } from '../../resolver/io/serve-options.ts'
 import { serveTls } from '../../resolver/io/tls.ts'
 import type { ResolverSettings } from '../resolver-settings.ts'
+import type { PageSecret } from './page-secret.ts'
 
 export const defaultListen = '127.0.0.1:5300'
 const standardPorts = { listen: 53, dot: 853, doh: 443, page: 5380 } as const
@@ -24,7 +25,7 @@ interface Wanted extends ListenAddress {
   readonly ifFailed: 'throw' | 'warn' | 'quiet'
 }
 
-interface Opened {
+interface Opened extends ListenAddress {
   readonly kind: Kind
   readonly text: string
   readonly stack: AsyncDisposableStack
@@ -35,12 +36,14 @@ type Serving = Pick<ServeOptions, 'respond' | 'repeated' | 'meter' | 'log'>
 export class ResolverListeners implements AsyncDisposable {
   readonly #serving: Serving
   readonly #page: Handler
+  readonly #secret: PageSecret
   readonly #opened = new Map<string, Opened>()
   readonly #failed = new Map<string, Fault>()
 
-  constructor(serving: Serving, page: Handler) {
+  constructor(serving: Serving, page: Handler, secret: PageSecret) {
     this.#serving = serving
     this.#page = page
+    this.#secret = secret
   }
 
   /** Addresses in the form `127.0.0.1:5300`, `tls://…` or `https://…`. */
@@ -92,9 +95,12 @@ export class ResolverListeners implements AsyncDisposable {
     for (const key of this.#opened.keys()) if (!wanted.has(key)) await this.#close(key)
     for (const key of this.#failed.keys()) if (!wanted.has(key)) this.#failed.delete(key)
     for (const [key, opened] of added) this.#opened.set(key, opened)
+    const pages = [...this.#opened.values()].filter(({ kind }) => kind === 'page')
+    await this.#secret.publish(settings.passwordHash === '' ? [] : pages)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#secret.publish([])
     for (const key of this.#opened.keys()) await this.#close(key)
   }
 
@@ -120,6 +126,7 @@ export class ResolverListeners implements AsyncDisposable {
     const serving = { ...this.#serving, address, port: wantedPort }
     const at = (port: number): string => listenAddressText({ address, port })
     let text: string
+    let port = wantedPort
     if (kind === 'listen') text = at(await serveUdpAndTcp(serving, closeAtEnd))
     else if (kind === 'page') {
       const server = await serveHttp({
@@ -130,7 +137,8 @@ export class ResolverListeners implements AsyncDisposable {
         meter: createMeter(),
       })
       stack.defer(() => server.close(0))
-      text = `http://${at(server.port)}/`
+      port = server.port
+      text = `http://${at(port)}/`
     } else {
       const files = { chainFile: settings.tlsCert, keyFile: settings.tlsKey }
       const certificate = await readCertificate(files)
@@ -138,7 +146,7 @@ export class ResolverListeners implements AsyncDisposable {
       stack.use(await followCertificate(() => files, [listener], log))
       text = kind === 'dot' ? `tls://${at(listener.port)}` : `https://${at(listener.port)}/dns-query`
     }
-    return { kind, text, stack: stack.move() }
+    return { kind, address, port, text, stack: stack.move() }
   }
 }
 

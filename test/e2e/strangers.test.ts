@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { edgeApi } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -229,6 +229,26 @@ describe('a stranger at a private network', () => {
     assert.doesNotMatch(JSON.stringify(strangersStatus(status)), /baf|hosted/)
     using blocks = readBlocksFrom(parseEdgeUrls(chain.rpc.url))
     assert.match(`${await blocks.get(parseCid(cidOf(folders.hosted['images/layer'])))}`, /^layer/)
+  })
+
+  test('the details of the status need the local secret, also from the server itself', async () => {
+    const [edge, otherEdge] = network.edges as [TeamEdge, TeamEdge]
+    const secretOf = async ({ data }: TeamEdge) => (await readFile(join(data, 'local-secret'), 'utf8')).trim()
+    const statusWith = async (headers: Record<string, string>) =>
+      JSON.parse((await ask(edge, '/inxt/status', { headers })).text)
+    for (const headers of [{}, { 'inxt-secret': await secretOf(otherEdge) }]) {
+      const { ends, serving, startedAt } = await statusWith(headers)
+      assert.equal(ends, undefined)
+      // `inxt edge upgrade` of 0.5.0 and the Ansible role have no secret.
+      assert.ok(serving.includes(edge.address) && startedAt > 0)
+    }
+    assert.ok((await statusWith({ 'inxt-secret': await secretOf(edge) })).ends)
+    const line = `status --data ${edge.data}`
+    const { edges } = await network.json<{ edges: EdgeStatus[] }>('server', line)
+    assert.deepEqual(
+      edges.filter(({ ends }) => ends).map(({ address }) => address),
+      [edge.address],
+    )
   })
 
   test('the gateway sends public versions, and no block, CAR or listing of the others', async () => {

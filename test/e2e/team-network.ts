@@ -1,6 +1,7 @@
 // A private network on loopback addresses, set up by its commands. Each person has a folder of settings.
 
 import { join } from 'node:path'
+import { offerEdgeSecretAt } from '../../cli/offer-edge-secret.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
@@ -57,6 +58,7 @@ export async function startTeamNetwork(
     overlayPort: ports.overlay,
     data: join(folder, `edge${i + 1}`),
   }))
+  for (const edge of edges) offerEdgeSecretAt(edge.data, edge)
   // The commands look for the parent zone, and must not ask the real root servers.
   const rootAddress = address(53)
   const listeners = { dns: ports.dns, http: ports.http, overlay: ports.overlay, admin: 0, redis: ports.chain }

@@ -77,7 +77,7 @@ export class Host {
 
   /** Also has the stored versions, which a stranger does not see. */
   async ownStatus(): Promise<EdgeStatus> {
-    return JSON.parse((await this.run(`curl -sm 10 http://${this.address}/inxt/status`)).stdout)
+    return JSON.parse((await this.run('curl -sm 10 http://127.0.0.1:9480/status')).stdout)
   }
 
   /** Gives the machine an address that no machine has had. Call it while the power is off. */

@@ -19,6 +19,7 @@ import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
+import { offerEdgeSecret } from '../../offer-edge-secret.ts'
 import { reportError } from '../../report-error.ts'
 import { printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { checkFirewall } from './check-firewall.ts'
@@ -183,6 +184,7 @@ export class ServerSetup {
     const report = (isChanged: boolean, offer?: Offer): Promise<void> =>
       reportSetup({ ...prepared, paths, addresses, isChanged, isRunning: start, offer }, additions, { json })
     if (!start) return report(hasNewFiles)
+    offerEdgeSecret(paths.data, settings)
     const serveAndReport = async (isChanged: boolean): Promise<void> => {
       await this.terminal.step(`the edge serves ${addresses.suffix}`, () =>
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService),

@@ -12,6 +12,7 @@ import { printChecks } from '../../print-checks.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { listText } from './list-text.ts'
+import { offerPageSecret } from './offer-page-secret.ts'
 
 export interface ControlOptions {
   /** Address and port of the resolver's page. */
@@ -24,8 +25,12 @@ interface ClientOptions extends ControlOptions {
   readonly client?: string
 }
 
+const secretHint =
+  'Run the command on the machine of the resolver, as its user, or with sudo for the service.'
+
 async function ask<T>({ page }: ControlOptions, call: (resolver: EdgeEndpoint) => Promise<T>): Promise<T> {
   const { address, port } = parseListenAddress('--page', page, 5380)
+  offerPageSecret({ address, port })
   try {
     return await call({ address, httpPort: port })
   } catch (error) {
@@ -74,6 +79,8 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
   terminal.line(`  ${cache.entries} cached answers in ${megabytes} MB, ${stale} served stale`)
   for (const list of status.lists ?? []) terminal.line(`  ${listText(list)}`)
+  if (status.access?.isAdmitted === false)
+    terminal.line(`  Lists, names and servers are not shown. ${secretHint}`)
   const time = (ms: number | null): string => (ms === null ? 'no answer' : `${ms.toFixed(1)} ms`)
   if (network !== null && network.names.length > 0) {
     terminal.line()
@@ -146,7 +153,7 @@ export async function resolverPassword(options: ControlOptions & { passphraseFil
   const body = { password: await choosePassphrase({ file: options.passphraseFile }) }
   await ask(options, resolver => callEdge(resolver, resolverApi.setPassword, { body }))
   if (options.json) return printJson({})
-  createTerminal().line('  other machines can sign in at the page with this password')
+  createTerminal().line('  the page now asks for this password, also on this machine')
 }
 
 export async function resolverWhy(name: string, type: string, options: ClientOptions): Promise<void> {
@@ -155,9 +162,15 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
       hint: 'For example A, AAAA, CNAME, HTTPS, MX, NS, PTR, SOA, SRV or TXT.',
     })
   }
-  const answer = await ask(options, resolver =>
-    callEdge(resolver, resolverApi.why, { query: { name, type, client: options.client } }),
-  )
+  const { client } = options
+  const answer = await ask(options, async resolver => {
+    // The resolver would answer for the caller instead.
+    if (client !== undefined && (await callEdge(resolver, resolverApi.status)).access?.isAdmitted === false)
+      throw new Fault('access/denied', '--client needs the local secret of the resolver', {
+        hint: secretHint,
+      })
+    return callEdge(resolver, resolverApi.why, { query: { name, type, client } })
+  })
   if (options.json) return printJson(answer)
   const terminal = createTerminal()
   const line = (what: string, text: string): void =>

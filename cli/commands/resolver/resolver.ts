@@ -84,6 +84,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
       folder: resolverFolder(options),
       cacheFile: options.cacheFile ?? join(resolverFolder(options), 'answers'),
       pageOf,
+      secretFolder: cacheFolder(),
       log,
     }).catch(withHint),
   )

@@ -13,6 +13,7 @@ import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
+import { offerEdgeSecret } from '../../offer-edge-secret.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
@@ -123,7 +124,9 @@ async function upgradeService(
         hint: 'That release needs a backup from before the upgrade. See "Go back" in docs/installation.md.',
       },
     )
-  const own = ownEndpoint((await readSettingsFile(service.config)).settings)
+  const { settings } = await readSettingsFile(service.config)
+  const own = ownEndpoint(settings)
+  offerEdgeSecret(service.data, settings)
   const readStatus = () => callEdge(own, edgeApi.status).catch(withoutFault)
   const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
   const state = await propertyOf(edgeUnit, 'ActiveState')

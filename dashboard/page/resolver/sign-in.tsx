@@ -1,4 +1,4 @@
-// The sign-in of other machines, and the form that sets its password.
+// The sign-in, and the form that sets its password.
 
 import { useState } from 'preact/hooks'
 import { keepSession, readSession } from '../wallet/session.ts'
@@ -15,9 +15,7 @@ export function SignIn() {
   return (
     <section class="invitation">
       <h2>Sign in</h2>
-      <p class="soft">
-        Other machines need the password of the resolver to see queries and to change settings.
-      </p>
+      <p class="soft">You need the password of the resolver to see queries and to change settings.</p>
       {status.access.hasPassword ? (
         <form onSubmit={signIn}>
           <label class="fills">
@@ -50,20 +48,27 @@ export function SignOut() {
 }
 
 export function PasswordForm() {
-  const { hasPassword } = usePage().status.access
+  const { status, refresh } = usePage()
+  const { hasPassword } = status.access
   const change = useChange()
   const [isSaved, setSaved] = useState(false)
   const save = onForm(async (field, form) => {
-    setSaved((await change.run('/password', { password: field('password') })) !== undefined)
+    const body = { password: field('password') }
+    const isChanged = (await change.run('/password', body)) !== undefined
+    // The new password applies to this page too.
+    const answer = isChanged ? await change.run<{ token: string }>('/sign-in', body) : undefined
+    if (answer !== undefined) keepSession({ token: answer.token })
+    setSaved(isChanged)
+    refresh()
     form.reset()
   })
   return (
     <section>
-      <h2>Password for other machines</h2>
+      <h2>Password</h2>
       <p class="soft">
         {hasPassword
           ? 'A new password ends all sessions.'
-          : 'Without one, only this machine can change settings.'}
+          : 'Without one, only this machine can change settings. Set one before you put a proxy in front of this page.'}
       </p>
       <form onSubmit={save}>
         <label class="fills">

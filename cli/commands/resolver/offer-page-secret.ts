@@ -1,0 +1,20 @@
+// Finds the local secret of the resolver at an address: that of the user's own resolver, or that of the service.
+
+import { join } from 'node:path'
+import { cacheFolder } from '../../../base/io/environment-variables.ts'
+import type { ListenAddress } from '../../../base/io/listen.ts'
+import { offerSecret } from '../../../base/io/local-secret.ts'
+import { pageSecretFile } from '../../../local-resolver/io/page-secret.ts'
+
+/** What `cacheFolder` returns in the service: see deploy/systemd/inxt-resolver.service and desktop-dns.ts. */
+export const serviceCacheFolders: Partial<Record<NodeJS.Platform, string>> = {
+  linux: '/var/cache/inxt-resolver/inxt',
+  darwin: '/Library/Application Support/inxt-resolver/cache/inxt',
+  win32: join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32/config/systemprofile/.cache/inxt'),
+}
+
+export function offerPageSecret(page: ListenAddress): void {
+  const folders = [cacheFolder(), serviceCacheFolders[process.platform] ?? []].flat()
+  const files = folders.map(folder => pageSecretFile(folder, page))
+  offerSecret({ address: page.address, httpPort: page.port, files })
+}
