@@ -93,6 +93,7 @@ import { followCountries } from './selection/edge-countries.ts'
 import { openLoadRequests } from './selection/load-requests.ts'
 import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
+import { SettingFiles } from './setting-files/setting-files.ts'
 import { createStatus } from './status.ts'
 import { openCountries } from './usage/io/country-database.ts'
 import { openUsageStore, trafficDetailsFile } from './usage/io/usage-store.ts'
@@ -135,6 +136,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     const onReload = (apply: () => void): void => void reloaded.push(apply)
     const meter = createMeter()
     const damage = await openDamagedFiles(options)
+    const files = await SettingFiles.open({ settings, log: options.log, stack })
     const usage = await openUsageStore({ ...options, meter, damage })
     stack.defer(() => usage.close())
     const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter, damage })
@@ -156,7 +158,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     }
     lifecycle.collect = waitMs => collectMeters(context, waitMs)
     await openAdmin(context, lifecycle, dashboard)
-    const { peer, ...leaving } = await start(context, lifecycle, checkSuffix, dashboard)
+    const { peer, ...leaving } = await start(context, lifecycle, files, checkSuffix, dashboard)
     lifecycle.phase = 'serving'
     return {
       peer,
@@ -172,6 +174,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
       },
       reload(given) {
         const changed = changedSettings(settings, given)
+        void files.reload(given)
         reloadSettings(settings, given, () => {
           options.log.level = settings['log.level']
           for (const apply of reloaded) apply()
@@ -193,12 +196,14 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
 async function start(
   context: ServiceContext,
   lifecycle: Lifecycle,
+  files: SettingFiles,
   checkSuffix?: CheckSuffix,
   dashboard?: Dashboard,
 ): Promise<LeavingEdge & { peer: string }> {
   const readers = startReaders(context, { kind: 'edge' })
   context.threadMeters.push(readers.meters)
   const core = await joinNetwork(context)
+  files.reportTo(core.health.problems)
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
   const reports = reportStatus(context, core, naming, checkSuffix)

@@ -86,6 +86,7 @@ export const problemKinds = [
   'pages',
   'slow',
   'ipv6',
+  'file',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

@@ -3,12 +3,12 @@
 // This file loads a large X.509 library, so it is imported only on demand.
 
 import { createPrivateKey, type KeyObject } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
+import { readForSetting } from '../../base/io/setting-file.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { createSession, type Session } from '../../edge/acme/acme-session.ts'
 import {
@@ -24,6 +24,7 @@ import { createKey, keyMatches, parseCertificate } from '../../edge/acme/x509.ts
 import { type EncryptedFiles, openEncryptedFiles, type Seal } from '../../services/io/encrypted-files.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { AcmeOrders, type OrdersOptions } from './acme-order-journal.ts'
+import { readTrustFile } from './certificate-files.ts'
 import { ExposedKeys } from './exposed-keys.ts'
 import { waitsForDns } from './public-dns.ts'
 
@@ -163,7 +164,10 @@ export class AcmeAccount {
     const stored = await this.#files.read()
     const accountKey = await this.#account(stored.get(accountName))
     const trustFile = settings['certificates.trustFile']
-    const authorities = trustFile === '' ? undefined : await readTrust(trustFile)
+    const authorities =
+      trustFile === ''
+        ? undefined
+        : await readForSetting('certificates.trustFile', () => readTrustFile(trustFile))
     const transport = openAcmeTransport(authorities === undefined ? {} : { authorities })
     stack.defer(() => transport.close())
     const contact = settings['certificates.contact']
@@ -253,12 +257,4 @@ export function currentCertificate(host: string, value: unknown): StoredCertific
   throw new Fault('certificate/refused', `a certificate for ${certificate.host} that expired ${end}`, {
     hint: 'If it was issued just now, correct the clock of this machine.',
   })
-}
-
-async function readTrust(file: string): Promise<string> {
-  try {
-    return await readFile(file, 'utf8')
-  } catch (cause) {
-    throw new Fault('config/unreadable', `certificates.trustFile ${file}`, { cause })
-  }
 }

@@ -18,6 +18,14 @@ import type { EdgeContext } from '../edge-context.ts'
 const bytesMax = 64 * 1024 * 1024
 const renewMs = 600_000
 
+/** Messages call the file `name`. Invalid lines go to `list.errors`. Faults: config/unreadable, config/invalid. */
+export async function addDenyFile(list: DenyList, file: string, name: string): Promise<void> {
+  const [rules, errors] = [list.size, list.errors.length]
+  await runInSlices(list.add(await readTextFile(file, bytesMax), name))
+  if (list.size === rules && list.errors.length > errors)
+    throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)
+}
+
 /** Calls `apply` with the first list before it resolves. Faults: config/unreadable, config/invalid. */
 export async function loadDenyList(
   { settings, folder, log, stack, onReload }: Omit<EdgeContext, 'meter'>,
@@ -60,10 +68,7 @@ export async function loadDenyList(
     for (const source of all) {
       // The rest of a URL may contain a key.
       const name = isUrl(source) ? `the list from ${URL.parse(source)?.host}` : source
-      const [rules, errors] = [list.size, list.errors.length]
-      await runInSlices(list.add(await readTextFile(downloads!.fileOf(source), bytesMax), name))
-      if (list.size === rules && list.errors.length > errors)
-        throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)
+      await addDenyFile(list, downloads!.fileOf(source), name)
     }
     for (const what of list.errors) log.error({ what }, 'a line of a deny list is invalid and has no effect')
     await apply(list)

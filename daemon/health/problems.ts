@@ -154,6 +154,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'no file was damaged for a day',
     isWarning: true,
   },
+  file: {
+    effect: 'the edge keeps what it last read, or works without that part',
+    hint: 'Correct the file before the next restart. docs/operating/monitoring.md says when the edge reads it again.',
+    end: 'the files of all settings are valid again',
+    isWarning: true,
+  },
   webhook: {
     effect: 'notifications wait',
     hint: 'Check the receiver, or set another URL with `inxt network notify set`.',

@@ -7,7 +7,15 @@ import { publicStatus, strangersStatus } from './public-status.ts'
 
 test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
   const problems = new Problems(silentLog)
-  for (const kind of ['certificate', 'signature', 'credential', 'delegation', 'errors', 'stale'] as const)
+  for (const kind of [
+    'certificate',
+    'signature',
+    'credential',
+    'delegation',
+    'errors',
+    'stale',
+    'file',
+  ] as const)
     problems.setAll(kind, [{ subject: 'secret', cause: 'secret', hint: 'secret', isFailing: true }])
   problems.set('backup', 'failed (secret)', 'Run `inxt edge backup /mnt/secret`.')
   problems.set('disk', 'the disk of /srv/secret is full')

@@ -16,6 +16,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   errors: 'a site answers with server errors',
   application: 'a service or an update of an application has failed',
   backup: 'the scheduled backup has failed or is overdue',
+  file: 'a file that a setting names has an error',
   webhook: 'webhook delivery failed',
 }
 

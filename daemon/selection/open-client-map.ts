@@ -27,7 +27,7 @@ export async function openClientMap({
   onReload,
 }: Pick<EdgeContext, 'settings' | 'log' | 'stack' | 'onReload'>): Promise<() => ClientMap> {
   const read = async (file: string): Promise<ClientMap> =>
-    file === '' ? new PrefixMap() : parseClientMap(await readMap(file), file)
+    file === '' ? new PrefixMap() : readClientMap(file)
   let used = settings['clients.map']
   let map = await read(used)
   const reload = async (): Promise<void> => {
@@ -46,6 +46,11 @@ export async function openClientMap({
     used = settings['clients.map']
   })
   return () => map
+}
+
+/** Faults: config/unreadable, config/invalid. */
+export async function readClientMap(file: string): Promise<ClientMap> {
+  return parseClientMap(await readMap(file), file)
 }
 
 async function readMap(file: string): Promise<string> {

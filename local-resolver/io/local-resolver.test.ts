@@ -20,6 +20,7 @@ import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { createPageHandler } from '../page-handler.ts'
+import { mergeSettings } from '../resolver-settings.ts'
 import { LocalResolver } from './local-resolver.ts'
 import { pageSecretFile } from './page-secret.ts'
 
@@ -224,6 +225,37 @@ describe('the local resolver', { concurrency: true }, () => {
       Array.from({ length: 12 }, () => call('/sign-in', { password: 'x' }, other)),
     )
     assert.deepEqual(new Set(tries.map(({ status }) => status)), new Set([403, 429]))
+  })
+
+  test('refuses a bad file of each setting by its name, and keeps the last settings', async t => {
+    const { file, folder, lookUp, status } = await open(t, 'block: list.txt\n')
+    await writeFile(join(folder, 'empty.pem'), '')
+    const withFiles: Record<string, string> = {
+      hosts: 'hosts: missing',
+      block: 'block: missing',
+      unblock: 'unblock: missing',
+      records: 'records: missing',
+      clients: 'clients: [{ name: tv, addresses: [10.0.0.1], block: [missing.tv] }]',
+      tlsCert: 'dot: 127.0.0.1:0\ntlsCert: missing\ntlsKey: empty.pem',
+      tlsKey: 'dot: 127.0.0.1:0\ntlsCert: empty.pem\ntlsKey: missing',
+    }
+    const withoutFiles =
+      `listen dot doh page allow forward fallback router negativeTrustAnchor privateDomain cacheMb
+      staleHours rules localRecords queryLog logDays passwordHash`.split(/\s+/)
+    const all = Object.keys(mergeSettings({}, {}))
+    assert.deepEqual(
+      all.sort(),
+      [...Object.keys(withFiles), ...withoutFiles].sort(),
+      'add the new setting here',
+    )
+    for (const [setting, text] of Object.entries(withFiles)) {
+      await writeWhole(file, `${text}\n`)
+      const start = setting === 'clients' ? `block: ${folder}/missing.tv` : `${setting}: ${folder}/missing`
+      await eventually(setting, () =>
+        status().configuration!.problem?.startsWith(`${start}: there is no such file`),
+      )
+      assert.equal(await lookUp('ads.example'), '0.0.0.0')
+    }
   })
 
   test('asks this machine for the password too, unless a command sends the local secret', async t => {

@@ -3,9 +3,15 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { type ListenAddress, type Listener, listenAddressText } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
+import { readForSetting } from '../../base/io/setting-file.ts'
 import { expandWildcards } from '../../base/io/wildcard-listeners.ts'
 import { createMeter } from '../../base/meter.ts'
-import { followCertificate, readCertificate } from '../../daemon/certificates/certificate-files.ts'
+import {
+  checkChainFile,
+  checkKeyFile,
+  followCertificate,
+  readCertificate,
+} from '../../daemon/certificates/certificate-files.ts'
 import { serveDoh } from '../../daemon/dns/doh-server.ts'
 import { serveUdpAndTcp } from '../../daemon/standalone/name-server.ts'
 import { serveHttp } from '../../edge/io/server.ts'
@@ -69,6 +75,7 @@ export class ResolverListeners implements AsyncDisposable {
         const isTaken = this.#failed.get(key)?.code === 'net/port-taken' && one.ifFailed !== 'throw'
         if (this.#opened.has(key) || isTaken) continue
         try {
+          if (one.kind === 'dot' || one.kind === 'doh') await this.#checkCertificate(settings)
           await this.#closeOtherCertificate(key)
           added.set(key, await this.#open(one, settings))
           this.#failed.delete(key)
@@ -108,6 +115,21 @@ export class ResolverListeners implements AsyncDisposable {
     const { stack } = this.#opened.get(key)!
     this.#opened.delete(key)
     await stack.disposeAsync()
+  }
+
+  /** An empty file may be filled later, but never replaces a certificate in use. */
+  async #checkCertificate({ tlsCert: chainFile, tlsKey: keyFile }: ResolverSettings): Promise<void> {
+    const isInUse = [...this.#opened.values()].some(({ kind }) => kind === 'dot' || kind === 'doh')
+    const checks = {
+      tlsCert: () => checkChainFile(chainFile),
+      tlsKey: () => checkKeyFile({ chainFile, keyFile }),
+    }
+    for (const [setting, check] of Object.entries(checks)) {
+      const [empty] = await readForSetting(setting, check)
+      if (empty === undefined) continue
+      if (isInUse) throw new Fault('config/invalid', `${setting}: ${empty}`)
+      this.#serving.log.warn({ what: `${setting}: ${empty}` }, 'encrypted DNS has no certificate yet')
+    }
   }
 
   /** A listener with another certificate needs the same port. */

@@ -10,6 +10,7 @@ import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
+import { checkFilesOf } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
 import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
@@ -22,6 +23,7 @@ const closeMs = 10_000
 export async function edge(options: EdgeOptions): Promise<void> {
   limitHeapGrowth()
   const { data, settings, renamed } = await edgeSettings(options)
+  await checkFilesOf('log.file', settings)
   const logging = openLog({
     name: settings['edge.address'],
     level: settings['log.level'],
@@ -80,6 +82,7 @@ async function reload(
     reopen(edge?.settings['log.file'])
     if (edge === undefined) return
     const { settings, renamed } = await edgeSettings(options)
+    await checkFilesOf('log.file', settings)
     if (settings['log.file'] !== edge.settings['log.file']) reopen(settings['log.file'])
     logRenamed(renamed, log)
     const { applied, needRestart } = edge.reload(settings)

@@ -8,6 +8,7 @@ import { cacheFolder, settingsFolder } from '../../../base/io/environment-variab
 import { listenAddressText } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../../base/io/log.ts'
+import { readForSetting } from '../../../base/io/setting-file.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -76,9 +77,12 @@ export async function resolver(options: ResolverOptions): Promise<void> {
       roots:
         rootHints === undefined
           ? settingDefinitions['domains.roots'].default.split(',')
-          : await readRootHints(rootHints),
+          : await readForSetting('--root-hints', () => readRootHints(rootHints)),
       serverPort,
-      anchors: trustAnchor === undefined ? rootAnchors : await readTrustAnchors(trustAnchor),
+      anchors:
+        trustAnchor === undefined
+          ? rootAnchors
+          : await readForSetting('--trust-anchor', () => readTrustAnchors(trustAnchor)),
       network,
       gateway: gatewayPlace(options),
       folder: resolverFolder(options),

@@ -50,11 +50,11 @@ const isLocal = memoized(
  * `file` is that of the operator, or ''. Clients are addresses or networks. Faults: config/unreadable, config/invalid.
  */
 export async function openCountries(file: string, log: Pick<Log, 'info'>): Promise<Countries> {
-  const own = file === '' ? undefined : await openFile(file)
+  const own = file === '' ? undefined : await readCountryFile(file)
   let opening: Promise<OpenDatabase | undefined> | undefined
   let isLogged = false
   const read = openOnce(
-    async () => openFile(createRequire(import.meta.url).resolve(installed)),
+    async () => readCountryFile(createRequire(import.meta.url).resolve(installed)),
     realClock.now,
   )
   const openInstalled = async (): Promise<OpenDatabase | undefined> => {
@@ -105,7 +105,8 @@ async function openMemory(memory: SharedArrayBuffer): Promise<OpenDatabase> {
   return { memory, database: new Reader(Buffer.from(memory)) }
 }
 
-async function openFile(file: string): Promise<OpenDatabase> {
+/** Faults: config/unreadable, config/invalid. */
+export async function readCountryFile(file: string): Promise<OpenDatabase> {
   const content = await readFile(file).catch(cause => {
     throw unreadable(file, cause)
   })

@@ -65,6 +65,13 @@ export async function readWalletKey(file: string, use: WalletUse): Promise<Walle
   })
 }
 
+/** Checks the form of a wallet without its passphrase. Faults as above. */
+export async function checkWalletFile(file: string): Promise<void> {
+  const text = await readWallet(file)
+  const key = (await tokenIn(text, file)) ?? parseKeystore(text, file) ?? unencryptedKey(text)
+  if (key === undefined) throw new Fault('state/broken', `${file} contains no wallet key`, { hint })
+}
+
 /** The address in an encrypted wallet, without its passphrase; undefined for an unencrypted key. Faults as above. */
 export async function readWalletAddress(file: string): Promise<string | undefined> {
   const text = await readWallet(file)

@@ -8,6 +8,7 @@ import { isUrl, type ListDownloads, openListDownloads } from '../../../base/io/d
 import { readTextFile } from '../../../base/io/file.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { readForSetting } from '../../../base/io/setting-file.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { rootName } from '../../wire/name.ts'
 import type { ResourceRecord } from '../../wire/record.ts'
@@ -140,7 +141,10 @@ export class BlockLists implements Disposable {
     const state =
       source.text === undefined && (await stat(this.#downloads.fileOf(source.file)).catch(() => {}))
     const version = source.text ?? (state ? `${state.ino} ${state.size} ${state.ctimeMs}` : '')
-    const list = before?.version === version ? before : await this.#parse(source, version)
+    const parse = (): Promise<ReadList> => this.#parse(source, version)
+    // The kind of a file is the name of its setting. Lines of the configuration are named after theirs already.
+    const read = source.text === undefined ? () => readForSetting(source.kind, parse) : parse
+    const list = before?.version === version ? before : await read()
     this.#lists.set(keyOf(source), list)
     return list
   }

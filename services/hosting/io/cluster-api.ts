@@ -48,8 +48,9 @@ export class ClusterApi {
       else this.#config.loadFromFile(kubeconfig)
     } catch (error) {
       // The message of a parser would quote lines with keys.
-      const why = (error as { code?: string }).code ?? 'it is not a kubeconfig'
-      throw new Fault('config/invalid', `hosting.kubeconfig: ${kubeconfig} cannot be read: ${why}`)
+      const { code = 'it is not a kubeconfig', mark } = error as { code?: string; mark?: { line: number } }
+      const place = mark === undefined ? kubeconfig : `${kubeconfig}:${mark.line + 1}`
+      throw new Fault('config/invalid', `hosting.kubeconfig: ${place} cannot be read: ${code}`)
     }
     if (!this.#config.getCurrentCluster()?.server.startsWith('https://'))
       throw new Fault(

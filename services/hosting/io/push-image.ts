@@ -5,7 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
-import { readTextFile } from '../../../base/io/file.ts'
+import { readTextFile, readWholeFile } from '../../../base/io/file.ts'
+import { parseSecretJson } from '../../../base/io/secret-json.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ClusterFault } from './cluster-api.ts'
 
@@ -66,4 +67,18 @@ function isWhole(manifest: string): boolean {
 export async function readRegistryAuth(settings: Settings): Promise<string | undefined> {
   const file = settings['hosting.registryAuth']
   return file === '' ? undefined : readTextFile(file, authBytesMax)
+}
+
+/** Faults: config/unreadable, config/invalid. */
+export async function checkAuthFile(file: string): Promise<void> {
+  const { auths } = parseSecretJson(await readTextFile(file, authBytesMax), file)
+  if (typeof auths !== 'object' || auths === null)
+    throw new Fault('config/invalid', `${file}: there is no object "auths" with the login`)
+  const bytes = await readWholeFile(file, authBytesMax)
+  try {
+    JSON.parse(bytes.toString())
+  } catch {
+    const form = 'UTF-8 without a byte order mark, comments or trailing commas'
+    throw new Fault('config/invalid', `${file}: skopeo reads this file, so it must be ${form}`)
+  }
 }

@@ -3,38 +3,33 @@
 
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
-import { readJson } from '../../../base/io/file.ts'
-import { parse, recordOf } from '../../../base/schema.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { bytesOf } from '../redis-protocol.ts'
 import type { EngineClient } from './engine-keys.ts'
+import { readServersFile, type ServerAddress } from './servers-file.ts'
 
-const isAddress = (text: string): boolean => /^rediss?:\/\/[^/?#]+\/?$/.test(text) && URL.canParse(text)
-const serversFile = recordOf(
-  v.string(),
-  v.pipe(
-    v.string(),
-    v.check(isAddress, 'must be redis://USER:PASSWORD@HOST:PORT or rediss://…, without a database'),
-  ),
-)
 const answerMs = 5000
 
 /** Returns the servers by the names of their sites. Faults: config/unreadable, config/invalid. */
-export async function readOwnServers(path: string): Promise<Map<string, OwnServer>> {
-  const json = path === '' ? {} : await readJson(path)
-  if (json === undefined) throw new Fault('config/unreadable', `redis.serversFile: there is no file ${path}`)
-  const urls = Object.entries(parse(serversFile, json, 'config/invalid', path))
-  return new Map(urls.map(([site, url]) => [site, new OwnServer(new URL(url))]))
+export async function readOwnServers(file: string): Promise<Map<string, OwnServer>> {
+  if (file === '') return new Map()
+  const { servers } = await readServersFile(file)
+  return new Map([...servers].map(([site, address]) => [site, new OwnServer(address)]))
 }
 
 export class OwnServer {
-  readonly #url: URL
+  readonly #given: ServerAddress | undefined
   #client: Promise<EngineClient> | undefined
 
-  constructor(url: URL) {
-    this.#url = url
+  /** Without an address, every use fails. The built-in store must not step in, because it lacks the site's data. */
+  constructor(address: ServerAddress | undefined) {
+    this.#given = address
+  }
+
+  get #address(): ServerAddress {
+    if (this.#given !== undefined) return this.#given
+    throw new Fault('net/unreachable', "this site's entry in redis.serversFile of the edge is invalid")
   }
 
   /** Returns a paused connection that has sent the operator's password. Fault net/unreachable. */
@@ -48,13 +43,15 @@ export class OwnServer {
   }
 
   #logIn(): Promise<Socket> {
-    const { protocol, hostname, port, username, password } = this.#url
+    const { url, login } = this.#address
+    const { protocol, hostname, port } = url
     const host = hostname.replace(/^\[|\]$/g, '')
     const at = { host, port: Number(port || 6379), noDelay: true }
     const socket =
       protocol === 'rediss:' ? connectTls({ ...at, ...(!isIP(host) && { servername: host }) }) : connect(at)
-    const login = [username || 'default', password].map(decodeURIComponent)
-    socket.write(bytesOf(username + password === '' ? ['PING'] : ['AUTH', ...login]))
+    // The event `close` follows every error.
+    socket.on('error', () => {})
+    socket.write(bytesOf(login === undefined ? ['PING'] : ['AUTH', ...login]))
     return new Promise((resolve, reject) => {
       let reply = ''
       const fail = (what: string): void => {
@@ -68,7 +65,7 @@ export class OwnServer {
         else if (!reply.startsWith('+')) fail('refuses the password of the edge')
       }
       socket.on('data', read).setTimeout(answerMs, () => fail('does not answer'))
-      socket.on('error', () => {}).once('close', () => fail('cannot be reached'))
+      socket.once('close', () => fail('cannot be reached'))
     })
   }
 
@@ -87,7 +84,7 @@ export class OwnServer {
   async #open(): Promise<EngineClient> {
     const before = this.#client
     const isOpen = (await before?.catch(() => undefined))?.isOpen
-    if (!isOpen && before === this.#client) this.#client = connectUnsharded(this.#url)
+    if (!isOpen && before === this.#client) this.#client = connectUnsharded(this.#address.url)
     return this.#client!
   }
 }
