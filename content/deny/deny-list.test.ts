@@ -132,3 +132,11 @@ describe('denied content', () => {
     )
   })
 })
+
+test('a list may end its lines in any way', () => {
+  for (const end of ['\n', '\r\n', '\r']) {
+    const list = new DenyList()
+    Array.from(list.add(['# a comment', '/ipns/a.example', '/ipns/b.example'].join(end), 'list'))
+    assert.deepEqual([list.size, list.errors], [2, []])
+  }
+})

@@ -106,7 +106,9 @@ export class DenyList {
   }
 
   /** Adds the rules of one file, a line in each step. Throws Fault config/invalid. */
-  *add(text: string, source: string): Generator<void> {
+  *add(content: string, source: string): Generator<void> {
+    // With carriage returns alone, a comment in the first line would hide all rules.
+    const text = content.replace(/\r(?!\n)/g, '\n')
     const headerEnd = /^---[ \t]*\r?$/m.exec(text.slice(0, headerLengthMax))?.index ?? 0
     const version = /^version: *["']?([^\s"']+)/m.exec(text.slice(0, headerEnd))?.[1] ?? '1'
     if (version !== '1')
