@@ -18,7 +18,8 @@ const allocation = `(async () => {
 test('after an idle collection, the young generations of all threads return to their limit', () => {
   const program = `
     import { Worker } from 'node:worker_threads'
-    import { limitYoungGeneration } from '${new URL('./young-generation.ts', import.meta.url)}'
+    import { limitYoungGeneration, sizeYoungGenerationOfWorkers } from '${new URL('./young-generation.ts', import.meta.url)}'
+    sizeYoungGenerationOfWorkers()
     limitYoungGeneration()
     await ${allocation}
     await ${allocation}

@@ -8,11 +8,16 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 /** Size of each of the generation's two halves, as in a reader thread. */
 const semiSpaceMib = 8
 
-/** Call it before any worker starts. A size among the options of Node.js takes precedence. */
+/** A size among the options of Node.js takes precedence. */
+const isSizeGiven = /semi.space.size/.test(`${process.execArgv} ${process.env['NODE_OPTIONS']}`)
+
+/** The growth factor applies to all threads, so workers start at their final size, or at a lower limit of their own. */
+export function sizeYoungGenerationOfWorkers(): void {
+  if (!isSizeGiven) setFlagsFromString(`--min-semi-space-size=${semiSpaceMib}`)
+}
+
 export function limitYoungGeneration(): void {
-  if (/semi.space.size/.test(`${process.execArgv} ${process.env['NODE_OPTIONS']}`)) return
-  // The factor applies to all threads, so workers start at this size, or at their own limit if that is lower.
-  setFlagsFromString(`--min-semi-space-size=${semiSpaceMib}`)
+  if (isSizeGiven) return
   let factor = 2
   const adjust = (): void => {
     // V8 shrinks the generation of an idle thread, which must then be able to grow again.

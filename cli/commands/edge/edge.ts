@@ -1,13 +1,14 @@
 // `inxt edge`: runs one edge as a process.
 
 import { Session } from 'node:inspector'
+import { flushCompileCache } from 'node:module'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
 import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
-import { limitHeapGrowth } from '../../../daemon/io/heap-growth.ts'
+import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { checkFilesOf } from '../../../daemon/setting-files/setting-files.ts'
@@ -21,7 +22,7 @@ import { checkSuffix } from './check-suffix.ts'
 const closeMs = 10_000
 
 export async function edge(options: EdgeOptions): Promise<void> {
-  limitHeapGrowth()
+  prepareHeap()
   const { data, settings, renamed } = await edgeSettings(options)
   await checkFilesOf('log.file', settings)
   const logging = openLog({
@@ -51,6 +52,9 @@ export async function edge(options: EdgeOptions): Promise<void> {
     notifyParent({ ready: true })
     notifySystemd('ready')
     collectGarbage()
+    // Otherwise the cache is written at the exit, which an edge that is killed never reaches.
+    flushCompileCache()
+    limitHeapGrowth()
     const why = await stopped
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']
