@@ -1,12 +1,11 @@
 // The wallet of a member whose key stays in the browser. The server prepares each digest, and the page signs it.
 
-import { getAddress } from 'ethers/address'
-import { hashMessage, TypedDataEncoder } from 'ethers/hash'
-import { Transaction, type TransactionLike } from 'ethers/transaction'
+import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
-import { createWallet, type KeySigner } from '../../registry-contract/io/wallet/wallet.ts'
+import { digestSigner } from '../../registry-contract/io/wallet/key-signer.ts'
+import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { signMethod } from '../overviews/action-events.ts'
 import type { Page } from './event-stream.ts'
 
@@ -25,15 +24,6 @@ export function walletInPage(address: string, page: Pick<Page, 'askWallet'>): Op
       hint: 'Try again, and keep the page open until the action has finished.',
     })
   }
-  const key: KeySigner = {
-    address: getAddress(address),
-    signMessage: text => sign(hashMessage(text)),
-    signTypedData: (domain, types, message) => sign(TypedDataEncoder.hash(domain, types, message)),
-    async signTransaction(fields) {
-      const transaction = Transaction.from(fields as TransactionLike)
-      transaction.signature = await sign(transaction.unsignedHash)
-      return transaction.serialized
-    },
-  }
+  const key = digestSigner(address, digest => sign(`0x${toHex(digest)}`))
   return (rpc, chainId) => createWallet({ rpc, chainId, key })
 }

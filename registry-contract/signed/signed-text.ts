@@ -13,8 +13,12 @@ export function hashOfText(signedText: string): Uint8Array {
 
 /** The key and the signature are 0x and hexadecimal digits. */
 export function signText(privateKey: string, text: string): string {
+  return signHash(privateKey, hashOfText(text))
+}
+
+export function signHash(privateKey: string, hash: Uint8Array): string {
   const secret = Buffer.from(privateKey.slice(2), 'hex')
-  const bytes = secp256k1.sign(hashOfText(text), secret, { prehash: false, format: 'recovered' })
+  const bytes = secp256k1.sign(hash, secret, { prehash: false, format: 'recovered' })
   return `0x${toHex(bytes.subarray(1))}${(27 + bytes[0]!).toString(16)}`
 }
 

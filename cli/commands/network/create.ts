@@ -12,7 +12,6 @@ import { settingDefinitions } from '../../../config/all-settings.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
 import { chainOf, formatInvitation } from '../../../registry-contract/built-in/invitation.ts'
-import { foundChain } from '../../../registry-contract/built-in/io/found-chain.ts'
 import { openKeyFile } from '../../../registry-contract/built-in/io/key-file.ts'
 import { newInvitation } from '../../../registry-contract/built-in/io/members.ts'
 import { noEdgeDefaults } from '../../../registry-contract/built-in/new-edge-defaults.ts'
@@ -65,6 +64,8 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     const name = options.as ?? hostname().slice(0, 64)
     const draft = `${folder}.new`
     await rm(draft, { recursive: true, force: true })
+    // Containers repeat this command at each start, and their edge must not load the EVM into its main thread.
+    const { foundChain } = await import('../../../registry-contract/built-in/io/found-chain.ts')
     const founded = await foundChain({
       folder: draft,
       suffix,

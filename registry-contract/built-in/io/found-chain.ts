@@ -1,10 +1,10 @@
 // Creates the built-in chain of a new private network. Block 0 deploys the contracts and registers the first edge.
 
 import { type KeyObject, randomInt, sign } from 'node:crypto'
+import { keccak_256 } from '@noble/hashes/sha3.js'
 import { AbiCoder } from 'ethers/abi'
 import { getCreateAddress } from 'ethers/address'
-import { keccak256 } from 'ethers/crypto'
-import { Wallet } from 'ethers/wallet'
+import { fromHex, toHex } from '../../../base/bytes.ts'
 import { assert } from '../../../base/fault.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { privateChainIds } from '../../deployment/known-chains.ts'
@@ -18,13 +18,14 @@ import { planSteps } from '../../deployment/plan-deployment.ts'
 import { compileContracts } from '../../io/deployment/compile.ts'
 import type { Call } from '../../io/wallet/contract-reader.ts'
 import { type EdgePlace, memberEdgeCall, signOwner } from '../../io/wallet/edge-transactions.ts'
+import { builtInFees } from '../../io/wallet/fees.ts'
+import { privateKeySigner } from '../../io/wallet/key-signer.ts'
 import { nodeOf } from '../../names/label.ts'
 import type { TeamChange } from '../../names/team-change.ts'
 import { teamCall } from '../team-changes.ts'
 import { resultOf } from './edge-rpc.ts'
-import type { LedgerCalls, LedgerOptions } from './ledger.ts'
+import { Ledger } from './ledger.ts'
 import { inviteCall, type NewInvitation } from './members.ts'
-import { openLedger } from './open-ledger.ts'
 
 export interface Founding {
   /** Empty folder for the new chain. */
@@ -70,12 +71,9 @@ const parameters: Parameters = {
 const gasLimit = 8_000_000
 
 /** Throws the Faults of the disk. */
-export async function foundChain(
-  founding: Founding,
-  open: (options: LedgerOptions) => LedgerCalls | Promise<LedgerCalls> = openLedger,
-): Promise<Addresses> {
+export async function foundChain(founding: Founding): Promise<Addresses> {
   const { folder, suffix, key, place } = founding
-  const wallet = new Wallet(founding.privateKey)
+  const wallet = privateKeySigner(founding.privateKey)
   const chainId = privateChainIds.first + randomInt(privateChainIds.count)
   const steps = await planContracts(founding, wallet.address)
   const addressOf = (name: (typeof deployed)[number]): string => steps[deployed.indexOf(name)]!.address
@@ -91,15 +89,18 @@ export async function foundChain(
     ...founding.invitations.map(invitation => inviteCall(members, invitation)),
   ]
   const transactions = await Promise.all(
-    calls.map((call, nonce) => wallet.signTransaction({ ...call, type: 2, chainId, nonce, gasLimit })),
+    calls.map((call, nonce) =>
+      wallet.signTransaction({ ...call, ...builtInFees, type: 2, chainId, nonce, gasLimit }),
+    ),
   )
-  const ledger = await open({ folder, chainId, members, edgeRegistry, genesis: undefined, key })
+  const ledger = await Ledger.open({ folder, chainId, members, edgeRegistry, genesis: undefined, key })
   try {
     const tip = await ledger.seal({ number: 1, sequencer: place.peerKey }, transactions)
     assert('hash' in tip, `block 0 is valid: ${JSON.stringify(tip)}`)
     const entries = steps.slice(0, -1).map(async ({ name, address, creationHash }) => {
       const code = resultOf(await ledger.query('eth_getCode', [address], 0), 'eth_getCode')
-      return [name, { address, codeHash: keccak256(`${code}`), creationHash, blockNumber: 0 }]
+      const codeHash = `0x${toHex(keccak_256(fromHex(`${code}`)!))}`
+      return [name, { address, codeHash, creationHash, blockNumber: 0 }]
     })
     const contracts = Object.fromEntries(await Promise.all(entries))
     const builtIn = { genesis: tip.hash, members }

@@ -2,13 +2,13 @@
 
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { computeAddress } from 'ethers/transaction'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { privateChainIds } from '../../deployment/known-chains.ts'
 import { privateKeyOf } from '../../io/wallet/private-key.ts'
 import { readWalletKey } from '../../io/wallet/wallet-file.ts'
+import { addressOfKey } from '../../signed/account-address.ts'
 
 /** Reads the key, or creates it. Faults: those of `readWalletKey`, and of the disk. */
 export async function openKeyFile(file: string): Promise<{ privateKey: string; address: string }> {
@@ -18,7 +18,7 @@ export async function openKeyFile(file: string): Promise<{ privateKey: string; a
   }
   const key = await readWalletKey(file, { chainId: privateChainIds.first, passphrase: () => encrypted(file) })
   const privateKey = `0x${toHex(await privateKeyOf(key))}`
-  return { privateKey, address: computeAddress(privateKey).toLowerCase() }
+  return { privateKey, address: addressOfKey(privateKey) }
 }
 
 async function encrypted(file: string): Promise<never> {

@@ -1,9 +1,9 @@
 // The calls of the contract Members: invitations, joining, and removal.
 
 import { randomBytes } from 'node:crypto'
+import { keccak_256 } from '@noble/hashes/sha3.js'
 import { AbiCoder, Interface } from 'ethers/abi'
-import { keccak256, SigningKey } from 'ethers/crypto'
-import { computeAddress } from 'ethers/transaction'
+import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
@@ -12,6 +12,8 @@ import { createViewCaller } from '../../io/contract-call.ts'
 import { type Call, type Reader, revertOf } from '../../io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
 import { childNode } from '../../names/label.ts'
+import { addressOfKey } from '../../signed/account-address.ts'
+import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
 import { ghostMark, inheritanceMark, teamEdgeMark } from '../team-calls.ts'
 
@@ -39,7 +41,7 @@ export interface NewInvitation extends OpenInvitation {
 const calls = new Interface(memberCalls)
 
 export function invitationAddress(invitation: Pick<Invitation, 'secret'>): string {
-  return computeAddress(invitationKey(invitation)).toLowerCase()
+  return addressOfKey(invitationKey(invitation))
 }
 
 export function newInvitation(role: Role, hours: number, usesLeft: number): NewInvitation {
@@ -107,12 +109,10 @@ export class Members {
     ghost?: string,
   ): Promise<Receipt> {
     const values = [this.#addresses.chainId, wallet.address, roles.indexOf(role), name]
-    const digest = keccak256(
-      AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values),
-    )
-    const { serialized } = new SigningKey(invitationKey(invitation)).sign(digest)
+    const encoded = AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values)
+    const signature = signHash(invitationKey(invitation), keccak_256(fromHex(encoded)!))
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
-    const { to, data } = this.#call('join', roles.indexOf(role), name, serialized)
+    const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
     const marks = (ghost === undefined ? '' : ghostMark + ghost.slice(2)) + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }

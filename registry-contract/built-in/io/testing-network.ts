@@ -194,7 +194,7 @@ export class TestNetwork implements AsyncDisposable {
       changes,
     }
     // A thread would load the EVM again for each network.
-    network.addresses = await foundChain(founding, Ledger.open)
+    network.addresses = await foundChain(founding)
     network.edges.push(first)
     await first.start()
     return network

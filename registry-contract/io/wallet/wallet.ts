@@ -1,16 +1,16 @@
 // Sends transactions from one account: estimate, nonce, signature, receipt.
 //
-// ethers derives the key and signs. The rest is our own code, because the providers of ethers wait 10 ms to batch
-// requests, lose the revert data of an estimate, and count a nonce for a transaction that was never sent, after which
-// all later ones wait for ever (ethers issue 4811). Transactions are sent one after the other: each gets its nonce from
-// the endpoint after its estimate succeeded. Receipts are awaited independently, so several transactions fit one block.
+// The providers of ethers wait 10 ms to batch requests, lose the revert data of an estimate, and count a nonce for a
+// transaction that was never sent, after which all later ones wait for ever (ethers issue 4811).
+//
+// Transactions are sent one after the other: each gets its nonce from the endpoint after its estimate succeeded.
+// Receipts are awaited independently, so several transactions fit one block.
 // Other processes may use the same key: if two use the same nonce, one of them signs again with the next nonce.
 //
 // An endpoint may report any fee. So a command sets a limit with the amount that it showed, and no transaction is
 // signed that could cost more.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import type { BaseWallet } from 'ethers/wallet'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
@@ -19,6 +19,7 @@ import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type Call, createReader, faultOf, nonceOf, type Reader } from './contract-reader.ts'
 import { builtInFees, estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
+import type { KeySigner } from './key-signer.ts'
 import { devnetAccount, type WalletKey } from './private-key.ts'
 import { type SentTransaction, SentTransactions } from './sent-transactions.ts'
 import {
@@ -30,9 +31,6 @@ import {
 } from './transaction-receipt.ts'
 
 export type { GasPrice, Receipt, WalletKey }
-
-/** Signs with a key that this process need not have. */
-export type KeySigner = Pick<BaseWallet, 'address' | 'signMessage' | 'signTypedData' | 'signTransaction'>
 
 export interface WalletOptions extends Partial<WaitOptions> {
   readonly rpc: Rpc
@@ -94,8 +92,8 @@ const retryMs = 20
 async function signerOf(key: WalletKey | KeySigner): Promise<KeySigner> {
   if ('signMessage' in key) return key
   if ('mnemonic' in key) return devnetAccount(key)
-  const { Wallet: KeyWallet } = await import('ethers/wallet')
-  return new KeyWallet(key.privateKey)
+  const { privateKeySigner } = await import('./key-signer.ts')
+  return privateKeySigner(key.privateKey)
 }
 
 /** What a wallet may still spend on gas, in wei. */
@@ -230,7 +228,7 @@ class Sender {
     const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
     const maxFeePerGas = this.budget?.feeToOffer(fees, gasLimit) ?? fees.maxFeePerGas
     const { maxPriorityFeePerGas } = fees
-    const fields = { ...call, maxFeePerGas, maxPriorityFeePerGas, type: 2, chainId, nonce, gasLimit }
+    const fields = { ...call, maxFeePerGas, maxPriorityFeePerGas, type: 2, chainId, nonce, gasLimit } as const
     const signed = await this.#signer.signTransaction(fields)
     const hash = `0x${toHex(keccak_256(fromHex(signed)!))}`
     const transaction = {
