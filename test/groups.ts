@@ -118,6 +118,13 @@ export function processesOf(files: readonly string[], kind: Kind): readonly (rea
   return Object.values(Object.groupBy(own, groupOf)).map(group => group!)
 }
 
+/** `shard` is `I/N`. The processes are dealt out in turn, so each shard gets long and short ones. */
+export function shardOf<Process>(processes: readonly Process[], shard: string): Process[] {
+  const [, index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(shard)?.map(Number) ?? []
+  if (index < 1 || index > count) throw new Error(`--shard ${shard}: expected I/N with I from 1 to N`)
+  return processes.filter((_, position) => position % count === index - 1)
+}
+
 function rank(file: string): number {
   const index = longest.indexOf(basename(file, '.test.ts'))
   return index < 0 ? longest.length : index

@@ -2,6 +2,7 @@
 //
 //   npm test                           the tests that need neither root nor further programs
 //   npm run test:system                the others; installs their programs first
+//   npm run test:system -- --shard 2/4 the second quarter of them, for CI on several machines
 //   npm test -- overlay edge/cache     folders or files, of both sorts
 //   npm test -- -t "a lost frame"      tests whose name contains or matches the text
 //   npm test -- unit | e2e             only those beside the sources, or only those of the running program
@@ -15,7 +16,16 @@ import { dirname, join, relative } from 'node:path'
 import { run } from 'node:test'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
-import { failedFile, isSystemTest, type Kind, kindOf, processesOf, root, testFiles } from './groups.ts'
+import {
+  failedFile,
+  isSystemTest,
+  type Kind,
+  kindOf,
+  processesOf,
+  root,
+  shardOf,
+  testFiles,
+} from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
@@ -34,6 +44,7 @@ const { values, positionals } = parseArgs({
   options: {
     name: { type: 'string', short: 't', multiple: true },
     system: { type: 'boolean', default: false },
+    shard: { type: 'string', default: '1/1' },
     watch: { type: 'boolean' },
     coverage: { type: 'boolean' },
   },
@@ -79,7 +90,7 @@ async function runGroups(): Promise<number> {
     // The program as it is installed: an edge starts with three quarters of the CPU time.
     useBuild()
   }
-  const processes = [...processesOf(files, 'unit'), ...processesOf(files, 'e2e')]
+  const processes = shardOf([...processesOf(files, 'unit'), ...processesOf(files, 'e2e')], values.shard)
   const totals = await runProcesses(processes, signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
