@@ -1,24 +1,50 @@
-// The program of an earlier commit, for the tests of upgrades.
+// The programs of earlier commits, for the tests of upgrades.
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
 import { projectRoot } from './harness/processes.ts'
 import { withRegistries } from './private-network.ts'
+import { testCache } from './tools.ts'
 
-/** Release 0.4.0, from which a rolling upgrade is promised. */
-export const previousRelease = '12232fd3'
+/** Release 0.5.0. */
+export const previousRelease = '5d75ee93'
 
-/** Unpacks the commit into a new folder. If its packages differ from ours, installing them takes a minute or two. */
-export function checkOutEarlier(commit: string, folder: string): void {
-  const ready = process.env['INXT_EARLIER']
-  if (ready) return void symlinkSync(ready, folder)
-  mkdirSync(folder)
-  const archive = execFileSync('git', ['archive', commit], { cwd: projectRoot, maxBuffer: 1 << 30 })
-  execFileSync('tar', ['-x', '-C', folder], { input: archive })
-  const lockOf = (root: string): string => readFileSync(join(root, 'package-lock.json'), 'utf8')
-  const words = ['ci', '--ignore-scripts', '--no-audit', '--no-fund']
-  if (lockOf(folder) === lockOf(projectRoot))
-    symlinkSync(join(projectRoot, 'node_modules'), join(folder, 'node_modules'))
-  else execFileSync(...withRegistries('npm', words), { cwd: folder, stdio: 'inherit' })
+/**
+ * Returns the folder of a built checkout of the commit, which runs with INXT_BUILT=on. The first call for a commit
+ * takes some minutes, unless INXT_EARLIER lists such a checkout, separated from others as in PATH.
+ */
+export function checkOutEarlier(commit: string): string {
+  const id = git('rev-parse', '--verify', `${commit}^{commit}`).toString().trim()
+  const listed = process.env['INXT_EARLIER']?.split(delimiter).filter(Boolean) ?? []
+  const cached = join(testCache, 'earlier', id)
+  const ready = listed.find(folder => builtCommitOf(folder) === id) ?? cached
+  if (!existsSync(ready)) install(id, cached)
+  return ready
+}
+
+function git(...words: string[]): Buffer {
+  return execFileSync('git', words, { cwd: projectRoot, maxBuffer: 1 << 30 })
+}
+
+function builtCommitOf(folder: string): string | undefined {
+  return JSON.parse(readFileSync(join(folder, 'dist', 'build.json'), 'utf8')).commit
+}
+
+/** Builds in a temporary folder, because Node.js runs no TypeScript below node_modules. */
+function install(id: string, target: string): void {
+  console.log(`Installing and building ${id}`)
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'inxt-earlier-'))
+  const options = { cwd: join(temporary.path, 'checkout'), stdio: 'inherit' } as const
+  git('clone', '--quiet', '--shared', '--no-checkout', '.', options.cwd)
+  execFileSync('git', ['checkout', '--quiet', '--detach', id], options)
+  execFileSync(...withRegistries('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund']), options)
+  execFileSync(process.execPath, [join('deploy', 'build.ts')], options)
+  // A move between file systems is a copy, which an interruption would leave incomplete.
+  const incomplete = `${target}.incomplete`
+  rmSync(incomplete, { recursive: true, force: true })
+  mkdirSync(join(target, '..'), { recursive: true })
+  execFileSync('mv', [options.cwd, incomplete])
+  renameSync(incomplete, target)
 }

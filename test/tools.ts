@@ -59,7 +59,9 @@ const packages = {
 
 /** conda-forge's package for each program that Debian lacks. */
 const condaPackages = { ipfs: 'kubo' } as const
-export const condaFolder = join(import.meta.dirname, '..', 'node_modules', '.cache', 'inxt', 'conda')
+/** Folder of everything that tests keep from one run to the next. */
+export const testCache = join(import.meta.dirname, '..', 'node_modules', '.cache', 'inxt')
+export const condaFolder = join(testCache, 'conda')
 
 export type Tool = keyof typeof packages | keyof typeof condaPackages
 

@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { writeNotesApplication } from './e2e/notes-image.ts'
-import { until } from './harness/processes.ts'
-import { fetchSite } from './harness/reader.ts'
+import { writeNotesApplication } from '../e2e/notes-image.ts'
+import { until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 
 const bindings = { databases: { DB: { name: 'shop' } }, buckets: { FILES: 'files' } }
 const worker = `export default {
@@ -106,13 +106,16 @@ export class Publisher {
   }
 
   #library(program: string, script: string, token?: string): Promise<string> {
-    const entry = process.env['INXT_BUILT'] === 'on' ? 'dist/client/inxt.js' : 'client/inxt.ts'
     const access = token
       ? `await inxt.openKey('${token}')`
       : '{ network: await inxt.openNetwork(process.env.INXT_NETWORK) }'
-    const head = `import * as inxt from '${join(program, entry)}'\nconst access = ${access}\n`
-    const home = token ? { HOME: join(this.#place.folder, 'build.home'), INXT_NETWORK: undefined } : {}
-    return this.#node(['--input-type=module', '-e', head + script], '', home)
+    const head = `import * as inxt from '${join(program, 'dist/client/inxt.js')}'\nconst access = ${access}\n`
+    const noProfile = {
+      HOME: join(this.#place.folder, 'build.home'),
+      XDG_CONFIG_HOME: undefined,
+      INXT_NETWORK: undefined,
+    }
+    return this.#node(['--input-type=module', '-e', head + script], '', token ? noProfile : {})
   }
 
   async #node(words: string[], input: string, variables = {}): Promise<string> {

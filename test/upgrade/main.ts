@@ -1,0 +1,33 @@
+// `npm run test:long -- upgrade [--from COMMIT] [--only PATTERN]`: networks of earlier releases are upgraded to this
+// checkout. It needs root, for a network namespace.
+
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { parseArgs } from 'node:util'
+import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
+import { useBuild } from '../use-build.ts'
+import { upgradeOpenNetwork } from './open-network.ts'
+import { upgradePrivateNetwork } from './private-network.ts'
+import { convertToTeam, releaseWithoutTeams } from './team-conversion.ts'
+
+enterPrivateNetwork()
+assert.ok(isNetworkPrivate(), 'The suite needs root, for a network namespace.')
+useBuild()
+const { values } = parseArgs({
+  options: { from: { type: 'string', default: previousRelease }, only: { type: 'string', default: '' } },
+})
+const parts = [
+  { name: 'open network', from: values.from, run: upgradeOpenNetwork },
+  { name: 'private network', from: values.from, run: upgradePrivateNetwork },
+  { name: 'conversion to a team', from: releaseWithoutTeams, run: convertToTeam },
+].filter(({ name }) => new RegExp(values.only).test(name))
+assert.ok(parts.length > 0, '--only matches none of open, private and conversion.')
+
+describe('an upgrade', () => {
+  for (const { name, from, run } of parts)
+    test(`${name} of ${from}`, async () => {
+      await using stack = new AsyncDisposableStack()
+      await run(checkOutEarlier(from), stack)
+    })
+})
