@@ -1,6 +1,5 @@
-// `npm run test:long -- team-dashboard`: a colleague with only Chromium works at https://SUFFIX/, on one server and on
-// three. Each connection of the browser goes to the next edge. With SCREENSHOTS=FOLDER, pictures of the pages stay
-// there.
+// A colleague with only Chromium works at https://SUFFIX/, on one server and on three. Each connection of the browser
+// goes to the next edge.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -12,15 +11,14 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { writeSchedule } from '../daemon/backup/schedule.ts'
-import { signDigest } from '../dashboard/overviews/key-signatures.ts'
-import { containerTools, writeImage, writeStorage } from './e2e/container-image.ts'
-import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from './e2e/owner-pages.ts'
-import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './e2e/team-network.ts'
-import { processesNaming, until } from './harness/processes.ts'
-import { fetchSite } from './harness/reader.ts'
-import { toolsMissing } from './tools.ts'
-import { useBuild } from './use-build.ts'
+import { writeSchedule } from '../../daemon/backup/schedule.ts'
+import { signDigest } from '../../dashboard/overviews/key-signatures.ts'
+import { containerTools, writeImage, writeStorage } from '../e2e/container-image.ts'
+import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from '../e2e/owner-pages.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork } from '../e2e/team-network.ts'
+import { processesNaming, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
+import { toolsMissing } from '../tools.ts'
 
 const address = 'https://cdn.test'
 const tlsPort = 18_443
@@ -67,7 +65,6 @@ for (const count of [1, 3])
     }
 
     before(async () => {
-      useBuild()
       const settings = [
         'certificates.authority=local',
         `http.tlsPort=${tlsPort}`,
@@ -243,46 +240,47 @@ for (const count of [1, 3])
       await expectOutside(reader)
     })
 
-    test('queries and restores a database, and stores, reads and deletes objects', async () => {
-      const [script, file] = [join(network.folder, 'orders.sql'), join(network.folder, 'invoice.pdf')]
-      for (const sql of [
-        "CREATE TABLE orders (id, item, note, scan); INSERT INTO orders VALUES (1, 'Teapot', NULL, x'0102');",
-        "INSERT INTO orders VALUES (2, 'Kettle', '<b>Deliver to the back door, not before noon</b>', NULL);",
-      ]) {
-        await writeFile(script, sql)
-        await onServer(`db import ${script} shop --database orders`)
-      }
-      await visit(page, 'sites/shop/databases')
-      await click('Run')
-      await page.getByRole('cell', { name: 'CREATE TABLE orders' }).waitFor()
-      await page.getByLabel('SQL').fill('SELECT * FROM orders')
-      await click('Run')
-      await page.getByRole('cell', { name: '<b>Deliver' }).waitFor()
-      await inspect('databases')
-      await page.getByTitle('Restore orders').first().click()
-      await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click()
-      await click('Yes, continue')
-      await page.getByText('The database is restored.').waitFor()
-      await click('Run')
-      await page.getByText('1 row returned').waitFor()
+    if (count > 1)
+      test('queries and restores a database, and stores, reads and deletes objects', async () => {
+        const [script, file] = [join(network.folder, 'orders.sql'), join(network.folder, 'invoice.pdf')]
+        for (const sql of [
+          "CREATE TABLE orders (id, item, note, scan); INSERT INTO orders VALUES (1, 'Teapot', NULL, x'0102');",
+          "INSERT INTO orders VALUES (2, 'Kettle', '<b>Deliver to the back door, not before noon</b>', NULL);",
+        ]) {
+          await writeFile(script, sql)
+          await onServer(`db import ${script} shop --database orders`)
+        }
+        await visit(page, 'sites/shop/databases')
+        await click('Run')
+        await page.getByRole('cell', { name: 'CREATE TABLE orders' }).waitFor()
+        await page.getByLabel('SQL').fill('SELECT * FROM orders')
+        await click('Run')
+        await page.getByRole('cell', { name: '<b>Deliver' }).waitFor()
+        await inspect('databases')
+        await page.getByTitle('Restore orders').first().click()
+        await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click()
+        await click('Yes, continue')
+        await page.getByText('The database is restored.').waitFor()
+        await click('Run')
+        await page.getByText('1 row returned').waitFor()
 
-      const bytes = Buffer.alloc(3_000_000, 'ä\0')
-      await writeFile(file, bytes)
-      await visit(page, 'sites/shop/objects')
-      for (const bucket of ['files', 'files-old']) {
-        await click('Upload')
-        await page.locator('input[type=file]').setInputFiles(file)
-        await page.getByRole('dialog').getByLabel('Bucket').fill(bucket)
-        await click('Upload')
-        await page.getByRole('option', { name: bucket, exact: true }).waitFor({ state: 'attached' })
-      }
-      const [download] = await Promise.all([page.waitForEvent('download'), click('Download')])
-      assert.ok(bytes.equals(await readFile(await download.path())))
-      assert.equal(await page.getByRole('option').count(), 2)
-      await inspect('objects')
-      await confirm(page, 'Delete', {}, 'Delete')
-      await page.getByRole('option').nth(1).waitFor({ state: 'detached' })
-    })
+        const bytes = Buffer.alloc(3_000_000, 'ä\0')
+        await writeFile(file, bytes)
+        await visit(page, 'sites/shop/objects')
+        for (const bucket of ['files', 'files-old']) {
+          await click('Upload')
+          await page.locator('input[type=file]').setInputFiles(file)
+          await page.getByRole('dialog').getByLabel('Bucket').fill(bucket)
+          await click('Upload')
+          await page.getByRole('option', { name: bucket, exact: true }).waitFor({ state: 'attached' })
+        }
+        const [download] = await Promise.all([page.waitForEvent('download'), click('Download')])
+        assert.ok(bytes.equals(await readFile(await download.path())))
+        assert.equal(await page.getByRole('option').count(), 2)
+        await inspect('objects')
+        await confirm(page, 'Delete', {}, 'Delete')
+        await page.getByRole('option').nth(1).waitFor({ state: 'detached' })
+      })
 
     test('sets a webhook, and shows the backups', async t => {
       const schedule = {

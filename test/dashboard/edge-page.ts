@@ -1,6 +1,5 @@
-// `npm run test:long -- dashboard`: a private network of one edge, in Chromium. A guest joins on the edge's page and
-// runs a site there, and the operator uses `inxt dashboard` on the server. The root server is an address at which
-// nothing listens.
+// A private network of one edge. A guest joins on the edge's page and runs a site there, and the operator uses
+// `inxt dashboard` on the server. The root server is an address at which nothing listens.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -19,13 +18,12 @@ import {
   inspectWithPhone,
   publishFrom,
   visit,
-} from './e2e/owner-pages.ts'
-import { startInxt } from './harness/launcher.ts'
-import { temporaryFolder } from './harness/place.ts'
-import { until } from './harness/processes.ts'
-import { fetchSite } from './harness/reader.ts'
-import { toolsMissing } from './tools.ts'
-import { useBuild } from './use-build.ts'
+} from '../e2e/owner-pages.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
+import { toolsMissing } from '../tools.ts'
 
 const edge = { address: '127.0.77.2', httpPort: 18_080 }
 const markup = '<img src=x>'
@@ -43,7 +41,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   before(async () => {
-    useBuild()
     folder = await temporaryFolder('dashboard', stack)
     const settings = [
       'domains.roots=127.0.77.9',
