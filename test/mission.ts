@@ -17,12 +17,12 @@ import {
   prepareOpenNetwork,
   suffix,
 } from './bed/open-network.ts'
+import { addPublisher, type Publisher, type Site } from './chaos/operators/publisher.ts'
+import { visitAt } from './chaos/operators/visit.ts'
 import { until } from './harness/processes.ts'
 import { Browser, fetchSite, lookUp } from './harness/reader.ts'
 import type { Mechanism } from './mission-switches.ts'
 import { enterPrivateNetwork } from './private-network.ts'
-import { addPublisher, type Publisher, type Site } from './soak/open/publisher.ts'
-import { visitAt } from './soak/open/visit.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
 

@@ -21,11 +21,11 @@ import {
   prepareOpenNetwork,
   suffix,
 } from './bed/open-network.ts'
+import { addPublisher, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { writeSite } from './chaos/sites.ts'
 import { until } from './harness/processes.ts'
 import { fetchSite, lookUp } from './harness/reader.ts'
 import { enterPrivateNetwork } from './private-network.ts'
-import { addPublisher, type Publisher, type Site } from './soak/open/publisher.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
 

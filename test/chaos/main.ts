@@ -1,39 +1,22 @@
-// `npm run test:long -- chaos [--minutes N] [--seed N] [--edges N] [--readers N] [--size SHARE]`: injects faults into a
-// network of real edges under load and reports what readers noticed. The same seed gives the same sequence of faults.
-// The exit code is 1 if a reader met a failure or a wrong byte, or if an edge ended by itself.
+// `npm run test:long -- chaos`: faults in an open network (docs/internals/chaos.md). The exit code is 1 if a visitor
+// notices one.
 //
-// `npm run test:long -- chaos --neighbours [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs]`:
-// other clients misuse the edges instead (neighbours/run.ts).
-//
-// `npm run test:long -- chaos --table [--only PATTERN]`: three edges with the `internet` preset meet the faults of an
-// operator, one after the other (table/events.ts).
+//   [--minutes N] [--seed N] [--edges N] [--readers N] [--size SHARE]   edges die, freeze, lie and lose blocks
+//   --operators [--minutes N] [--seed N] [--only PATTERN] [--keep-going]   operators are careless
+//   --table [--only PATTERN]   three edges suffer one rare event after the other
+//   --neighbours [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs]   other clients misuse edges
 
+import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { reportText } from './report.ts'
-import { openRun, runFaults } from './run.ts'
+import { checkedRun } from '../soak/checked-run.ts'
+import { exitAfter, wholeNumber } from '../soak/command-line.ts'
+import { useBuild } from '../use-build.ts'
+import { runOperators } from './operators/run.ts'
+import { openRun, runFaults, summaryOf } from './run.ts'
+import { runTable } from './table/run.ts'
 
-const { values } = parseArgs({
-  options: {
-    minutes: { type: 'string', default: '10' },
-    seed: { type: 'string', default: '1' },
-    edges: { type: 'string', default: '8' },
-    readers: { type: 'string', default: '10' },
-    size: { type: 'string', default: '1' },
-    neighbours: { type: 'boolean', default: false },
-    table: { type: 'boolean', default: false },
-    only: { type: 'string', default: '' },
-    rate: { type: 'string', default: '1' },
-    quiet: { type: 'string', default: '0.2' },
-    costs: { type: 'boolean', default: false },
-  },
-})
-if (values.table) {
-  enterPrivateNetwork()
-  const { runTable } = await import('./table/run.ts')
-  process.exit((await runTable(new RegExp(values.only))) ? 0 : 1)
-}
-if (values.neighbours) {
+if (process.argv.includes('--neighbours')) {
   const words = process.argv.slice(2).filter(word => word !== '--neighbours')
   process.execve!(
     process.execPath,
@@ -41,32 +24,55 @@ if (values.neighbours) {
     process.env,
   )
 }
+const { values } = parseArgs({
+  options: {
+    operators: { type: 'boolean', default: false },
+    table: { type: 'boolean', default: false },
+    minutes: { type: 'string' },
+    seed: { type: 'string', default: `${randomInt(1_000_000)}` },
+    only: { type: 'string', default: '' },
+    'keep-going': { type: 'boolean', default: false },
+    edges: { type: 'string', default: '8' },
+    readers: { type: 'string', default: '10' },
+    size: { type: 'string', default: '1' },
+  },
+})
 /**
  * Enough for the assigned sites, three eighths on average, but not for all that readers request, so edges evict and
  * fetch all the time.
  */
 const storeShare = 0.9
-const interruption = new AbortController()
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interruption.abort())
-const startedAt = performance.now()
-const writeLog = (line: string): void =>
-  console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(7)} s  ${line}`)
-const spanMs = 60_000 * Number(values.minutes)
-await using stack = new AsyncDisposableStack()
-const setup = await openRun(
-  { edges: Number(values.edges), sizeShare: Number(values.size), storeShare, writeLog },
-  stack,
-)
-const report = await runFaults(setup, {
-  seed: Number(values.seed),
-  readers: Number(values.readers),
-  spanMs,
-  writeLog,
-  publishEveryMs: 20_000,
-  peaceMs: Math.min(60_000, spanMs / 4),
-  signal: interruption.signal,
+enterPrivateNetwork()
+useBuild()
+await exitAfter(() => {
+  // A pair of mistakes lasts over two minutes, and there are six kinds.
+  const minutes = values.minutes ?? (values.operators ? '6' : '3')
+  const options = {
+    seed: wholeNumber('seed', values.seed),
+    spanMs: 60_000 * wholeNumber('minutes', minutes),
+    only: new RegExp(values.only),
+    keepsGoing: values['keep-going'],
+    writeLog: console.log,
+  }
+  if (values.table) return checkedRun(options, run => runTable(options.only, run))
+  console.log(`Seed: ${options.seed}.`)
+  if (values.operators) return runOperators(options)
+  return checkedRun(options, async ({ stack, log: writeLog, report }) => {
+    const interruption = new AbortController()
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interruption.abort())
+    const edges = wholeNumber('edges', values.edges)
+    const setup = await openRun({ edges, sizeShare: Number(values.size), storeShare, writeLog }, stack)
+    const result = await runFaults(setup, {
+      ...options,
+      writeLog,
+      readers: wholeNumber('readers', values.readers),
+      publishEveryMs: 20_000,
+      peaceMs: Math.min(20_000, options.spanMs / 4),
+      signal: interruption.signal,
+    })
+    const problems = [...result.figures.failures, ...result.errors, ...setup.crashes]
+    if (interruption.signal.aborted) problems.push('The run was interrupted.')
+    for (const problem of problems) report(new Error(problem))
+    return summaryOf(result)
+  })
 })
-const failures = Object.values(report.phases).flatMap(({ failures }) => failures)
-const problems = [...failures, ...report.errors, ...setup.crashes]
-console.log([reportText(report), '', ...problems].join('\n'))
-process.exitCode = problems.length > 0 ? 1 : 0

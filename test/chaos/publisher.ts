@@ -35,7 +35,6 @@ export interface Publications {
   freshSites: number
   /** Failed attempts by Fault code. */
   readonly failed: Record<string, number>
-  readonly tookMs: number[]
 }
 
 /** A site with one version. */
@@ -84,14 +83,11 @@ export function createChangingSite(name: string): ChangingSite {
 /** Runs until the signal; the last publication ends, successfully or not. */
 export async function publishOn(options: Publishing, changing: ChangingSite): Promise<Publications> {
   const { network, sites, everyMs, deadlineMs, signal } = options
-  const figures: Publications = { changes: 0, freshSites: 0, failed: {}, tookMs: [] }
+  const figures: Publications = { changes: 0, freshSites: 0, failed: {} }
   const publish: TestedNetwork['publish'] = async (site, options) => {
-    const startedAt = performance.now()
     for (;;) {
       try {
-        const replica = await network.publish(site, { ...options, deadlineMs })
-        figures.tookMs.push(performance.now() - startedAt)
-        return replica
+        return await network.publish(site, { ...options, deadlineMs })
       } catch (error) {
         if (!isFault(error)) throw error
         figures.failed[error.code] = (figures.failed[error.code] ?? 0) + 1

@@ -7,17 +7,16 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random } from '../../base/random.ts'
-import { type Connections, isPlain, type Manner, manners } from '../harness/connections.ts'
+import { type Connections, isPlain, manners } from '../harness/connections.ts'
 import { resolveAt } from '../harness/reader.ts'
 import { describeFailure } from './diagnostics.ts'
 import { type Published, suffix, type TestedNetwork } from './network.ts'
 import { type Outcome, type Seen, send, type Target, type Wanted } from './request.ts'
 
-/** The figures of one phase of a run. */
+/** The figures of a run. */
 export interface Figures {
   requests: number
   readonly failures: string[]
-  wrongBytes: number
   bytes: number
   /** Number of addresses that refused the connection. */
   vain: number
@@ -25,17 +24,15 @@ export interface Figures {
   moved: number
   /** Keep-alive connections that closed before the response. */
   reopened: number
-  readonly byManner: Record<Manner, number>
-  /** Times to the headers of the correct response, including the DNS query and failed attempts. */
-  readonly headMs: number[]
+  /** Longest time to the head of a correct response, including the DNS query and failed attempts. */
+  slowestHeadMs: number
 }
 
 export interface ReaderOptions {
   readonly network: TestedNetwork
   readonly sites: readonly Published[]
   readonly random: Random
-  /** Returns the figures of the current phase. */
-  readonly figures: () => Figures
+  readonly figures: Figures
   /** Returns the interruption of the edge since then that excuses a failure. */
   readonly wasDown: (address: string, sinceAt: number) => string | undefined
   /** Lists the active faults, for the report. */
@@ -54,25 +51,21 @@ const largeBytes = 8_000_000
 const rangeBytesMax = 2_000_000
 
 export function noFigures(): Figures {
-  const byManner = Object.fromEntries(manners.map(manner => [manner, 0])) as Record<Manner, number>
-  const none = { requests: 0, wrongBytes: 0, bytes: 0, vain: 0, moved: 0, reopened: 0 }
-  return { ...none, failures: [], byManner, headMs: [] }
+  return { requests: 0, failures: [], bytes: 0, vain: 0, moved: 0, reopened: 0, slowestHeadMs: 0 }
 }
 
 /** Reads until the signal; a request that is running then does not count. */
 export async function readOn(options: ReaderOptions): Promise<void> {
-  const { signal, random } = options
+  const { signal, random, figures } = options
   const resolve = createResolver(options)
   const received = new Map<string, Seen>()
   while (!signal.aborted) {
-    const figures = options.figures()
     const wanted = draw(options)
     const { host, path, sizeBytes, manner, kind } = wanted
     const startedAt = performance.now()
     const failure = await visit(options, resolve, received, { wanted, figures, startedAt })
     if (signal.aborted) return
     figures.requests++
-    figures.byManner[manner]++
     if (failure !== undefined) {
       const [atS, ms] = [startedAt / 1000, performance.now() - startedAt].map(Math.round)
       const what = `${kind} of ${host}/${path} by ${manner}, ${sizeBytes} B, at ${atS} s, after ${ms} ms`
@@ -135,10 +128,9 @@ async function visit(
     const sentAt = performance.now()
     const outcome = await retry(wanted, { connections, address, port }, seenVersions, figures)
     if (outcome.kind === 'good') {
-      figures.headMs.push(outcome.headAt - startedAt)
+      figures.slowestHeadMs = Math.max(figures.slowestHeadMs, outcome.headAt - startedAt)
       return undefined
     }
-    if (outcome.kind === 'wrong bytes') figures.wrongBytes++
     const excuse = wasDown(address, sentAt)
     const description = `${address}: ${outcome.what}${excuse === undefined ? '' : ` (${excuse})`}`
     if (!isExcused(outcome, excuse)) return { what: description, address }

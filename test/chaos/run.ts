@@ -5,7 +5,7 @@ import { seededRandom } from '../../base/random.ts'
 import { openConnections } from '../harness/connections.ts'
 import { createFaultInjector } from './inject-faults.ts'
 import { openNetwork, type Published, type TestedNetwork } from './network.ts'
-import { type Plan, planFaults } from './plan.ts'
+import { planFaults } from './plan.ts'
 import {
   type ChangingSite,
   createChangingSite,
@@ -15,7 +15,6 @@ import {
 } from './publisher.ts'
 import { type Figures, noFigures, readOn } from './readers.ts'
 import { makeSites } from './sites.ts'
-import { type Watch, watchEdges } from './watch.ts'
 
 export interface RunSetup {
   readonly network: TestedNetwork
@@ -53,12 +52,10 @@ export interface FaultRunOptions {
 }
 
 export interface ChaosReport {
-  readonly plan: Plan
-  readonly phases: Readonly<Record<'before' | 'faults' | 'after', Figures>>
+  readonly figures: Figures
   /** Number of faults by kind. */
   readonly injector: Readonly<Record<string, number>>
   readonly errors: readonly string[]
-  readonly watch: Watch
   readonly publications: Publications
 }
 
@@ -92,17 +89,15 @@ export async function runFaults(setup: RunSetup, options: FaultRunOptions): Prom
   const { network, sites, changing } = setup
   const plan = planFaults({ seed, spanMs, edges: network.edges.length })
   const faultCounts = createFaultInjector({ network, sites, plan, writeLog })
-  const phases = { before: noFigures(), faults: noFigures(), after: noFigures() }
-  let phase: keyof typeof phases = 'before'
+  const figures = noFigures()
   const over = new AbortController()
-  const watch = watchEdges(network.edges, over.signal)
   const connections = Array.from({ length: options.readers }, (_, r) =>
     openConnections(`127.${100 + r}.0.1`, network.authority),
   )
   const common = {
     network,
     sites,
-    figures: () => phases[phase],
+    figures,
     wasDown: faultCounts.wasDown,
     signal: over.signal,
   }
@@ -116,7 +111,6 @@ export async function runFaults(setup: RunSetup, options: FaultRunOptions): Prom
   )
   const until = (at: number): Promise<void> => delay(Math.max(0, at - performance.now()), signal)
   await delay(peaceMs, signal)
-  phase = 'faults'
   const startedAt = performance.now()
   for (const fault of plan.faults) {
     await until(startedAt + fault.atMs)
@@ -125,11 +119,26 @@ export async function runFaults(setup: RunSetup, options: FaultRunOptions): Prom
   await until(startedAt + spanMs)
   await faultCounts.end()
   writeLog('the faults are over')
-  phase = 'after'
   await delay(peaceMs, signal)
   over.abort()
   await Promise.all(readers)
   for (const each of connections) each.close()
   const publications = await publishing
-  return { plan, phases, injector: faultCounts.counts(), errors: faultCounts.errors(), watch, publications }
+  return { figures, injector: faultCounts.counts(), errors: faultCounts.errors(), publications }
+}
+
+export function summaryOf({ figures, injector, publications }: ChaosReport): string {
+  const list = (counts: Readonly<Record<string, number>>): string =>
+    Object.entries(counts)
+      .map(([name, count]) => `${name}: ${count}`)
+      .sort()
+      .join(', ') || 'none'
+  const { requests, bytes, vain, moved, reopened, slowestHeadMs } = figures
+  return [
+    `Faults: ${list(injector)}.`,
+    `${requests} requests got ${Math.round(bytes / 1e6)} MB; the slowest head took ${Math.round(slowestHeadMs)} ms.`,
+    `${vain} connections were refused, ${moved} requests moved, and ${reopened} connections were reopened.`,
+    `${publications.changes} versions and ${publications.freshSites} new sites were published.`,
+    `Failed publications: ${list(publications.failed)}.`,
+  ].join('\n')
 }

@@ -1,20 +1,19 @@
-// Two minutes of `npm run test:long -- soak`, always with the same seed.
+// The shortest `npm run test:long -- soak`: the first work of a team, and one power cut of all its servers.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { soakMissing } from '../soak/network.ts'
 import { runSoak } from '../soak/run.ts'
 
-/** With its set-up and last check, the test takes up to nine minutes on two slow cores, beside other files. */
-const options = { skip: soakMissing(), timeout: 1_200_000 }
-
-test('a network of three servers loses nothing that it has confirmed', options, async t => {
+test('a network of two servers loses nothing that it has confirmed', { skip: soakMissing() }, async t => {
   const steps: string[] = []
   const summary = await runSoak({
-    servers: 3,
+    servers: 2,
     seed: 1,
-    spanMs: 120_000,
+    spanMs: 100,
+    only: /^power cut of all$/,
     writeLog: line => steps.push(line),
   }).catch(({ message }: Error) => assert.fail([...steps, message].join('\n')))
+  assert.match(summary, /power cut of all: 1/)
   t.diagnostic(summary)
 })

@@ -1,13 +1,10 @@
 // One run of the soak test: found a network, and repeat work, a fault and a check until the time is over.
 
 import assert from 'node:assert/strict'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { seededRandom } from '../../base/random.ts'
-import { removeFolder } from '../remove-folder.ts'
 import { actions, publishApps, publishPages } from './actions.ts'
 import { applicationActions, firstApplicationActions } from './application-actions.ts'
+import { checkedRun, type Run, type RunOptions } from './checked-run.ts'
 import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
@@ -26,13 +23,8 @@ import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
 import { theftEvents } from './theft.ts'
 
-export interface SoakOptions {
+export interface SoakOptions extends RunOptions {
   readonly servers: number
-  readonly seed: number
-  /** The time does not include the set-up. The last fault and the last check come after it. */
-  readonly spanMs: number
-  /** Only the faults with a matching name are drawn. */
-  readonly only?: RegExp
   /** Before any fault, so many sites of one page are published, and as many changes of them. */
   readonly names?: number
   /** Number of further sites of one member, each with functions, a value and a database. */
@@ -47,9 +39,6 @@ export interface SoakOptions {
   readonly changesRules?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
-  /** The run goes on after a failed reader or a wrong error, and fails at its end. */
-  readonly goesOn?: boolean
-  writeLog(line: string): void
 }
 
 const namesAtOnce = 20
@@ -67,14 +56,13 @@ const firstActions = [
 ]
 
 /** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
-export async function runSoak(options: SoakOptions): Promise<string> {
+export function runSoak(options: SoakOptions): Promise<string> {
+  return checkedRun(options, run => soakIn(run, options))
+}
+
+async function soakIn({ stack, logs, log: writeLog, report }: Run, options: SoakOptions): Promise<string> {
   const { servers, seed, only = /./, hasApplication = false } = options
-  const logs = await mkdtemp(join(tmpdir(), 'inxt-soak-logs-'))
-  const writeLog = (line: string): void =>
-    options.writeLog(`${new Date().toISOString().slice(11, 21)} ${line}`)
-  await using stack = new AsyncDisposableStack()
   const network = await Network.open(servers, hasApplication, logs, stack)
-  const violations: string[] = []
   const soak = new Soak({
     network,
     origin: await openOrigin(network.bed.hub, stack),
@@ -99,11 +87,7 @@ export async function runSoak(options: SoakOptions): Promise<string> {
       }).filter(([name]) => only.test(name)),
     ),
     writeLog,
-    report(violation) {
-      if (!options.goesOn) throw violation
-      violations.push(violation.message)
-      writeLog(`VIOLATION of ${violation.message}`)
-    },
+    report,
   })
   const page = new ProtectedPage(soak)
   const over = new AbortController()
@@ -114,14 +98,6 @@ export async function runSoak(options: SoakOptions): Promise<string> {
     page.watch(over.signal),
     live(soak, page, options),
   ])
-    .then(() => {
-      if (violations.length > 0) throw new Error(violations.join('\n'))
-    })
-    .catch(cause => {
-      const message = `${cause.message}\nServers: ${servers}. Seed: ${seed}. The logs of the edges are in ${logs}.`
-      throw new Error(message, { cause })
-    })
-  await removeFolder(logs)
   return summary(soak, page)
 }
 
@@ -175,7 +151,7 @@ function summary({ counts, reader, endedKeys, team, resources }: Soak, page: Pro
   const publications = team.sites.reduce((sum, { versions }) => sum + versions.length, 0)
   const [firstMs, lastMs] = resources.costsMs?.map(Math.round) ?? []
   return [
-    `No violation. ${steps.join(', ')}.`,
+    `${steps.join(', ')}.`,
     `${team.sites.length} sites, ${publications} publications, ${team.facts.size} facts.`,
     `The reader loaded ${reader.counts.pages} pages; ${reader.counts.excused} failed while no edge could serve them.`,
     `Edges kept the protected page from a stranger ${page.refusals} times.`,

@@ -2,10 +2,10 @@
 // the machine. One kind runs at a time, without ordinary clients; the cost of idle edges is subtracted.
 
 import { delay } from '../../../base/io/clock.ts'
-import { cpuSecondsOf, mainThreadTimesOf } from '../watch.ts'
 import { misuses } from './misuse.ts'
 import type { MisuseProcess } from './misuse-process.ts'
 import type { MisuseTarget, Neighbourhood } from './network.ts'
+import { cpuSecondsOf, mainThreadTimesOf } from './watch.ts'
 
 export interface Cost {
   readonly attemptsPerS: number

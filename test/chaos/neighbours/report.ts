@@ -1,8 +1,7 @@
 // What a neighbours run measured, as text, and what is wrong with it.
 
-import { memoryRow, quantile } from '../report.ts'
-import type { Sample } from '../watch.ts'
 import type { Figures } from './readers.ts'
+import type { Sample } from './watch.ts'
 
 export interface Load {
   readonly pages: Figures
@@ -107,4 +106,19 @@ export function growthOf({ quiet, misused }: NeighboursReport): string[] {
         : []
     }),
   )
+}
+
+function quantile(values: readonly number[], share: number): number {
+  const sorted = [...values].sort((a, b) => a - b)
+  return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0
+}
+
+function memoryRow(number: number, samples: readonly Sample[]): string {
+  const endMs = samples.at(-1)?.atMs ?? 0
+  const mib = (bytes: number): string => (bytes / 2 ** 20).toFixed(0)
+  const at = (share: number): string =>
+    mib(samples.find(({ atMs }) => atMs >= share * endMs)?.residentBytes ?? 0)
+  const most = Math.max(0, ...samples.map(({ residentBytes }) => residentBytes))
+  const processes = new Set(samples.map(({ pid }) => pid)).size
+  return `| ${[number, processes, at(0.25), at(0.5), at(1), mib(most)].join(' | ')} |`
 }

@@ -13,7 +13,6 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { namespaceMissing } from '../../conformance/tools.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../../private-network.ts'
-import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from '../watch.ts'
 import { costsText, measureCosts } from './costs.ts'
 import { falseName } from './misuse-overlay.ts'
 import { type MisuseProcess, openMisuse } from './misuse-process.ts'
@@ -29,6 +28,7 @@ import {
   type Phase,
   reportText,
 } from './report.ts'
+import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from './watch.ts'
 
 const pagesPerS = 200
 const queriesPerS = 2000

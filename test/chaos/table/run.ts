@@ -2,6 +2,7 @@
 // the event: its row ends when all edges name each other and store the newest version again. All the while, Redis
 // clients check that the site's store is linearizable.
 
+import type { Run } from '../../soak/checked-run.ts'
 import { events } from './events.ts'
 import type { Counts } from './steady-readers.ts'
 import { StoreHistory } from './store-history.ts'
@@ -16,25 +17,20 @@ export async function runEvent(trial: Trial, name: string): Promise<Counts> {
   return trial.readers.take()
 }
 
-/** `only` is a pattern for the names of the events. Returns whether all went well. */
-export async function runTable(only: RegExp): Promise<boolean> {
-  await using stack = new AsyncDisposableStack()
+/** `only` is a pattern for the names of the events. */
+export async function runTable(only: RegExp, { stack, log, report }: Run): Promise<string> {
+  const names = Object.keys(events).filter(name => only.test(name))
+  if (names.length === 0) throw new Error(`--only matches none of these:\n${Object.keys(events).join('\n')}`)
   const trial = await Trial.open({ preset: 'internet', readers: 6, timeShare: 1 }, stack)
-  console.log('| event | pages | failed | cut off by a kill | stale |\n|---|--:|--:|--:|--:|')
-  const problems: string[] = []
-  for (const name of Object.keys(events).filter(name => only.test(name))) {
-    try {
-      const { pages, failures, killed, stale } = await runEvent(trial, name)
-      console.log(`| ${name} | ${pages} | ${failures.length} | ${killed} | ${stale} |`)
-      problems.push(...[...new Set(failures)].map(failure => `${name}: ${failure}`))
-    } catch (error) {
-      // The network is in an unknown state, so later events would prove nothing.
-      problems.push(`${name}: ${(error as Error).stack}`)
+  for (const name of names) {
+    const { pages, failures, killed, stale } = await runEvent(trial, name).catch(async (error: Error) => {
       for (const machine of trial.lab.running())
-        problems.push(`log of edge ${machine}:\n${(await trial.lab.log(machine)).slice(-3000)}`)
-      break
-    }
+        log(`log of edge ${machine}:\n${(await trial.lab.log(machine)).slice(-3000)}`)
+      // The network is in an unknown state, so later events would prove nothing.
+      throw new Error(`${name}: ${error.stack}`)
+    })
+    log(`${name}: ${pages} pages, ${killed} cut off by a kill, ${stale} stale`)
+    if (failures.length > 0) report(new Error(`${name}: ${[...new Set(failures)].join('; ')}`))
   }
-  for (const problem of problems) console.log(problem)
-  return problems.length === 0
+  return `${names.length} events.`
 }

@@ -1,11 +1,12 @@
-// The readers, publishers and careless operators of one run, and its three rules (docs/internals/soak.md).
+// The readers, publishers and careless operators of one run, and its three rules (docs/internals/chaos.md).
 
 import { delay } from '../../../base/io/clock.ts'
 import { integerBelow, type Random, sample, seededRandom } from '../../../base/random.ts'
 import { type OpenNetwork, type Operator, suffix } from '../../bed/open-network.ts'
 import { until } from '../../harness/processes.ts'
 import { Browser, lookUp } from '../../harness/reader.ts'
-import { Violation } from '../model.ts'
+import type { Run } from '../../soak/checked-run.ts'
+import { Violation } from '../../soak/model.ts'
 import { beginsWithRestart, faults, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
@@ -18,12 +19,9 @@ const returnMs = 180_000
 const visitIntervalMs = 500
 const schemes = ['http', 'https'] as const
 
-interface Observer {
-  log(line: string): void
-  report(violation: Violation): void
-}
+type Observer = Pick<Run, 'log' | 'report'>
 
-export class OpenSoak {
+export class Rules {
   readonly sites: Site[] = []
   readonly counts = { judged: 0, inGrace: 0, excused: 0, publications: 0, faults: 0 }
   /** Longest times from a fault to a failed read, for a publication, and from a repair to the edge's return. */

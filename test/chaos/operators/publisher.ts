@@ -6,9 +6,9 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OpenNetwork } from '../../bed/open-network.ts'
 import { passphrase } from '../../bed/public-chain.ts'
-import { type SiteFile, writeSite } from '../../chaos/sites.ts'
 import { startCommandProcess } from '../../e2e/command-process.ts'
 import { commandsIn } from '../../manual/commands-in.ts'
+import { type SiteFile, writeSite } from '../sites.ts'
 
 export interface Site {
   readonly name: string

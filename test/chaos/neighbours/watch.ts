@@ -1,11 +1,8 @@
-// Memory and counters of the edges during a run.
-//
-// Memory is VmRSS from /proc. Counters start at 0 in each process, so the last values of a killed process are added to
-// the following ones.
+// Memory and CPU time of the edges during a run, from /proc.
 
 import { readFile } from 'node:fs/promises'
-import { delay } from '../../base/io/clock.ts'
-import { type TestedEdge, viewOf } from './network.ts'
+import { delay } from '../../../base/io/clock.ts'
+import type { TestedEdge } from '../network.ts'
 
 export interface Sample {
   /** Relative to the start of the run. */
@@ -17,8 +14,6 @@ export interface Sample {
 export interface Watch {
   /** Keyed by edge number. */
   readonly samples: ReadonlyMap<number, readonly Sample[]>
-  /** Returns the sums over all edges and all their processes. */
-  totals(): Readonly<Record<string, number>>
 }
 
 type WatchedEdge = Pick<TestedEdge, 'number' | 'address' | 'httpPort' | 'pid'>
@@ -31,15 +26,12 @@ const ticksPerS = 100
 export function watchEdges(edges: readonly WatchedEdge[], signal: AbortSignal): Watch {
   const startedAt = performance.now()
   const samples = new Map<number, Sample[]>(edges.map(({ number }) => [number, []]))
-  const counts = new Map<string, Readonly<Record<string, number>>>()
   const sample = async (edge: WatchedEdge): Promise<void> => {
     const pid = edge.pid()
     if (pid === undefined) return
     const residentBytes = await residentOf(pid)
     if (residentBytes === undefined) return
     samples.get(edge.number)!.push({ atMs: performance.now() - startedAt, pid, residentBytes })
-    const view = await viewOf(edge).catch(() => undefined)
-    if (view !== undefined) counts.set(`${edge.number} ${pid}`, view.counts)
   }
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
@@ -48,15 +40,7 @@ export function watchEdges(edges: readonly WatchedEdge[], signal: AbortSignal): 
     }
   }
   void run()
-  return {
-    samples,
-    totals() {
-      const sums: Record<string, number> = {}
-      for (const part of counts.values())
-        for (const [name, count] of Object.entries(part)) sums[name] = (sums[name] ?? 0) + count
-      return sums
-    },
-  }
+  return { samples }
 }
 
 /** CPU time of a process so far; 0 if it has ended. */

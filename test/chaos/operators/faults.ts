@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { type Random, shuffle } from '../../../base/random.ts'
 import { breakFront, closePorts, throttle } from '../../bed/link-faults.ts'
 import type { OpenNetwork, Operator } from '../../bed/open-network.ts'
-import { createDisks } from '../../chaos/disks.ts'
 import type { EndpointState } from '../../e2e/free-plan.ts'
+import { createDisks } from '../disks.ts'
 
 export type Repair = () => void | Promise<void>
 type Mistake = (operator: Operator, network: OpenNetwork, random: Random) => Repair | Promise<Repair>

@@ -1,70 +1,48 @@
-// One run of the soak test on an open network: people read and publish, while two of seven operators are careless.
+// People read and publish, while two of seven operators are careless.
 
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { delay } from '../../../base/io/clock.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork } from '../../bed/open-network.ts'
-import { removeFolder } from '../../remove-folder.ts'
+import { checkedRun, type RunOptions } from '../../soak/checked-run.ts'
 import { toolsMissing } from '../../tools.ts'
-import type { SoakOptions } from '../run.ts'
 import { drawFaults, faults } from './faults.ts'
 import { addPublisher, type Publisher, type Site } from './publisher.ts'
-import { OpenSoak, seconds } from './soak.ts'
-
-type Options = Pick<SoakOptions, 'seed' | 'spanMs' | 'only' | 'goesOn' | 'writeLog'>
+import { Rules, seconds } from './rules.ts'
 
 const operatorCount = 7
 const publishPauseMs = 5000
 
-export function openSoakMissing(): false | string {
-  return openNetworkMissing() || toolsMissing('nginx')
-}
-
 /** Returns a summary. Rejects with the first violation, the seed, and the folder of the edges' logs. */
-export async function runOpenSoak(options: Options): Promise<string> {
-  const { seed, only = /./ } = options
+export function runOperators(options: RunOptions): Promise<string> {
+  const missing = openNetworkMissing() || toolsMissing('nginx')
+  if (missing) throw new Error(`The test ${missing}.`)
+  const { only = /./ } = options
   const names = Object.keys(faults).filter(name => only.test(name))
   if (names.length === 0)
     throw new Error(`--only matches none of these faults:\n${Object.keys(faults).join('\n')}`)
-  const logs = await mkdtemp(join(tmpdir(), 'inxt-soak-logs-'))
-  const log = (line: string): void => options.writeLog(`${new Date().toISOString().slice(11, 21)} ${line}`)
-  log(`the edges log to ${logs}`)
-  const violations: Error[] = []
-  const stopped = Promise.withResolvers<void>()
-  const report = (violation: Error): void => {
-    violations.push(violation)
-    if (options.goesOn) log(`VIOLATION of ${violation.message}`)
-    else stopped.resolve()
-  }
-  await using stack = new AsyncDisposableStack()
-  const network = await prepareOpenNetwork(operatorCount, stack, logs)
-  const soak = new OpenSoak(network, { log, report })
-  await Promise.race([stopped.promise, live(soak, network, { ...options, names }, stack).catch(report)])
-  if (violations.length > 0) {
-    const where = `Violations: ${violations.length}. Seed: ${seed}. The logs of the edges are in ${logs}.`
-    throw new Error([violations[0]!.message, summary(soak), where].join('\n'))
-  }
-  await removeFolder(logs)
-  return `No violation. ${summary(soak)}`
+  return checkedRun(options, async run => {
+    const network = await prepareOpenNetwork(operatorCount, run.stack, run.logs)
+    const rules = new Rules(network, run)
+    await live(rules, network, { ...options, names }, run.stack)
+    return summary(rules)
+  })
 }
 
 async function live(
-  soak: OpenSoak,
+  rules: Rules,
   network: OpenNetwork,
-  { seed, spanMs, names }: Options & { readonly names: readonly string[] },
+  { seed, spanMs, names }: RunOptions & { readonly names: readonly string[] },
   stack: AsyncDisposableStack,
 ): Promise<void> {
   const owners: { publisher: Publisher; site: Site }[] = []
   for (const { machine } of network.regions) {
-    const [publisher, site] = [await addPublisher(network, machine, stack), soak.addSite()]
+    const [publisher, site] = [await addPublisher(network, machine, stack), rules.addSite()]
     await network.chain.addNames([{ label: site.name }], publisher.account)
     owners.push({ publisher, site })
   }
   await network.start()
   await Promise.all(owners.map(({ publisher }) => publisher.addNetwork()))
-  await Promise.all(owners.map(({ publisher, site }) => soak.publish(publisher, site)))
+  await Promise.all(owners.map(({ publisher, site }) => rules.publish(publisher, site)))
   const [faultsOver, workOver] = [new AbortController(), new AbortController()]
   stack.defer(() => faultsOver.abort())
   stack.defer(() => workOver.abort())
@@ -73,8 +51,8 @@ async function live(
     const own = [site]
     for (let turn = i; !faultsOver.signal.aborted; turn++) {
       const isNew = turn % 4 === 0
-      if (isNew) own.push(soak.addSite())
-      await soak.publish(publisher, own.at(isNew ? -1 : turn % own.length)!)
+      if (isNew) own.push(rules.addSite())
+      await rules.publish(publisher, own.at(isNew ? -1 : turn % own.length)!)
       await delay(publishPauseMs, faultsOver.signal)
     }
   })
@@ -87,16 +65,16 @@ async function live(
       const endsAt = performance.now() + spanMs;
       performance.now() < endsAt && !faultsOver.signal.aborted;
     )
-      await soak.suffer([drawn.next().value, drawn.next().value], random)
+      await rules.suffer([drawn.next().value, drawn.next().value], random)
     faultsOver.abort()
   }
   await Promise.all([
-    soak.read(seededRandom(seed), workOver.signal),
+    rules.read(seededRandom(seed), workOver.signal),
     Promise.all([strike(), ...publishing]).then(() => workOver.abort()),
   ])
 }
 
-function summary({ counts, longestMs, sites }: OpenSoak): string {
+function summary({ counts, longestMs, sites }: Rules): string {
   return [
     `${counts.faults} faults; a repaired edge was back after at most ${seconds(longestMs.return)}.`,
     `${counts.publications} publications of ${sites.length} sites took at most ${seconds(longestMs.publication)}.`,
