@@ -13,7 +13,8 @@ import { program } from '../cli/program.ts'
 import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }
 import { dnsTargets } from './fuzz/dns-targets.ts'
-import { suites } from './long.ts'
+import { suitesNamed } from './long/selection.ts'
+import { suites } from './long/suites.ts'
 
 const root = join(import.meta.dirname, '..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -36,12 +37,14 @@ const runners: Readonly<Record<string, (words: readonly string[]) => Promise<str
   },
   async 'test:long'([name = 'NAME', ...words]) {
     if (name.includes('NAME')) return undefined
-    if (!Object.hasOwn(suites, name)) return `no suite ${name}`
+    if (name.startsWith('--')) return unknownOption([name, ...words], read('test/long.ts'))
+    const [suite] = suitesNamed(suites, name)
+    if (suite === undefined) return `no suite ${name}`
     const targets = name === 'fuzz' ? words.filter(word => /^[a-z]+$/.test(word)) : []
     const unknown = targets.find(target => target !== 'flood' && !Object.hasOwn(dnsTargets, target))
     return unknown
       ? `no target ${unknown}`
-      : unknownOption(words, read(suites[name]!.node.split(' ').at(-1)!))
+      : unknownOption(words, read(suites[suite]!.command.split(' ')[0]!))
   },
 }
 

@@ -1,20 +1,15 @@
 // `npm run test:long -- domain-tools`: the records of a domain with real tools. lego and certbot get wildcard
 // certificates from Pebble, Terraform and ddclient change records, Knot is a secondary of the edges, and BIND is their
-// primary. It runs as root, in a network namespace, and needs the Debian packages lego, certbot,
-// python3-certbot-dns-rfc2136 and ddclient beside those of `npm run test:system`. `micromamba` installs Terraform into
-// ~/.cache/inxt.
+// primary. It runs as root, in a network namespace.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { DomainLab, delegationIn, providerAddress, resolverAddress } from './e2e/domain-lab.ts'
 import { startInxt } from './harness/launcher.ts'
 import { inxtPath, until } from './harness/processes.ts'
-import { searchPath } from './tools.ts'
+import { condaFolder, searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
 
@@ -23,20 +18,6 @@ const authority = 'https://127.0.0.1:14000/dir'
 /** Tools ask for a challenge before it exists, so the authority must not share their cache. */
 const authorityResolver = '10.0.0.2'
 const certificateMsMax = 15_000
-const terraformFolder = join(homedir(), '.cache', 'inxt', 'terraform')
-
-if (!existsSync(join(terraformFolder, 'plugins'))) {
-  const from = ['--override-channels', '-c', 'conda-forge']
-  execFileSync('micromamba', [
-    'create',
-    '-qy',
-    '-p',
-    terraformFolder,
-    ...from,
-    'terraform',
-    'terraform-provider-dns',
-  ])
-}
 
 /** Describes 200 records, whose data depend on `version`. */
 function terraformConfig(nameServer: string, secret: string, version: number): string {
@@ -236,7 +217,7 @@ describe('the records of a domain, with real tools', () => {
     const config = await lab.namespace.file('primary.conf', sections.join('\n'))
     const primary = await lab.namespace.start('primary', 'knotd', ['-c', config])
     await lab.answered(server, 'example.com SOA', /flags: qr aa/)
-    const program = `CHECKPOINT_DISABLE=1 ${terraformFolder}/bin/terraform`
+    const program = `CHECKPOINT_DISABLE=1 ${condaFolder}/bin/terraform`
     const recordsAt = async (address: string): Promise<string[]> => {
       const zone = await lab.type(`dig +time=10 -k ${key}.key @${address} example.com AXFR`)
       assert.match(zone, /XFR size/)
@@ -252,7 +233,7 @@ describe('the records of a domain, with real tools', () => {
         const terraform = `${program} -chdir=tf-${name}`
         await lab.type(`mkdir -p tf-${name}`)
         await lab.namespace.file(`tf-${name}/main.tf.json`, terraformConfig(address, secret, version))
-        if (version === 1) await lab.type(`${terraform} init -plugin-dir=${terraformFolder}/plugins`)
+        if (version === 1) await lab.type(`${terraform} init -plugin-dir=${condaFolder}/plugins`)
         const startedAt = performance.now()
         assert.match(await lab.type(`${terraform} ${verb} -auto-approve -no-color -parallelism=32`), summary)
         t.diagnostic(`${verb} at ${name}: ${Math.round(performance.now() - startedAt)} ms`)

@@ -1,4 +1,5 @@
 // `npm run test:tools`: installs the missing programs of the system tests. `npm run test:system` runs it first.
+// `--debian NAME` and `--conda NAME` add the packages of a long suite.
 //
 // Debian starts and enables the server of a package when it installs it. Tests start their own servers, so here none
 // is started, and those that the installation has enabled are disabled again.
@@ -7,13 +8,18 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, globSync, lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { condaFolder, hasProgram, missingPackages } from './tools.ts'
 
 /** The scripts of a package start its server with one of these. */
 const starters = ['invoke-rc.d', 'deb-systemd-invoke', 'service', 'systemctl']
 const systemPath = '/usr/sbin:/usr/bin:/sbin:/bin'
 
-const { debian: wanted, conda } = missingPackages()
+const names = { type: 'string', multiple: true, default: [] as string[] } as const
+const { values: further } = parseArgs({ options: { debian: names, conda: names } })
+const missing = missingPackages()
+const wanted = [...new Set([...missing.debian, ...further.debian.filter(name => !isInDebian(name))])]
+const conda = [...new Set([...missing.conda, ...further.conda.filter(name => !isInConda(name))])]
 if (conda.length > 0) installFromConda()
 if (wanted.length > 0 && (process.getuid?.() !== 0 || !hasProgram('apt-get'))) {
   console.log(`Some tests need these Debian packages, which only root can install: ${wanted.join(' ')}\n`)
@@ -29,6 +35,15 @@ if (wanted.length > 0 && (process.getuid?.() !== 0 || !hasProgram('apt-get'))) {
     for (const link of serviceLinks().difference(linksBefore)) disable(link)
     rmSync(folder, { recursive: true })
   }
+}
+
+function isInDebian(name: string): boolean {
+  const { stdout } = spawnSync('dpkg-query', ['--status', name], { encoding: 'utf8' })
+  return /^Status: \w+ ok installed$/m.test(stdout ?? '')
+}
+
+function isInConda(name: string): boolean {
+  return globSync(`${name}-[0-9]*.json`, { cwd: join(condaFolder, 'conda-meta') }).length > 0
 }
 
 function installFromConda(): void {

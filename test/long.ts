@@ -1,85 +1,173 @@
-// `npm run test:long -- [NAME [ARGUMENT …]]`: runs a suite that is too long for CI, or all of them in turn. It needs
-// root, and what CONTRIBUTING.md lists for each suite. The exit code is 1 if one fails.
+// `npm run test:long -- [NAME …]`: runs the suites that are too long for CI (test/long/suites.ts), by default all. It
+// needs root, and installs their packages. The exit code is 1 if a suite fails or skips a test.
+//
+//   NAME ARGUMENT …    passes arguments to a single suite
+//   --changed COMMIT   selects the suites that cover what has changed since the commit
+//   --continue         leaves out those that passed the last time
+//   --jobs N           runs so many at once, each with a log file
+//   --list [--json]    shows the selected suites and their durations, and runs none
 
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { root } from './groups.ts'
+import { lastResult, remember, resultsFolder } from './long/results.ts'
+import { runSuite } from './long/run-suite.ts'
+import { coversChange, type Selection, selectByName } from './long/selection.ts'
+import { suites } from './long/suites.ts'
+import { useTemporaryHome } from './temporary-home.ts'
 import { searchPath } from './tools.ts'
+import { useBuild } from './use-build.ts'
 
-interface Suite {
-  /** Arguments of Node.js, ending with the suite's file. */
-  readonly node: string
-  readonly env?: NodeJS.ProcessEnv
-  /** Arguments of each of its runs when no suite is named. Default: one run without arguments. */
-  readonly runs?: readonly string[]
+const options = {
+  changed: { type: 'string' },
+  continue: { type: 'boolean' },
+  jobs: { type: 'string' },
+  list: { type: 'boolean' },
+  json: { type: 'boolean' },
+} as const
+const logLinesShown = 40
+
+/** Separates the options above from the names of suites and their arguments. */
+function parseCommandLine(args: readonly string[]) {
+  const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true })
+  const own = new Set<number>()
+  for (const token of tokens) {
+    if (token.kind !== 'option' || !Object.hasOwn(options, token.name)) continue
+    own.add(token.index)
+    if (token.inlineValue === false) own.add(token.index + 1)
+  }
+  const { values } = parseArgs({ args: args.filter((_, i) => own.has(i)), options })
+  if (!/^[1-9]\d?$/.test(values.jobs ?? '1')) throw new Error('--jobs must be a number from 1 to 99.')
+  return { values, words: args.filter((_, i) => !own.has(i)) }
 }
 
-/** Shortest first. */
-export const suites: Readonly<Record<string, Suite>> = {
-  upgrade: { node: 'test/upgrade.ts' },
-  'upgrade-team': { node: 'test/upgrade-team.ts' },
-  'upgrade-clients': { node: 'test/upgrade-clients.ts' },
-  'behind-proxy': { node: 'test/behind-proxy.ts' },
-  dashboard: { node: '--test test/dashboard-tour.ts' },
-  'team-dashboard': { node: '--test test/team-dashboard.ts' },
-  rights: { node: 'test/run.ts test/e2e/rights.test.ts', env: { INXT_RIGHTS: 'all' } },
-  'sign-in': { node: '--test test/sign-in.ts' },
-  recipes: { node: '--test test/recipes.ts' },
-  miniflare: { node: 'test/bindings/main.ts' },
-  mission: { node: 'test/mission.ts' },
-  verdicts: { node: 'test/verdicts.ts' },
-  'small-origin': { node: 'test/small-origin/main.ts' },
-  entrances: { node: 'test/entrances/main.ts' },
-  'redis-libraries': { node: 'test/redis-libraries/run.ts' },
-  'file-stores': { node: '--test test/file-stores.ts' },
-  'domain-tools': { node: '--test test/domain-tools.ts' },
-  'domain-moves': { node: '--test test/domain-moves.ts' },
-  capacity: { node: 'test/capacity/main.ts' },
-  volumes: { node: 'test/volumes/main.ts' },
-  applications: { node: 'test/applications/main.ts' },
-  frameworks: { node: 'test/frameworks/main.ts' },
-  platforms: { node: 'test/platforms/main.ts' },
-  installation: { node: 'test/installation/main.ts' },
-  fuzz: { node: 'test/fuzz/main.ts' },
-  chaos: { node: 'test/chaos/main.ts' },
-  soak: { node: 'test/soak/main.ts', runs: ['', '--open --minutes 10'] },
-  templates: { node: 'test/frameworks/templates.ts', runs: [] },
+function git(...words: string[]): string {
+  return execFileSync('git', words, { encoding: 'utf8', stdio: 'pipe' })
 }
 
-function commandOf(name: string, args: readonly string[]) {
-  const { node, env } = suites[name]!
-  return { words: [...node.split(' '), ...args], env: { ...process.env, ...env, PATH: searchPath } }
+/** Uncommitted and new files count too. */
+function coveringChangesSince(commit: string, names: readonly string[]): string[] {
+  const modified = git('diff', '--name-only', '--no-renames', '-z', '--end-of-options', commit, '--')
+  const changed = (modified + git('ls-files', '--others', '--exclude-standard', '-z')).split('\0')
+  const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined)
+  return names.filter(name => coversChange(suites[name]!, changed, read))
 }
 
-function runAll(): void {
-  const runs = Object.entries(suites).flatMap(([name, { runs = [''] }]) =>
-    runs.map(args => `${name} ${args}`.trim()),
-  )
-  const results: string[] = []
-  for (const run of runs) {
-    const [name, ...args] = run.split(' ')
-    const { words, env } = commandOf(name!, args)
-    console.log(`\n> ${run}`)
-    const startedAt = performance.now()
-    const { status, signal } = spawnSync(process.execPath, words, { env, stdio: 'inherit' })
-    results.push(
-      `${status === 0 ? '✔' : '✖'} ${run}, ${Math.round((performance.now() - startedAt) / 1000)} s`,
+function durationText(seconds: number | undefined): string {
+  return seconds === undefined ? '-' : `${Math.floor(seconds / 60)}:${`${seconds % 60}`.padStart(2, '0')}`
+}
+
+function list(names: readonly string[], asJson = false): void {
+  const rows = names.map(name => {
+    const { summary, usualS } = suites[name]!
+    return { name, summary, usualS, ...lastResult(name) }
+  })
+  if (asJson) {
+    console.log(JSON.stringify(rows))
+    return
+  }
+  console.log(`${'suite'.padEnd(23)} usual   here`)
+  for (const { name, summary, usualS, tookS } of rows)
+    console.log(
+      `${name.padEnd(23)}${durationText(usualS).padStart(6)} ${durationText(tookS).padStart(6)}  ${summary}`,
     )
-    if (status !== 0) process.exitCode = 1
-    if (signal === 'SIGINT') break
-  }
-  console.log(`\n${results.join('\n')}`)
 }
 
-if (import.meta.main) {
-  process.chdir(join(import.meta.dirname, '..'))
-  const [name, ...args] = process.argv.slice(2)
-  if (name === undefined) runAll()
-  else if (Object.hasOwn(suites, name)) {
-    // The suite replaces this process, so that it receives signals and can clean up.
-    const { words, env } = commandOf(name, args)
-    process.execve!(process.execPath, [process.execPath, ...words], env)
-  } else {
-    console.error(`There is no suite ${name}. The suites are ${Object.keys(suites).join(', ')}.`)
-    process.exitCode = 2
-  }
+function succeeds(words: readonly string[]): boolean {
+  return spawnSync(process.execPath, words, { stdio: 'inherit' }).status === 0
 }
+
+/** Returns the suites that cannot start, with the reason. */
+function prepare(names: readonly string[]): Map<string, string> {
+  const problems = new Map<string, string>()
+  const installation = (wanted: readonly string[]): string[] => [
+    'test/install-tools.ts',
+    ...wanted.flatMap(name => suites[name]!.debian ?? []).map(name => `--debian=${name}`),
+    ...wanted.flatMap(name => suites[name]!.conda ?? []).map(name => `--conda=${name}`),
+  ]
+  const isInstalled = succeeds(installation(names))
+  for (const name of names) {
+    const { preparation } = suites[name]!
+    if (!isInstalled && !succeeds(installation([name]))) problems.set(name, 'lacks a package')
+    else if (preparation && !succeeds(preparation.split(' '))) problems.set(name, 'could not be prepared')
+  }
+  useBuild()
+  return problems
+}
+
+/** Returns why the suite has not passed. */
+async function runLogged(name: string, args: readonly string[], signal: AbortSignal) {
+  const file = join(resultsFolder, `${name}.log`)
+  console.log(`> ${name}, see ${file}`)
+  const log = openSync(file, 'w')
+  const problem = await runSuite(suites[name]!, { args, stdio: ['ignore', log, log], signal })
+  closeSync(log)
+  if (problem) console.log(readFileSync(file, 'utf8').split('\n').slice(-logLinesShown).join('\n'))
+  return problem
+}
+
+async function run({ names, args }: Selection, jobs: number): Promise<boolean> {
+  const commit = git('rev-parse', '--short', 'HEAD').trim()
+  // With other arguments, a run says nothing about the suite of the table.
+  const isUsual = args.length === 0
+  if (isUsual) for (const name of names) remember(name, { passedOn: undefined })
+  const unprepared = prepare(names)
+  const lines = new Map(names.map(name => [name, `✖ ${name} ${unprepared.get(name) ?? 'did not run'}`]))
+  const waiting = names.filter(name => !unprepared.has(name))
+  const terminated = new AbortController()
+  // The terminal sends SIGINT to the suites too, and they clean up before they end.
+  process.on('SIGINT', () => waiting.splice(0))
+  process.on('SIGTERM', () => terminated.abort(waiting.splice(0)))
+  let passedCount = 0
+  const runOne = async (name: string): Promise<void> => {
+    const { signal } = terminated
+    const startedAt = performance.now()
+    const isLogged = jobs > 1 && names.length > 1
+    if (!isLogged) console.log(`\n> ${[name, ...args].join(' ')}`)
+    const problem = await (isLogged
+      ? runLogged(name, args, signal)
+      : runSuite(suites[name]!, { args, stdio: 'inherit', signal }))
+    const tookS = Math.round((performance.now() - startedAt) / 1000)
+    lines.set(name, `${problem ? `✖ ${name} ${problem}` : `✔ ${name}`}, ${durationText(tookS)}`)
+    console.log(lines.get(name))
+    if (problem) return
+    passedCount++
+    if (isUsual) remember(name, { passedOn: commit, tookS })
+  }
+  const work = async (): Promise<void> => {
+    while (waiting.length > 0) await runOne(waiting.shift()!)
+  }
+  await Promise.all(Array.from({ length: jobs }, work))
+  if (names.length > 1 || unprepared.size > 0) console.log(`\n${[...lines.values()].join('\n')}`)
+  console.log(`${passedCount} of ${names.length} passed`)
+  return passedCount === names.length
+}
+
+function withoutPassed(names: readonly string[]): string[] {
+  for (const name of names) {
+    const { passedOn } = lastResult(name)
+    if (passedOn !== undefined) console.error(`${name} has passed on ${passedOn}`)
+  }
+  return names.filter(name => lastResult(name).passedOn === undefined)
+}
+
+async function main(): Promise<void> {
+  const { values, words } = parseCommandLine(process.argv.slice(2))
+  const selection = selectByName(suites, words)
+  let { names } = selection
+  if (values.changed !== undefined) names = coveringChangesSince(values.changed, names)
+  if (values.continue) names = withoutPassed(names)
+  if (values.list || values.json) return list(names, values.json)
+  if (names.length === 0) return console.log('No suite is left to run.')
+  process.env['PATH'] = searchPath
+  useTemporaryHome()
+  process.exitCode = (await run({ ...selection, names }, Number(values.jobs ?? 1))) ? 0 : 1
+}
+
+process.chdir(root)
+await main().catch(({ message }: Error) => {
+  console.error(message)
+  process.exitCode = 2
+})

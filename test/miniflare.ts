@@ -1,10 +1,10 @@
-// Runs a Worker with its bindings under Cloudflare's own simulator. It is no dependency, so INXT_MINIFLARE names the
-// folder of the package: npm install --prefix /tmp/oracle miniflare@4
+// Runs a Worker with its bindings under Cloudflare's own simulator, which is installed at the first use.
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { installNpmPackages } from './npm-packages.ts'
 
 /** Returns the address of the Worker, whose database is `env.DB` and is stored on a disk, as under `wrangler dev`. */
 export async function serveInMiniflare(
@@ -13,8 +13,7 @@ export async function serveInMiniflare(
   compatibilityDate: string,
   kvNamespaces: readonly string[] = [],
 ): Promise<string> {
-  const path = process.env['INXT_MINIFLARE']
-  if (path === undefined) throw new Error('Set INXT_MINIFLARE to the folder of the package miniflare.')
+  const path = join(installNpmPackages('miniflare', ['miniflare@4']), 'node_modules', 'miniflare')
   const { Miniflare, convertV4MiniflareOptions = (same: object) => same } = createRequire(import.meta.url)(
     path,
   )

@@ -1,6 +1,6 @@
 // Queries of a function at the leader of its database, beside the same ones under miniflare (test/miniflare.ts).
 //
-//   INXT_MINIFLARE=FOLDER npm run bench -- databases
+//   npm run bench -- databases
 //
 // The devnet has one edge, which therefore leads. Both flush each write to the disk. One request makes a hundred
 // queries one after the other. The servers take turns, and the median of each counts.

@@ -1,17 +1,17 @@
-// `npm run test:long -- frameworks [NAME ...]`: publishes sample projects unchanged to a devnet, and uses each in
-// Chromium.
+// `npm run test:long -- frameworks`: publishes sample projects unchanged to a devnet, and uses each in Chromium.
+// Arguments name single projects, and `--shard I/N` selects every Nth.
 //
-// The installed and built projects stay in a folder outside the repository, and are built again only after a change.
-// `--install-only` does the part that needs npm's registry.
+// The projects stay in the temporary folder, and are built again only after a change. Inside the repository, their
+// tools would find its packages. `--install-only` does the part that needs npm's registry.
 
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Browser, chromium } from 'playwright-core'
-import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { startDevnet } from '../harness/launcher.ts'
@@ -24,7 +24,8 @@ import { checkPublished, type SampleProject, writeFiles } from './sample-project
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    folder: { type: 'string', default: join(cacheFolder(), 'frameworks') },
+    folder: { type: 'string', default: join(tmpdir(), 'inxt-frameworks') },
+    shard: { type: 'string', default: '1/1' },
     'install-only': { type: 'boolean' },
   },
 })
@@ -70,8 +71,10 @@ async function visit(project: SampleProject, browser: Browser, { localhostPort }
   assert.deepEqual(errors, [])
 }
 
-const projects = [...frameworkProjects, ...hostProjects].filter(
-  ({ name }) => positionals.length === 0 || positionals.includes(name),
+assert.match(values.shard, /^[1-9]\/[1-9]$/, '--shard must look like 1/2')
+const [shard, shardCount] = values.shard.split('/').map(Number) as [number, number]
+const projects = [...frameworkProjects, ...hostProjects].filter(({ name }, i) =>
+  positionals.length > 0 ? positionals.includes(name) : i % shardCount === shard - 1,
 )
 for (const project of projects) await install(project)
 if (values['install-only']) process.exit()

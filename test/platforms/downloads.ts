@@ -1,9 +1,10 @@
-// Where main.ts puts what the checks need from registries, which they cannot reach themselves.
+// Where prepare.ts puts what the checks need from registries, which they cannot reach themselves.
 
 import { join } from 'node:path'
 import packageJson from '../../package.json' with { type: 'json' }
+import { testCache } from '../tools.ts'
 
-export const downloads = join(import.meta.dirname, '../../node_modules/.cache/inxt/platforms')
+export const downloads = join(testCache, 'platforms')
 
 export function releaseName(arch: string): string {
   return `inxt-${packageJson.version}-linux-${arch}`

@@ -1,17 +1,12 @@
-// `npm run test:long -- redis-libraries [--url URL] [--folder FOLDER]`: runs 21 usual uses of Redis with their real
-// libraries against the store of a site, on a new devnet or at the given address. The exit code is 1 if one fails.
-//
-// The libraries for Node.js are installed into a folder outside the checkout. Those for Python are Debian's:
-// python3-redis, python3-django-redis, python3-rq and python3-kombu.
+// `npm run test:long -- redis-libraries [--url URL]`: runs 21 usual uses of Redis with their real libraries against the
+// store of a site, on a new devnet or at the given address. The exit code is 1 if one fails.
 
-import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { inxt, ran } from '../harness/processes.ts'
+import { installNpmPackages } from '../npm-packages.ts'
 
 const packages = [
   '@keyv/redis@5',
@@ -30,26 +25,8 @@ const packages = [
   'socket.io@4',
 ]
 const usesWanted = 21
-const { values } = parseArgs({
-  options: {
-    url: { type: 'string' },
-    folder: { type: 'string', default: join(tmpdir(), 'inxt-redis-libraries') },
-  },
-})
-
-if (!existsSync(join(values.folder, 'node_modules'))) {
-  mkdirSync(values.folder, { recursive: true })
-  const words = [
-    'install',
-    '--prefix',
-    values.folder,
-    '--ignore-scripts',
-    '--no-audit',
-    '--no-fund',
-    ...packages,
-  ]
-  if (spawnSync('npm', words, { stdio: 'inherit' }).status !== 0) process.exit(1)
-}
+const { values } = parseArgs({ options: { url: { type: 'string' } } })
+const folder = installNpmPackages('redis-libraries', packages)
 
 await using stack = new AsyncDisposableStack()
 const urls = values.url === undefined ? await startNetwork() : [values.url]
@@ -57,7 +34,7 @@ const [first, second = first, third = first] = urls as [string, ...string[]]
 const cli = await ran('redis-cli', ['--no-auth-warning', '-u', third, 'eval', 'return 6 * 7', '0'])
 const lines = [cli.stdout.trim() === '42' ? 'works redis-cli' : `FAILS redis-cli: ${cli.stdout}${cli.stderr}`]
 for (const [program, file, ...rest] of [
-  [process.execPath, 'uses.mjs', values.folder],
+  [process.execPath, 'uses.mjs', folder],
   ['/usr/bin/python3', 'uses.py'],
 ] as const) {
   const { stdout, stderr } = await ran(program, [join(import.meta.dirname, file), first, second, ...rest])

@@ -1,0 +1,231 @@
+// The suites that are too long for CI: what each one runs, covers and needs.
+
+export interface Suite {
+  readonly summary: string
+  /** The suite's file and its arguments. */
+  readonly command: string
+  /** A file and its arguments, which runs before any suite starts, because it may build `dist/` again. */
+  readonly preparation?: string
+  readonly env?: NodeJS.ProcessEnv
+  /** Folders and files whose change calls for this suite, beside the test files that it imports. */
+  readonly covers: readonly string[]
+  /** Packages beside those of the system tests. */
+  readonly debian?: readonly string[]
+  readonly conda?: readonly string[]
+  /** Measured on two cores. Absent until somebody has measured it. */
+  readonly usualS?: number
+  /** The suite needs arguments, so it runs only when it is named. */
+  readonly needsArguments?: true
+}
+
+const hosting = ['services/hosting', 'client/applications']
+const archive = ['deploy', 'native', 'cli/commands/upgrade', 'cli/inxt.mjs']
+const wordpress = [
+  'wordpress',
+  'wordpress-theme-twentytwentythree',
+  'mariadb-server-core',
+  'php-mysql',
+  'php-gd',
+]
+const django = ['gunicorn', 'python3-django']
+
+function platform(check: string): Pick<Suite, 'command' | 'preparation'> {
+  return { command: `test/platforms/${check}.check.ts`, preparation: `test/platforms/prepare.ts ${check}` }
+}
+
+/** Suites start in this order. The long ones come first, so that none runs alone at the end. */
+export const suites: Readonly<Record<string, Suite>> = {
+  installation: {
+    summary: 'docs/installation.md word for word on an empty Debian 13 (x64), with the last commit',
+    command: 'test/installation/main.ts',
+    covers: [...archive, 'package.json', 'docs/installation.md'],
+    debian: ['mmdebstrap', 'qemu-system-x86', 'systemd-container', 'openssh-client'],
+  },
+  chaos: {
+    summary: 'edges of an open network die, freeze, lie and lose blocks, while visitors check every byte',
+    command: 'test/chaos/main.ts',
+    covers: ['base', 'content', 'daemon', 'edge', 'overlay'],
+  },
+  'chaos-operators': {
+    summary: 'two of seven operators of an open network are careless',
+    command: 'test/chaos/main.ts --operators',
+    covers: ['daemon', 'overlay', 'registry-contract', 'resolver'],
+  },
+  soak: {
+    summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
+    command: 'test/soak/main.ts',
+    covers: ['base', 'cli', 'client', 'config', 'content', 'daemon', 'registry-contract', 'services'],
+  },
+  upgrade: {
+    summary: 'networks of the previous release are upgraded under visitors; one of 0.3.0 becomes a team',
+    command: 'test/upgrade/main.ts',
+    covers: ['base', 'cli', 'client', 'config', 'daemon', 'overlay', 'registry-contract', 'services'],
+  },
+  'platforms-applications': {
+    summary: 'WordPress and Gitea on one and three servers with systemd, through upgrades and reboots',
+    ...platform('applications'),
+    covers: hosting,
+    debian: [
+      ...wordpress,
+      'systemd-container',
+      'libapache2-mod-php',
+      'mariadb-client-core',
+      'postgresql',
+      'git',
+    ],
+  },
+  'frameworks-1': {
+    summary: 'the first half of the sample projects, built, published unchanged and used in Chromium',
+    command: 'test/frameworks/main.ts --shard 1/2',
+    covers: ['client', 'services/functions'],
+  },
+  'frameworks-2': {
+    summary: 'the second half of the sample projects',
+    command: 'test/frameworks/main.ts --shard 2/2',
+    covers: ['client', 'services/functions'],
+  },
+  rights: {
+    summary: 'every route and command with every role and key',
+    command: 'test/run.ts test/e2e/rights.test.ts',
+    // With CI, test/run.ts fails for a skipped test.
+    env: { INXT_RIGHTS: 'all', CI: 'true' },
+    covers: ['base/api', 'cli', 'daemon', 'registry-contract', 'services', 'test/rights'],
+  },
+  verdicts: {
+    summary: 'one of three edges has a broken front, a closed port, no route to an origin, or an unpaid site',
+    command: 'test/verdicts.ts',
+    covers: ['daemon', 'overlay', 'resolver'],
+  },
+  mission: {
+    summary: 'seven edges use the P-Grid, coordinates, reputation and gossip, each also switched off',
+    command: 'test/mission.ts',
+    covers: ['content', 'overlay', 'registry-contract'],
+  },
+  dashboard: {
+    summary: 'owners, operators and colleagues use the dashboard in Chromium, on one server and on three',
+    command: 'test/dashboard/main.ts',
+    covers: ['dashboard', 'client', 'daemon/http'],
+  },
+  capacity: {
+    summary: '30 active sites on one server with 4 GB of memory, and with 1 GB',
+    command: 'test/capacity/main.ts',
+    covers: ['services/functions', 'services/key-value'],
+  },
+  volumes: {
+    summary: 'PostgreSQL on three servers loses no row in restarts, a partition and updates',
+    command: 'test/volumes/main.ts',
+    covers: hosting,
+    debian: ['postgresql'],
+  },
+  applications: {
+    summary: 'WordPress, Django, WebSockets, gRPC, a video and HTTP/3 behind three edges',
+    command: 'test/applications/main.ts',
+    covers: ['edge', 'daemon/http'],
+    debian: [...wordpress, ...django, 'php-fpm', 'python3-grpcio', 'python3-websockets', 'ffmpeg'],
+    conda: ['caddy'],
+  },
+  'platforms-kubernetes': {
+    summary: 'applications in a cluster of one node',
+    ...platform('kubernetes'),
+    covers: [...hosting, 'deploy/kubernetes'],
+    debian: ['containerd', 'containernetworking-plugins', 'docker-registry', 'skopeo'],
+  },
+  'platforms-hosting': {
+    summary: 'an application with a volume under systemd, through an upgrade, a reboot and a restore',
+    ...platform('hosting'),
+    covers: [...archive, ...hosting],
+    debian: ['systemd-container'],
+  },
+  'platforms-restart': {
+    summary: 'restarts and an upgrade under systemd lose no request',
+    ...platform('restart'),
+    covers: [...archive, 'daemon'],
+    debian: ['systemd-container'],
+  },
+  'platforms-hardhat': {
+    summary: 'a network on Hardhat 3, as an OP chain and with other gas prices; a Safe owns the name',
+    ...platform('hardhat'),
+    covers: ['registry-contract'],
+  },
+  'platforms-systemd': {
+    summary: 'the shipped units and a restore, in empty containers',
+    ...platform('systemd'),
+    covers: [...archive, 'daemon/backup'],
+    debian: ['systemd-container'],
+  },
+  'platforms-arm64': {
+    summary: 'the archive for arm64 with its add-ons, under qemu',
+    ...platform('arm64'),
+    covers: archive,
+    debian: ['qemu-user', 'g++-aarch64-linux-gnu'],
+  },
+  'domain-moves': {
+    summary: 'Zonemaster before a delegation, and 60 proxied hosts',
+    command: 'test/domain-moves.ts',
+    covers: ['client/domains', 'resolver', 'services/domains'],
+  },
+  'domain-tools': {
+    summary: 'lego, certbot, ddclient, Terraform, Knot and BIND change and copy a zone',
+    command: 'test/domain-tools.ts',
+    covers: ['client/domains', 'resolver', 'services/domains', 'docs/domains'],
+    debian: ['lego', 'ddclient', 'certbot', 'python3-certbot-dns-rfc2136'],
+    conda: ['terraform', 'terraform-provider-dns'],
+  },
+  'file-stores': {
+    summary: 'rclone and vdirsyncer get the same through an edge as through nginx',
+    command: 'test/file-stores.ts',
+    covers: ['edge'],
+    debian: ['rclone', 'vdirsyncer', 'xandikos'],
+    conda: ['minio-server'],
+  },
+  'small-origin': {
+    summary: 'crowds, bursts and slow visitors before two workers of gunicorn',
+    command: 'test/small-origin/main.ts',
+    covers: ['edge'],
+    debian: django,
+  },
+  entrances: {
+    summary: 'hosts, folders and outgoing mail of an application',
+    command: 'test/entrances/main.ts',
+    covers: hosting,
+  },
+  recipes: {
+    summary: 'docs/publishing/recipes.md word for word, on two edges',
+    command: 'test/recipes.ts',
+    covers: ['cli', 'edge', 'docs/publishing/recipes.md'],
+  },
+  'sign-in': {
+    summary: 'a tunnel as an origin, with middleware, an error page and single sign-on',
+    command: 'test/sign-in.ts',
+    covers: ['edge', 'services/functions'],
+    conda: ['oauth2-proxy'],
+  },
+  'behind-proxy': {
+    summary: "the team's tutorial through Squid, with a capture of all links",
+    command: 'test/behind-proxy.ts',
+    covers: ['base/io', 'client', 'docs/operating/tutorial.md'],
+    debian: ['squid', 'tcpdump'],
+  },
+  'redis-libraries': {
+    summary: '21 usual uses of Redis with their real libraries',
+    command: 'test/redis-libraries/run.ts',
+    covers: ['services/key-value'],
+    debian: ['python3-redis', 'python3-django-redis', 'python3-rq', 'python3-kombu'],
+  },
+  miniflare: {
+    summary: "random calls to KV and the Cache API, compared with Cloudflare's simulator",
+    command: 'test/bindings/main.ts',
+    covers: ['services/functions', 'services/key-value'],
+  },
+  fuzz: {
+    summary: 'one minute of random inputs for the parsers of DNS',
+    command: 'test/fuzz/main.ts',
+    covers: ['resolver', 'local-resolver'],
+  },
+  templates: {
+    summary: 'the templates in a checkout of cloudflare/templates pass their own browser tests',
+    command: 'test/frameworks/templates.ts',
+    covers: [],
+    needsArguments: true,
+  },
+}

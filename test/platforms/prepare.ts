@@ -1,0 +1,58 @@
+// `node test/platforms/prepare.ts CHECK`: builds and downloads what a check of this folder needs, unless it is there.
+// The checks themselves cannot reach a registry.
+
+import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { readOptionalText } from '../../base/io/file.ts'
+import { root } from '../groups.ts'
+import { archiveFor, clusterPrograms, downloads, giteaProgram } from './downloads.ts'
+
+/** Runs a command, unless it has made `path` before, with the same words and `input`. */
+async function make(path: string, [program, ...words]: readonly string[], input = ''): Promise<void> {
+  const stampFile = `${path}.stamp`
+  const stamp = hash('sha256', words.join() + input)
+  if (existsSync(path) && (await readOptionalText(stampFile)) === stamp) return
+  execFileSync(program!, words, { cwd: downloads, stdio: 'inherit' })
+  writeFileSync(stampFile, stamp)
+}
+
+function bundle(arch: string): Promise<void> {
+  const git = (...words: string[]) => execFileSync('git', words, { cwd: root, maxBuffer: 1 << 30 })
+  const command = [process.execPath, join(root, 'deploy', 'bundle.ts'), '--arch', arch]
+  return make(archiveFor(arch), command, `${git('rev-parse', 'HEAD')}${git('diff', 'HEAD')}`)
+}
+
+function installFromConda(prefix: string, packages: readonly string[]): Promise<void> {
+  const channel = ['--override-channels', '-c', 'conda-forge']
+  return make(prefix, ['micromamba', 'create', '-qy', '-p', prefix, ...channel, ...packages])
+}
+
+const preparations: Record<string, () => Promise<void>> = {
+  hardhat() {
+    const manifest = join(downloads, 'package.json')
+    if (!existsSync(manifest)) writeFileSync(manifest, '{ "type": "module" }')
+    const packages = ['hardhat@3.18.0', '@safe-global/safe-contracts@1.4.1-2']
+    const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--legacy-peer-deps']
+    return make(join(downloads, 'node_modules'), ['npm', 'install', ...options, ...packages])
+  },
+  systemd: () => bundle(process.arch),
+  restart: () => bundle(process.arch),
+  hosting: () => bundle(process.arch),
+  async applications() {
+    await bundle(process.arch)
+    await installFromConda(join(giteaProgram, '../..'), ['gitea=1.25'])
+  },
+  arm64: () => bundle('arm64'),
+  kubernetes() {
+    const kubernetes = ['server', 'node', 'client'].map(part => `kubernetes-${part}=1.34`)
+    return installFromConda(join(clusterPrograms, '..'), [...kubernetes, 'etcd', 'coredns'])
+  },
+}
+
+const check = process.argv[2] ?? ''
+if (!Object.hasOwn(preparations, check))
+  throw new Error(`Name one of ${Object.keys(preparations).join(', ')}.`)
+mkdirSync(downloads, { recursive: true })
+await preparations[check]!()
