@@ -1,4 +1,4 @@
-# Builds the files of a release for a tag such as v0.5.0, and attaches them to a draft.
+# Builds the files of a release for a tag such as v0.5.0, and attaches them to a draft once all tests pass.
 name: release
 on:
   push:
@@ -6,6 +6,10 @@ on:
 permissions:
   contents: read
 jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
+  long-suites:
+    uses: ./.github/workflows/long-suites.yml
   build:
     runs-on: ubuntu-latest
     # The add-ons may need the C library of the system that has compiled them.
@@ -21,7 +25,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with: { name: release, path: release }
   publish:
-    needs: build
+    needs: [build, tests, long-suites]
     runs-on: ubuntu-latest
     permissions:
       contents: write
