@@ -1,4 +1,4 @@
-// An earlier release founds a private network, whose two edges are then upgraded in turn. Visitors of a signed domain
+// An earlier release founds a private network, whose three edges are then upgraded in turn. Visitors of a signed domain
 // notice nothing, and at each stage the commands and libraries of both releases work.
 
 import { projectRoot as present } from '../harness/processes.ts'
@@ -8,7 +8,9 @@ import { beginStage, Visitors } from './visitors.ts'
 
 const founder = serverAt(1)
 const second = serverAt(2)
-const edges = [founder, second]
+/** With two edges, the key-value store would pause while one restarts. */
+const third = serverAt(3)
+const edges = [founder, second, third]
 const lastCommands = [
   'app status notes',
   'app logs notes',
@@ -25,8 +27,12 @@ export async function upgradePrivateNetwork(earlier: string, stack: AsyncDisposa
   const servers = await Servers.open(stack)
   const create = `network create --domain ${suffix} --authority none --set hosting.run=on`
   await servers.startEdge(earlier, founder, create)
-  const enter = `edge join ${await servers.invite(earlier, founder, 'edge')} --set hosting.run=on`
-  await servers.startEdge(earlier, second, enter)
+  const enter = `edge join ${await servers.invite(earlier, founder, 'edge')}`
+  const enterAsHost = `${enter} --set hosting.run=on`
+  await Promise.all([
+    servers.startEdge(earlier, second, enterAsHost),
+    servers.startEdge(earlier, third, enter),
+  ])
   const invitation = await servers.invite(earlier, founder, 'administrator')
   await servers.inxt(earlier, 'ada', `network join ${invitation} --as ada`)
   const visit = await publishSignedDomain(servers, earlier, edges, stack)
@@ -43,18 +49,20 @@ export async function upgradePrivateNetwork(earlier: string, stack: AsyncDisposa
 
   const visitors = stack.use(new Visitors(edges, visit))
   beginStage('the second edge is upgraded')
-  await servers.startEdge(present, second, enter)
+  await servers.startEdge(present, second, enterAsHost)
   await ada.checkNotes()
   await work(present, 'one-edge-upgraded')
   await work(earlier, 'one-edge-upgraded-earlier-client')
   await ada.deploy(present, 'one-edge-upgraded')
 
+  beginStage('the third edge is upgraded')
+  await servers.startEdge(present, third, enter)
   beginStage('the founder is upgraded')
   await servers.startEdge(present, founder, create)
   await ada.checkNotes()
-  await work(present, 'both-upgraded')
+  await work(present, 'all-upgraded')
   await visitors.requireNoFailure()
-  await work(earlier, 'both-upgraded-earlier-client')
+  await work(earlier, 'all-upgraded-earlier-client')
   await ada.deploy(earlier, 'earlier-command')
   await ada.deploy(earlier, 'earlier-library', 'library')
   for (const line of lastCommands) await ada.command(earlier, line)

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startInxt } from '../harness/launcher.ts'
 import { projectRoot, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite, pageText } from '../harness/reader.ts'
 import { rootServer, type Servers, suffix } from './servers.ts'
 import { firstAnswer } from './visitors.ts'
 
@@ -56,7 +56,7 @@ export async function publishSignedDomain(
 
 export async function page(address: string, host: string, path: string): Promise<string> {
   const { status, body } = await fetchSite({ address, httpPort: 80 }, host, path)
-  return `${status} ${body}`
+  return status === 200 ? `${status} ${body}` : pageText({ status, body })
 }
 
 function rootZone(nameServers: readonly { host: string; addresses: string[] }[]): string {
