@@ -21,6 +21,7 @@ import { ProcessMemory } from '../services/process-memory.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { Activity } from './activity/activity.ts'
 import type { RestoredCopy } from './backup/restored-copy.ts'
+import { agreedLastChange } from './chain/agreed-calls.ts'
 import type { ChainPart } from './chain/chain.ts'
 import type { SiteAccess } from './chain/site-access.ts'
 import type { ContentPart } from './content/content.ts'
@@ -90,7 +91,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
       openStateFile(join(folder, name), { ...codec, damage: context.damage }, log),
     registry: network.follower.registry,
     team: network.team,
-    sites: registeredSites(network),
+    sites: registeredSites(network, chain),
     statements: parts.statements,
     peers: createPeers(parts),
     access: parts.access,
@@ -112,7 +113,7 @@ export function createHost(base: BaseHost, parts: HostParts): Host {
   }
 }
 
-function registeredSites(network: Network): RegisteredSites {
+function registeredSites(network: Network, chain: ChainPart): RegisteredSites {
   return {
     ownerOf: label => network.name(label)?.owner,
     ownersOf: network.ownersOf,
@@ -126,6 +127,7 @@ function registeredSites(network: Network): RegisteredSites {
       const name = network.name(label)
       return name && network.rootOf(name)
     },
+    lastChangeOf: agreedLastChange(chain.endpoints, chain.addresses, chain.changeBlocks),
     onChange: action => network.onChain(({ labels }) => action(labels)),
   }
 }

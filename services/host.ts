@@ -197,8 +197,22 @@ export interface RegisteredSites {
   belongTogether(first: string, second: string): boolean
   /** Returns the CID of the published version. */
   rootOf(label: string): string | undefined
+  /** Reads the history of a name from the chain. Faults: chain/*. */
+  lastChangeOf(label: string): Promise<ContentChange>
   /** Calls `action` with the names whose entry on chain has changed. */
   onChange(action: (labels: Iterable<string>) => void): void
+}
+
+/** The newest change of a name's content. */
+export interface ContentChange {
+  /** Undefined if the name has no content, or follows a source. */
+  readonly root: string | undefined
+  /** Block time, in ms since the epoch; 0 if it is unknown. */
+  readonly at: number
+  /** Whether the name has had this content before, as after a rollback. */
+  readonly isReturn: boolean
+  /** Last version before this one. */
+  readonly previousRoot: string | undefined
 }
 
 /** Adds what follows from zones, domains and payments. */

@@ -19,6 +19,7 @@ export const features = {
   'required-keys': { release: '0.5.0', phrase: 'required keys' },
   'object-metadata': { release: '0.5.0', phrase: 'metadata of objects' },
   'restore-points': { release: '0.5.0', phrase: 'restore points' },
+  'deployment-migrations': { release: '0.6.0', phrase: 'protection against repeated migrations' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

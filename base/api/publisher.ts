@@ -138,6 +138,19 @@ export const publisherApi = defineRoutes({
       ),
     }),
   },
+  migrateVersion: {
+    method: 'POST',
+    path: '/inxt/uploads/migrations/<root>',
+    summary: 'Applies the migrations of a version to the live databases. The grant is that of a trial.',
+    caller: 'publisher',
+    action: 'publish',
+    refusal: 'publish/refused',
+    bytesMax: 1024,
+    response: v.object({
+      missingMigrations: v.array(missingMigrations),
+      appliedMigrations: about(v.array(v.string()), 'A line for each database that was migrated.'),
+    }),
+  },
   keepVersions: {
     method: 'POST',
     path: '/inxt/versions/<name>',

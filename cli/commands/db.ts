@@ -195,8 +195,10 @@ export async function dbRestore(typed: Typed, options: Options & { readonly to?:
     const { restored, undo } = await restoreDatabase({ ...request, point: options.to })
     if (options.json) return printJson({ restored, undo })
     line(cellText(`${restored.database} is restored to ${restored.id}, ${pointText(restored)}.`))
-    if (restored.reason === 'migration')
-      line('  If the live version has that migration, edges may apply it again: roll the site back too.')
+    if (restored.reason === 'migration' && !options.preview) {
+      line(`  If the live version needs that migration, roll the site back too: inxt rollback ${site}`)
+      line('  The next deployment applies it again, so correct or remove its file first.')
+    }
     return line(`  To undo this: ${command} ${undo.id}`)
   }
   const points = await listRestorePoints(request)

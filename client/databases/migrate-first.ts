@@ -1,6 +1,6 @@
 // Applies the migrations of a version when edges store it and before it goes live. So a migration that fails leaves the
-// site as it is, and so does an upload that fails. Edges follow the same rule before the first query of a version
-// (services/functions/d1-binding.ts).
+// site as it is, and so does an upload that fails. Without the scope `values`, an edge applies them
+// (client/publish/try-version.ts).
 
 import { join } from 'node:path'
 import * as v from 'valibot'
@@ -103,8 +103,7 @@ async function migrateSite(
     // Edges may not know a new name yet, so the migrations are only tried.
     using scratch = (await import('./local-databases.ts')).openLocal(':memory:')
     await new MigrationRun(true, () => {}).apply(name, scratch, databases)
-    for (const one of databases)
-      onNote(`the database ${one.name} gets its migrations at its first query, if it is empty`)
+    for (const one of databases) onNote(`the database ${one.name} gets its migrations from the edges`)
     return
   }
   await using channel = await PrivateEdges.open(chain)
@@ -115,8 +114,7 @@ async function migrateSite(
     },
   )
   if (!isFault(access)) return await run.apply(name, access, databases)
-  const state = request.skipTrial ? 'were not checked, because the trial is skipped' : 'are left to the edges'
-  onNote(`the migrations ${state} (${access.message})`)
+  onNote(`the migrations are left to the edges (${access.message})`)
 }
 
 async function databasesWithMigrations({ folder, generated }: PublishRequest): Promise<DatabaseOptions[]> {

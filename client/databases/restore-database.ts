@@ -3,8 +3,10 @@
 import type { RestoredDatabase, RestorePoint } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { missingFeature } from '../edge-features.ts'
 import { requireYes } from '../signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'
+import { edgeReports } from '../status.ts'
 
 export interface RestorePointsRequest extends DataRequest {
   /** Name of one database. The default is all databases of the site, including deleted ones. */
@@ -33,8 +35,18 @@ export function restoreDatabase(request: RestoreRequest): Promise<RestoredDataba
       request,
       `Return the database ${point.database} to ${point.id}, ${pointText(point)}? ${effect}`,
     )
-    return runOperation(access, point.database, 'restore', { point: point.id })
+    const restored = await runOperation(access, point.database, 'restore', { point: point.id })
+    if (!request.isPreview) await warnOfEarlierEdges(request)
+    return restored
   })
+}
+
+async function warnOfEarlierEdges({ network, onWarning }: RestoreRequest): Promise<void> {
+  const missing = missingFeature(await edgeReports(network), 'deployment-migrations')
+  if (missing === undefined) return
+  onWarning?.(
+    `${missing.what}. There, a visit to any version that has an undone migration applies it again. ${missing.hint}`,
+  )
 }
 
 export function pointText({ reason, detail = '' }: RestorePoint): string {

@@ -63,7 +63,7 @@ export async function stopFollowing(request: SourceRequest): Promise<SwitchedVer
     throw new Fault('input/invalid', `${name} has no version to keep`, {
       hint: `Run: inxt unpublish ${name}`,
     })
-  return switchVersion({ ...request, name, root })
+  return switchVersion({ ...request, name, root }, { isReturn: true })
 }
 
 /** Creates a key whose pins replace the site, and revokes earlier pinning keys. Faults: name/*, publish/*. */

@@ -40,8 +40,14 @@ export interface SwitchedVersion extends LiveVersion, StoredSite {
 const edgesAsked = 3
 const fetchTimeoutMs = 600_000
 
-/** Faults: name/*, content/missing, publish/*, chain/*, net/unreachable. */
-export async function switchVersion(request: SwitchRequest): Promise<SwitchedVersion> {
+/**
+ * `isReturn` says that the version has been live, so it is neither tested nor are its migrations applied. Faults:
+ * name/*, content/missing, publish/*, chain/*, net/unreachable.
+ */
+export async function switchVersion(
+  request: SwitchRequest,
+  { isReturn = false } = {},
+): Promise<SwitchedVersion> {
   const { name, network } = request
   const cid = parseCid(request.root)
   const root = formatCid(cid)
@@ -55,7 +61,8 @@ export async function switchVersion(request: SwitchRequest): Promise<SwitchedVer
   await requireSupported(request, blocks.get, cid)
   const { keyId, hasFunctions } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
-  const live = await goLiveIfWorking(session, { ...stored, name: owned, root, hasFunctions }, request, () =>
+  const next = { ...stored, name: owned, root, hasFunctions }
+  const live = await goLiveIfWorking(session, next, { ...request, isReturn }, () =>
     session.goLive(owned, cid, { dropEarlier: request.dropEarlier }),
   )
   return { name, root, ...stored, ...live }

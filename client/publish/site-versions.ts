@@ -81,8 +81,13 @@ async function rootOf(text: string, request: SignedRequest): Promise<string> {
 }
 
 /** Makes a preview live. `version` is its CID or its address. Faults: input/invalid, content/missing, publish/*. */
-export async function promote(
+export function promote(request: VersionRequest & { readonly version: string }): Promise<SwitchedVersion> {
+  return switchTo(request, { isReturn: false })
+}
+
+async function switchTo(
   request: VersionRequest & { readonly version: string },
+  kind: { readonly isReturn: boolean },
 ): Promise<SwitchedVersion> {
   const name = await siteOf(request)
   const root = await rootOf(request.version, request)
@@ -94,7 +99,7 @@ export async function promote(
       `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
         '`inxt publish` rebuilds it.',
     )
-  return switchVersion({ ...request, name, root })
+  return switchVersion({ ...request, name, root }, kind)
 }
 
 /**
@@ -105,8 +110,7 @@ export async function rollback(
   request: VersionRequest & { readonly version?: string | number | undefined },
 ): Promise<SwitchedVersion & { readonly first?: DescribedVersion }> {
   const { version, network } = request
-  // A rollback is urgent, and its version has been live.
-  const makeLive = (root: string) => promote({ ...request, version: root, skipTrial: true })
+  const makeLive = (root: string) => switchTo({ ...request, version: root }, { isReturn: true })
   if (typeof version === 'string') return makeLive(version)
   if (version !== undefined && !(Number.isInteger(version) && version >= 0 && version <= 9999))
     throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)

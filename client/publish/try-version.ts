@@ -1,11 +1,14 @@
-// Tries a version with functions before it goes live. An edge requests its start page, and that of the live version.
+// Tries a version with functions before it goes live. An edge applies its migrations, and requests its start page and
+// that of the live version.
 
 import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
 import { refuseMissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { missingFeature } from '../edge-features.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { edgeReports } from '../status.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
 import { requestStartPage } from './start-page.ts'
 import type { Delivery } from './store-copies.ts'
@@ -14,6 +17,11 @@ import { signGrant } from './upload-missing-blocks.ts'
 export interface TrialOptions {
   /** Go live without testing the start page of a version with functions. */
   readonly skipTrial?: boolean | undefined
+}
+
+interface DeploymentOptions extends TrialOptions {
+  /** Whether the version has been live. Such a version is not tested, and its migrations are not applied. */
+  readonly isReturn?: boolean | undefined
 }
 
 interface NextVersion {
@@ -40,14 +48,17 @@ const works = ({ status }: { readonly status: number | null }): boolean => statu
 export async function goLiveIfWorking<Live>(
   session: TrialSession,
   version: NextVersion,
-  { skipTrial }: TrialOptions,
+  { skipTrial, isReturn }: DeploymentOptions,
   goLive: () => Promise<Live>,
 ): Promise<Live> {
   const { name, root, hasFunctions, holders } = version
-  if (skipTrial || !hasFunctions || name.contenthash === '0x' || cidOf(name.contenthash) === root)
-    return goLive()
+  if (isReturn || !hasFunctions || name.isNew) return goLive()
   const stores = ({ address }: NetworkEdge): number => Number(holders.includes(address))
   const edges = session.monitor.live().toSorted((a, b) => stores(b) - stores(a))
+  if (skipTrial || name.contenthash === '0x' || cidOf(name.contenthash) === root) {
+    await migrateWithoutTrial(session, edges.slice(0, edgesAsked), name.label, root)
+    return goLive()
+  }
   const isTried = await session.steps.step('the new version is tested', async rename => {
     const isTried = await tryVersion(session, edges.slice(0, edgesAsked), name.label, root)
     if (!isTried) rename('note: no edge can test the version, so its start page is checked when it is live')
@@ -65,6 +76,29 @@ export async function goLiveIfWorking<Live>(
     meaning: 'This version is live now, because no edge could test it first. The last one worked.',
     hint: `Return to the last version: inxt rollback ${name.label}`,
   })
+}
+
+/** Edges up to release 0.5.0 lack the route, and migrate at the first query instead. Faults: wallet/*. */
+async function migrateWithoutTrial(
+  { account: { wallet }, monitor, steps }: TrialSession,
+  edges: readonly NetworkEdge[],
+  label: string,
+  root: string,
+): Promise<void> {
+  // A printed transaction may never be sent.
+  if (wallet.print) return
+  const authorization = await signGrant(wallet, label, trialRoot + root)
+  for (const edge of edges) {
+    const call = { authorization, params: { root }, timeoutMs, signal: monitor.signalOf(edge) }
+    const answer = await callEdge(edge, publisherApi.migrateVersion, call).catch(withoutFault)
+    if (answer === undefined) continue
+    for (const line of answer.appliedMigrations) await steps.note(line)
+    for (const { database, cause } of answer.missingMigrations)
+      await steps.note(`${cause}. Run \`inxt db migrate ${label} --database ${database}\``)
+    return
+  }
+  if (missingFeature(await edgeReports({ edges }), 'deployment-migrations') === undefined)
+    await steps.note(`no edge could check the migrations. \`inxt logs ${label}\` names any that are missing`)
 }
 
 /** Returns false if no edge could try the version. Those of release 0.3.0 cannot. Fault publish/broken. */

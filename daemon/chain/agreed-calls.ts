@@ -6,13 +6,15 @@ import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { viewsAt } from '../../registry-contract/io/contract-signatures.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
-import { contentSenders } from '../../registry-contract/io/name-history.ts'
+import { contenthashHistory, contentSenders } from '../../registry-contract/io/name-history.ts'
 import { type TextRecords, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { CallView } from '../../registry-contract/signed/contract-signature.ts'
 import { createEndpointQuorum } from '../../registry-contract/sync/endpoint-quorum.ts'
 import type { Header } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
+import type { ContentChange } from '../../services/host.ts'
+import { decodeRoot } from '../live-network.ts'
 
 /** Votes without logging warnings, because the chain follower already warns about the same endpoints. */
 const votingOf = (endpoints: readonly Rpc[]) =>
@@ -41,6 +43,30 @@ export function agreedSenders(endpoints: readonly Rpc[], addresses: Addresses, c
         changeBlocks.find(label, changesMax),
       ),
     )
+}
+
+/** Returns a function that describes the newest change of a name's content. Faults of the chain. */
+export function agreedLastChange(
+  endpoints: readonly Rpc[],
+  addresses: Addresses,
+  changeBlocks: ChangeBlocks,
+) {
+  const voting = votingOf(endpoints)
+  async function readAt(endpoint: Rpc, label: string): Promise<ContentChange> {
+    const node = childNode(addresses.suffixNode, label)
+    const blocksOf = () => changeBlocks.find(label, changesMax)
+    const { contenthashes, changedAt } = await contenthashHistory(endpoint, addresses, node, blocksOf)
+    const current = contenthashes.at(-1) ?? '0x'
+    const earlier = contenthashes.slice(0, -1)
+    return {
+      root: decodeRoot(current),
+      at: changedAt,
+      isReturn: earlier.includes(current),
+      previousRoot: decodeRoot(earlier.findLast(contenthash => contenthash !== '0x') ?? '0x'),
+    }
+  }
+  return (label: string): Promise<ContentChange> =>
+    voting.vote('the history of a name', endpoint => readAt(endpoint, label), JSON.stringify)
 }
 
 /** Requires a quorum for calls that return a string. `what` completes "must agree on …". */

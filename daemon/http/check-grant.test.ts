@@ -64,7 +64,7 @@ test('nobody else runs one, and a grant is for one command at one machine', asyn
   assert.deepEqual(commands, [])
 })
 
-test('a trial needs its own grant, of a key that still has the right when the edge has caught up', async () => {
+test('a trial and a migration need their own grant, of a key that still has the right', async () => {
   const [cid, other] = ['a', 'b'].map(letter => `bafkrei${letter.repeat(51)}a`) as [string, string]
   let revokes = false
   let delegate = stranger
@@ -75,14 +75,24 @@ test('a trial needs its own grant, of a key that still has the right when the ed
     current: { caughtUp: async () => {}, confirm, holds: () => true },
   })
   const check = createGrantCheck({ access, now: () => now }, { countSignature() {} })
-  const routes = serve(publisherApi.tryVersion, check, async () => ({ tried: { status: 200 } }))
-  const send = async (root: string): Promise<unknown> => {
+  const { tryVersion, migrateVersion } = publisherApi
+  const migrated = { appliedMigrations: [], missingMigrations: [] }
+  const routes = {
+    ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
+    ...serve(migrateVersion, check, async () => migrated),
+  }
+  const send = async (route: typeof tryVersion | typeof migrateVersion, root: string): Promise<unknown> => {
     const terms = { name: 'myapp', root, untilAt: now + 1000 }
     const authorization = encodeGrant({ ...terms, signature: await stranger.signMessage(grantText(terms)) })
-    return callRoute(routes, publisherApi.tryVersion, { params: { root: cid }, authorization })
+    return callRoute(routes, route, { params: { root: cid }, authorization })
   }
-  assert.deepEqual(await send(trialRoot + cid), { tried: { status: 200 } })
-  for (const root of [cid, trialRoot + other]) await assert.rejects(send(root), /another name or purpose/)
+  assert.deepEqual(await send(tryVersion, trialRoot + cid), { tried: { status: 200 } })
+  assert.deepEqual(await send(migrateVersion, trialRoot + cid), migrated)
   revokes = true
-  await assert.rejects(send(trialRoot + cid), /myapp belongs to/)
+  for (const route of [tryVersion, migrateVersion]) {
+    delegate = stranger
+    for (const root of [cid, trialRoot + other])
+      await assert.rejects(send(route, root), /another name or purpose/)
+    await assert.rejects(send(route, trialRoot + cid), /myapp belongs to/)
+  }
 })

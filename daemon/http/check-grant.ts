@@ -94,7 +94,9 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
     throw new Fault('access/denied', 'the grant is for another network or holder')
 }
 
-const isTrial = ({ path }: UncheckedRequest['route']): boolean => path === publisherApi.tryVersion.path
+/** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
+const isTrial = ({ path }: UncheckedRequest['route']): boolean =>
+  path === publisherApi.tryVersion.path || path === publisherApi.migrateVersion.path
 
 const fixedRoots = {
   statistics: statisticsRoot,

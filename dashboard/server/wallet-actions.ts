@@ -63,9 +63,9 @@ export const actions: Readonly<Record<string, Action>> = {
       ...sessionOf(context),
       name: await siteLabel(textOf(name)),
       root: requireVersion(textOf(version)),
-      skipTrial: true,
     }
-    const { root, urls } = await switchVersion(request)
+    // Edges apply the migrations of a preview when it has gone live.
+    const { root, urls } = await switchVersion(request, { isReturn: true })
     return { root, urls: openable(context, urls) }
   },
 

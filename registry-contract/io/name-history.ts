@@ -115,6 +115,21 @@ export async function contentSenders(
   return Promise.all(wanted.map(change => senderOf(rpc, addresses, node, change)))
 }
 
+/** Returns the contents of a name since its last registration, oldest first, and the time of the last change. */
+export async function contenthashHistory(
+  rpc: Rpc,
+  addresses: Addresses,
+  node: string,
+  blocksOf?: BlocksOf,
+): Promise<{ contenthashes: string[]; changedAt: number }> {
+  const changes = await contentChanges(rpc, addresses, node, blocksOf)
+  const last = changes.at(-1)
+  return {
+    contenthashes: changes.map(({ contenthash }) => contenthash),
+    changedAt: last === undefined ? 0 : await blockTime(rpc, last.blockNumber),
+  }
+}
+
 async function contentChanges(rpc: Rpc, addresses: Addresses, node: string, blocksOf: BlocksOf | undefined) {
   const changes = await nameHistory(rpc, addresses, node, 0, blocksOf)
   const registered = changes.findLastIndex(({ event }) => /^Name(Registered|Assigned)$/.test(event))

@@ -9,7 +9,9 @@ import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { tenureOfSpace } from '../key-value/value-spaces.ts'
 import { siteFiles } from '../site-files.ts'
+import type { MigrationTarget } from './apply-migrations.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
+import { followPublications, type PublicationOptions } from './follow-publications.ts'
 import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, connectForVisits, wayTo } from './io/forwarded-visits.ts'
 import { functionTimeouts } from './io/function-requests.ts'
@@ -17,8 +19,9 @@ import { openObjects } from './io/open-objects.ts'
 import { openResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
 import { functionService } from './io/share-functions.ts'
+import { LiveMigrations } from './live-migrations.ts'
 import { objectRoutes } from './objects/object-routes.ts'
-import { followPublications } from './published-schedules.ts'
+import { readOptions } from './read-options.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { secretRoutes } from './secret-routes.ts'
 import { sentBy } from './sent-requests.ts'
@@ -53,10 +56,21 @@ export async function openFunctions(
   for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))
   const tenureOf = (label: string): string => host.tenures.keyOf(label)
   const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTrial)
-  const onBug = (err: unknown): void => log.error({ err }, 'finding schedules failed because of a bug')
-  sites.onChange(followPublications({ clock, files, rootOf: sites.rootOf, schedules, onBug }))
   const databasesOf = createSiteDatabases(internalKeysOf, clock.now)
-  const functions = new FunctionRunner({
+  const targetOf = (label: string): MigrationTarget => {
+    const tenure = tenureOf(label)
+    return {
+      access: databasesOf(tenure, false),
+      onLog: line => sites.logs.add(tenure, { at: date(), ...line }),
+    }
+  }
+  const migrations = new LiveMigrations({
+    sites,
+    targetOf,
+    migrationsOf: version => functions.migrationsOf(version),
+    date,
+  })
+  const functions: FunctionRunner = new FunctionRunner({
     ...host,
     files,
     rootOf: sites.rootOf,
@@ -75,12 +89,24 @@ export async function openFunctions(
         : { ...keysOf(values, space), valueBytesMax: smallValueBytesMax },
     objectsOf,
     databasesOf,
+    migrations,
     elsewhere: others.request,
     onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
     isIsolated: sites.isIsolated,
     use: usage => host.usage.add({ service: 'functions', ...usage }),
     onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),
+  })
+  const onPublication = (what: string, task: PublicationOptions['task']): void => {
+    const onBug = (err: unknown): void => log.error({ err }, `${what} failed because of a bug`)
+    const isResponsible = schedules.keeps
+    sites.onChange(followPublications({ clock, rootOf: sites.rootOf, isResponsible, task, onBug }))
+  }
+  onPublication('finding schedules', async ({ label, root }) => {
+    if ((await readOptions(files, root))?.crons.length) await schedules.register(label)
+  })
+  onPublication('applying migrations', async version => {
+    if (!host.mayBeTrial()) await migrations.afterPublication(version)
   })
   const pipeline = () => functions.pipeline.handler
   acceptVisits({
@@ -102,7 +128,7 @@ export async function openFunctions(
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
       ...databaseRoutes(host, databasesOf),
-      ...trialRoute(host, { functions, pipeline, databasesOf, rereadSecrets: secrets.reread }),
+      ...trialRoute(host, { functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
     },
   }
 }

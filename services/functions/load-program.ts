@@ -5,16 +5,12 @@
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { migrationBytesOf } from '../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import {
-  type FunctionRoutes,
-  functionsFolderOf,
-  optionsFile,
-  workerName,
-} from '../../edge/sites/function-routes.ts'
+import { type FunctionRoutes, functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
 import type { SiteFiles } from '../site-files.ts'
-import { type FunctionOptions, optionsBytesMax, parseOptions, type SecretValues } from './options-file.ts'
+import type { FunctionOptions, SecretValues } from './options-file.ts'
+import { readOptions } from './read-options.ts'
 import { RouteTable, type Routing, routesOf } from './route-table.ts'
 
 /** Returns the JavaScript of TypeScript modules, by path. Fault config/invalid with the error of their author. */
@@ -46,10 +42,8 @@ export async function loadProgram(
   root: string,
   signal: AbortSignal,
 ): Promise<Program | undefined> {
-  const found = await files.read(root, optionsFile, { bytesMax: optionsBytesMax, filesMax: 1 }, signal)
-  const bytes = found.get(optionsFile)
-  if (bytes === undefined) return undefined
-  const options = parseOptions(fromUtf8(bytes) ?? '')
+  const options = await readOptions(files, root, signal)
+  if (options === undefined) return undefined
   const rules = await files.read(root, routesFile, { bytesMax: routesBytesMax, filesMax: 1 }, signal)
   const programOf = (modules: Program['modules'], paths: readonly string[]): Program => {
     const routing = {

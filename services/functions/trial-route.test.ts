@@ -18,7 +18,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   const wait = () => Promise.reject(new Fault('function/limited', cause))
   const routes = trialRoute(host, {
     functions: { optionsOf: wait, find: async () => undefined, request: wait },
-    databasesOf: () => assert.fail('no migration may run'),
+    targetOf: () => assert.fail('no migration may run'),
     pipeline: () => async () => ({ status: liveStatus, fields: [], body: noBody, sizeBytes: 0 }),
     rereadSecrets: async () => {},
   })

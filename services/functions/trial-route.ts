@@ -1,9 +1,12 @@
-// Requests the start page of a version that is about to go live, with the secrets and the data of the live site.
+// Applies the migrations of a version that is about to go live, and requests its start page with the secrets and the
+// data of the live site.
 //
 // Whoever may publish can make any code live, so a trial gives no new right. It has a grant of its own, because edges
 // pass on the grants of uploads, and the code of a preview must not run with these secrets.
 
 import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
+import type { MissingMigrations } from '../../base/databases/missing-migrations.ts'
+import { migrationRuleOf } from '../../base/databases/operations.ts'
 import { isFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -11,14 +14,14 @@ import { discard, noBody } from '../../edge/semantics/body.ts'
 import type { Field, Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
-import type { DatabasesOf } from '../key-value/sql/site-databases.ts'
-import { migrateDatabases } from './d1-binding.ts'
+import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
 import type { FunctionRunner } from './io/run-functions.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 interface TrialSources {
   readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'optionsOf'>
-  readonly databasesOf: DatabasesOf
+  /** Returns the live databases and the log of a site. */
+  readonly targetOf: (label: string) => MigrationTarget
   readonly pipeline: () => Handler | undefined
   /** A secret that was set a moment ago must count. */
   readonly rereadSecrets: (label: string) => Promise<unknown>
@@ -26,7 +29,7 @@ interface TrialSources {
 
 export function trialRoute(
   host: Host,
-  { functions, pipeline, databasesOf, rereadSecrets }: TrialSources,
+  { functions, pipeline, targetOf, rereadSecrets }: TrialSources,
 ): Routes {
   const { settings, sites, tenures, date } = host
 
@@ -74,25 +77,36 @@ export function trialRoute(
 
   /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
   async function migrate(label: string, root: string) {
-    const tenure = tenures.keyOf(label)
     const options = await functions.optionsOf({ label, root }).catch(error => {
       // The start page reports code that does not load.
       if (!isFault(error, 'function/failed')) throw error
     })
     const appliedMigrations: string[] = []
-    const missingMigrations = await migrateDatabases(options?.databases, {
-      access: databasesOf(tenure, false),
-      isPreview: false,
-      onLog: line => {
-        sites.logs.add(tenure, { at: date(), ...line })
-        // Missing migrations are logged as warnings.
-        if (line.level === 'log') appliedMigrations.push(line.text)
-      },
-    })
+    const missingMigrations: MissingMigrations[] = []
+    const target = targetOf(label)
+    const onLog: MigrationTarget['onLog'] = line => {
+      target.onLog(line)
+      // Missing migrations are logged as warnings.
+      if (line.level === 'log') appliedMigrations.push(line.text)
+    }
+    for (const database of Object.values(options?.databases ?? {})) {
+      if (database.migrations === undefined) continue
+      const rule = migrationRuleOf(database, false)
+      const missing = await applyMigrations(database, rule, { ...target, onLog }).catch(error => {
+        if (!isFault(error)) throw error
+        return { database: database.name, cause: error.message }
+      })
+      if (missing !== undefined) missingMigrations.push(missing)
+    }
     return { appliedMigrations, missingMigrations }
   }
 
-  return serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
+  const migration = serve(publisherApi.migrateVersion, host.publishers, ({ caller: { grant }, params }) => {
+    requireAdmitted(host, grant.name)
+    return migrate(grant.name, formatCid(parseCid(params.root)))
+  })
+
+  const trial = serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
     const label = grant.name
     requireAdmitted(host, label)
     const root = formatCid(parseCid(params.root))
@@ -122,4 +136,5 @@ export function trialRoute(
     }
     return { tried, ...facts }
   })
+  return { ...migration, ...trial }
 }

@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
 import { fetchSite } from '../harness/reader.ts'
@@ -131,6 +132,45 @@ describe('the library', () => {
       meaning: /tried got the migrations 1\.sql/,
     })
     assert.equal(await page(), 'second')
+  })
+
+  test('only a deployment migrates live data', async () => {
+    const name = 'ledger'
+    const request = { network, site: name }
+    const files = [{ name: '1.sql', sql: 'CREATE TABLE t (a); INSERT INTO t VALUES (1)' }]
+    const addMigration = async (factor: number): Promise<void> => {
+      files.push({ name: `${factor}.sql`, sql: `UPDATE t SET a = a * ${factor}` })
+      const database = { name: 'main', migrations: { table: 'applied', files }, migratesLive: true }
+      await writeWhole(at('ledger/_functions.json'), JSON.stringify({ databases: { DB: database } }))
+    }
+    const visit = async (host = `${name}.${team.suffix}`) =>
+      `${(await fetchSite(team.edges[0]!, host, '/')).body}`
+    const stored = async () =>
+      (await inxt.queryDatabase({ ...request, database: 'main', sql: 'SELECT a FROM t' })).rows[0]![0]
+    await writeWhole(
+      at('ledger/_worker.js'),
+      "export default { fetch: async (_, { DB }) => new Response(await DB.prepare('SELECT a FROM t').first('a')) }",
+    )
+    await addMigration(2)
+    await inxt.publish(at('ledger'), name, { network })
+    assert.equal(await visit(), '2')
+
+    await addMigration(3)
+    const bad = await inxt.publish(at('ledger'), name, { network, skipTrial: true })
+    await inxt.restoreDatabase({ ...request, point: 'last', ask })
+    assert.equal(await visit(), '2')
+    await inxt.rollback(request)
+    assert.equal(await visit(new URL(bad.versionUrls[0]!).hostname), '2')
+    await inxt.rollback({ ...request, version: bad.root })
+    assert.equal(await visit(), '2')
+    await inxt.promote({ ...request, version: bad.root, skipTrial: true })
+    assert.equal(await stored(), 6)
+
+    await addMigration(5)
+    const { cid } = await inxt.publishPreview(at('ledger'), name, { network })
+    assert.equal(await stored(), 6)
+    await team.json('ada', `name set ${name} --content ${cid}`)
+    await eventually('the edge has finished the deployment', async () => (await stored()) === 30)
   })
 
   test('a site follows the pins of a key until it stops', async () => {

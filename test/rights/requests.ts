@@ -61,7 +61,7 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
   const path = route.path
     .replace('<name>', name)
     .replace('<id>', '0'.repeat(32))
-    .replace('/trial/<root>', `/trial/${place.cid}`)
+    .replace(/\/(trial|migrations)\/<root>/, `/$1/${place.cid}`)
   const headers = { ...(authorization && { authorization }), 'content-type': 'application/json' }
   for (;;) {
     const options = { method: route.method, headers, body, bytesMax: 2 ** 20, totalMs: 60_000 }
@@ -140,7 +140,7 @@ async function credentialsFor(
     return { body: sealBox(utf8(message), publicKeyOf(peer), secretsPurpose) }
   }
   const roots: Record<string, string> = {
-    publish: route.path.includes('/trial/') ? grants.trialRoot + cid : cid,
+    publish: /\/(trial|migrations)\//.test(route.path) ? grants.trialRoot + cid : cid,
     'publish-previews': cid,
     statistics: grants.statisticsRoot,
     logs: grants.logsRoot,

@@ -1,6 +1,7 @@
 // What people do. An action runs commands, and tells the model what they change. It may meet any fault.
 
 import { join } from 'node:path'
+import type { Migrations } from '../../base/databases/database-options.ts'
 import { pageText } from '../harness/reader.ts'
 import type { Outcome } from './commands.ts'
 import type { Host } from './host.ts'
@@ -189,19 +190,19 @@ function forSite(
 const isSet = (value: string | undefined): boolean => value !== undefined && value !== absent
 
 /** Returns a new version of the site, and its folder on the laptop. */
-function newVersion(soak: Soak, site: Site): [version: string, folder: string] {
+function newVersion(soak: Soak, site: Site, migrations?: Migrations): [version: string, folder: string] {
   const version = soak.unique('v')
-  writeVersion(join(soak.network.laptop.mountPoint, 'home', site.name), site.kind, version)
+  writeVersion(join(soak.network.laptop.mountPoint, 'home', site.name), site.kind, version, migrations)
   site.uploads++
   return [version, `./${site.name}`]
 }
 
-export function publish(soak: Soak, site: Site, by?: Actor): Promise<Outcome> {
-  const [version, folder] = newVersion(soak, site)
+export function publish(soak: Soak, site: Site, by?: Actor, migrations?: Migrations): Promise<Outcome> {
+  const [version, folder] = newVersion(soak, site, migrations)
   return goLive(soak, site, version, `publish ${folder} ${site.name}`, by)
 }
 
-async function goLive(
+export async function goLive(
   soak: Soak,
   site: Site,
   version: string,

@@ -1,8 +1,12 @@
 // People make a mistake in a database, and undo it with a restore point. Rule 1 checks all rows of that database.
 
 import type { RestorePoint } from '../../base/databases/operations.ts'
-import { Violation } from './model.ts'
-import { impossible, type Soak, type Steps } from './soak.ts'
+import { versionHost } from '../../client/publish/version-notes.ts'
+import { goLive, publish, writeRow } from './actions.ts'
+import { Fact, Violation } from './model.ts'
+import { suffix } from './network.ts'
+import { requireServed } from './served.ts'
+import { impossible, type Soak, type Step, type Steps } from './soak.ts'
 import type { Site } from './team.ts'
 
 const mistakes = [
@@ -42,6 +46,42 @@ export const databaseActions: Steps = {
       for (const fact of soak.team.facts.values()) fact.isTouched ||= fact.name.endsWith(` of ${site.name}`)
       return restoredPoints.set(site, { id: point.id, leaps })
     },
+  },
+}
+
+/** Rule 15. The version stays in the history, so later rollbacks, restarts and failovers meet it again. */
+export const undoMigration: Step = {
+  weight: 2,
+  async run(soak) {
+    const site = soak.pick(soak.team.sitesOf('app'))
+    if (site === undefined || !soak.isBetweenFaults) return impossible
+    await soak.insist(() => writeRow(soak, site, 'a'))
+    const list = "CREATE TABLE IF NOT EXISTS applied (name UNIQUE); REPLACE INTO applied VALUES ('first.sql')"
+    await soak.insist(() => db(soak, site, 'query -', list))
+    const good = site.versions.at(-1)!
+    const mistake = { name: `${soak.unique('mistake')}.sql`, sql: 'DELETE FROM notes' }
+    const migrations = { table: 'applied', files: [{ name: 'first.sql', sql: '' }, mistake] }
+    await soak.insist(() => publish(soak, site, soak.memberFor(site), migrations))
+    const bad = site.versions.at(-1)!
+    const pointsOfMistake = async () =>
+      (await pointsOf(soak, site)).filter(({ detail }) => detail === mistake.name)
+    const [point] = await pointsOfMistake()
+    if (point === undefined) throw new Violation(15, `publishing ${site.name} did not apply ${mistake.name}`)
+    await soak.insist(() => db(soak, site, `restore --to ${point.id} --yes`))
+    const row = soak.team.state(site, 'row', 'a')
+    await requireServed(soak.network.edges, [row])
+    await soak.insist(() => goLive(soak, site, good.version, `rollback ${site.name} ${good.root}`))
+    const host = versionHost(bad.root, site.name, suffix)!
+    const visited = new Fact(
+      `the row a at ${host}`,
+      async address => `${(await soak.browser.load(address, host, '/state?row=a')).body}`,
+    )
+    visited.possible = row.possible
+    await requireServed(soak.network.edges, [visited])
+    if ((await pointsOfMistake()).length > 1)
+      throw new Violation(15, `${mistake.name} of ${site.name} ran again after its restore`)
+    for (const fact of soak.team.facts.values()) fact.isTouched ||= fact.name.endsWith(` of ${site.name}`)
+    return undefined
   },
 }
 

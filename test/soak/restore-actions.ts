@@ -2,6 +2,7 @@
 // same database, bucket, zone or site must survive that too.
 
 import { backUp, publish, writeRow } from './actions.ts'
+import { undoMigration } from './database-actions.ts'
 import { absent, type Fact, Violation } from './model.ts'
 import { objectFact } from './object-actions.ts'
 import { requireServed } from './served.ts'
@@ -27,6 +28,7 @@ export const restoreActions: Steps = {
       soak.as(soak.memberFor(site), `db query 'DROP TABLE notes' ${site.name} --database main`)
     return { site, item: `database ${site.name}/main`, fact, happen: () => fact.change(absent, drop) }
   }),
+  'undo a migration': undoMigration,
   'restore a bucket': restoring(async (soak, site) => {
     const [fact, input, by] = [objectFact(soak, site, 'a'), soak.unique('object'), soak.memberFor(site)]
     await fact.change(input, () => soak.as(by, `bucket put files/a - ${site.name}`, { input }))

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { Migrations } from '../../base/databases/database-options.ts'
 import { type Browser, lookUp, type Page, pageText } from '../harness/reader.ts'
 import { absent, Fact } from './model.ts'
 import { suffix } from './network.ts'
@@ -61,7 +62,7 @@ const versionsMax = 40
 const dataOf = (version: string): Buffer =>
   createHash('shake128', { outputLength: dataBytes }).update(version).digest()
 
-export function writeVersion(folder: string, kind: SiteKind, version: string): void {
+export function writeVersion(folder: string, kind: SiteKind, version: string, migrations?: Migrations): void {
   const files = {
     'index.html': version,
     'data.bin': dataOf(version),
@@ -70,7 +71,7 @@ export function writeVersion(folder: string, kind: SiteKind, version: string): v
       '_functions.json': JSON.stringify({
         kv: ['SESSIONS'],
         buckets: { FILES: 'files' },
-        databases: { DB: { name: 'main' } },
+        databases: { DB: { name: 'main', ...(migrations && { migrations, migratesLive: true }) } },
       }),
       'functions/state.js': program,
       'functions/object.js': objectProgram,

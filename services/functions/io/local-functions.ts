@@ -81,6 +81,7 @@ export async function openLocalFunctions(
       sites: () => [{ label: context.label, rank: 0 }],
     },
     databasesOf: () => databases,
+    migrations: 'always',
     rootOf: context.root,
     use() {},
     showsErrors: true,

@@ -60,6 +60,7 @@ function startEdge(t: TestContext) {
     rootOf: () => site.root,
     rules: createOriginRules({ settings, onReload() {} }, { suffix: 'inxt', isOurs: () => false }),
     keysOf: () => ({ get: unused, put: unused, delete: unused, list: unused }),
+    migrations: 'always',
     databasesOf: () => undefined as never,
     objectsOf: unused,
     codeKeyOf: unused,

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import type { DatabaseOptions } from '../../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import { SharedCounts } from '../../../base/io/threads/joint-counts.ts'
@@ -15,6 +16,7 @@ import type { KeyValues } from '../../key-value/site-keys.ts'
 import type { DatabasesOf } from '../../key-value/sql/site-databases.ts'
 import { spaceOf } from '../../key-value/value-spaces.ts'
 import type { SiteFiles } from '../../site-files.ts'
+import { applyMigrations } from '../apply-migrations.ts'
 import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
@@ -22,6 +24,7 @@ import { databaseBindings } from '../d1-binding.ts'
 import type { FunctionSite } from '../function-site.ts'
 import { openNamespaces } from '../key-namespaces.ts'
 import { keyValueBinding } from '../key-value-binding.ts'
+import type { LiveMigrations } from '../live-migrations.ts'
 import { loadProgram, type Program, ProgramTable, withValues } from '../load-program.ts'
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
@@ -31,6 +34,7 @@ import { poolLimits, startLimitMs } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { ProcessPool } from '../process-pool.ts'
 import type { PooledProcess, SupervisedLease } from '../process-supervisor.ts'
+import { readOptions } from '../read-options.ts'
 import { keysBinding, linkBinding } from '../runtime-config.ts'
 import { routeField } from '../runtime-fields.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
@@ -65,6 +69,8 @@ export interface FunctionSources
   readonly keysOf: (space: string) => KeyValues
   readonly objectsOf: (space: string) => ObjectSpace | Promise<ObjectSpace>
   readonly databasesOf: DatabasesOf
+  /** With `always`, each version migrates at its first query, as previews do. That suits only local databases. */
+  readonly migrations: Pick<LiveMigrations, 'beforeQuery'> | 'always'
   /** Returns the current version of a site. */
   readonly rootOf: (label: string) => string | undefined
   readonly schedules: ScheduleStore
@@ -184,6 +190,17 @@ export class FunctionRunner {
   /** Returns the options of a version, including the private ones. Faults: function/*. */
   async optionsOf({ label, root }: FunctionVersion): Promise<Program['options']> {
     return (await this.#programOf({ label, root, tenure: this.sources.tenureOf(label) })).program.options
+  }
+
+  /** Returns the databases of a version that have migrations. Faults: function/*, and those of `readOptions`. */
+  async migrationsOf({ label, root }: FunctionVersion): Promise<DatabaseOptions[]> {
+    const { files, tenureOf } = this.sources
+    let options = await readOptions(files, root)
+    if (options?.private !== undefined) {
+      const version = { tenure: tenureOf(label), root, keyId: options.private.keyId }
+      options = await readOptions(this.privateVersions.codeOf(version), root)
+    }
+    return Object.values(options?.databases ?? {}).filter(({ migrations }) => migrations !== undefined)
   }
 
   request(...request: Parameters<FunctionRequests['answer']>): Promise<OriginAnswer> {
@@ -312,14 +329,20 @@ export class FunctionRunner {
 
   async #start(site: FunctionSite): Promise<Process> {
     const { label, tenure, root, isPreview } = site
-    const { settings, meter, log, keysOf, onLog } = this.sources
+    const { settings, meter, log, keysOf, onLog, migrations } = this.sources
     const rules = outboundRulesOf(site, this.sources)
     const sandbox = await this.#openSandbox()
     const { program, filesRoot } = await this.#programOf(site)
+    const access = this.sources.databasesOf(tenure, isPreview === true)
+    const logLine = (line: LogLine): void =>
+      onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line)
     const databases = databaseBindings(program.options.databases, {
-      access: this.sources.databasesOf(tenure, isPreview === true),
-      isPreview: Boolean(isPreview || this.sources.showsErrors),
-      onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
+      access,
+      async prepare(database) {
+        if (!isPreview && migrations !== 'always') return migrations.beforeQuery({ label, root }, database)
+        await applyMigrations(database, 'always', { access, onLog: logLine })
+        return true
+      },
     })
     const onLimit = (): void => this.sources.limits.refused({ name: 'functions.requestsMax', site: label })
     const internet = createOutbound(settings, rules, onLimit)
@@ -378,7 +401,7 @@ export class FunctionRunner {
           withOwnSite(internet, this.pipeline, hostname => this.#ownHost(label, hostname), isPreview),
         ),
       },
-      onLog: line => onLog(tenure, isPreview ? { ...line, text: `[preview] ${line.text}` } : line),
+      onLog: logLine,
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),
     })
     meter.count('functions.started')

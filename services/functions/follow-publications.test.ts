@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import type { SiteFiles } from '../site-files.ts'
 import { TestClock } from '../testing-clock.ts'
-import { followPublications } from './published-schedules.ts'
+import { followPublications } from './follow-publications.ts'
+import { readOptions } from './read-options.ts'
 
-test('schedules of published sites are registered by the edges that keep them', async () => {
+test('the responsible edges run a task for each published site, and repeat it while content is missing', async () => {
   const clock = new TestClock()
   const registered: string[] = []
   let failures = 2
@@ -16,18 +18,18 @@ test('schedules of published sites are registered by the edges that keep them', 
     never: '{}',
     broken: '{ "crons": 1 }',
   }
+  const files: SiteFiles = {
+    async read(root, path) {
+      if (root === 'late' && failures-- > 0) throw new Fault('content/missing', 'not here yet')
+      return new Map(root in sites ? [[path, utf8(sites[root]!)]] : [])
+    },
+  }
   const published = followPublications({
     clock,
-    files: {
-      async read(root, path) {
-        if (root === 'late' && failures-- > 0) throw new Fault('content/missing', 'not here yet')
-        return new Map(root in sites ? [[path, utf8(sites[root]!)]] : [])
-      },
-    },
     rootOf: label => (label === 'removed' ? undefined : label),
-    schedules: {
-      keeps: label => label !== 'other',
-      register: async label => void registered.push(label),
+    isResponsible: label => label !== 'other',
+    async task({ label, root }) {
+      if ((await readOptions(files, root))?.crons.length) registered.push(label)
     },
     onBug: error => assert.fail(String(error)),
   })
