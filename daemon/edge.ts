@@ -9,8 +9,10 @@
 
 import { resolve } from 'node:path'
 import { toHex } from '../base/bytes.ts'
+import { isFault, withoutFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { makeFolder } from '../base/io/file.ts'
+import { removeFromInventory } from '../base/io/file-inventory.ts'
 import { ignoreProxy } from '../base/io/https-proxy.ts'
 import { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import { memoize } from '../base/memoize.ts'
@@ -34,6 +36,7 @@ import { RuleStore } from '../services/rules/rules.ts'
 import { Activity } from './activity/activity.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
+import { identityFile, noticeDeletions, updateInventory } from './backup/deleted-files.ts'
 import { RestoredCopy } from './backup/restored-copy.ts'
 import { joinUnlessTrial, watchCopy } from './backup/watch-copy.ts'
 import { openCertificates } from './certificates/certificates.ts'
@@ -171,6 +174,8 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
         // With other edges, a refusal sends readers there at once.
         if (!leaving.hasOthers()) holdSockets(settings, options.log)
         await stack.disposeAsync()
+        // Some files are first written when they are closed.
+        await updateInventory(options.folder).catch(withoutFault)
       },
       reload(given) {
         const changed = changedSettings(settings, given)
@@ -187,6 +192,8 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     }
   } catch (error) {
     await stack.disposeAsync()
+    // The error tells the operator to delete the identity of a copy.
+    if (isFault(error, 'state/copied')) removeFromInventory(options.folder, identityFile)
     throw error
   } finally {
     closeUnusedSockets()
@@ -253,12 +260,14 @@ async function hasCaughtUp({ chain, network, access }: Core, { domains }: Naming
 
 /** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
 async function joinNetwork(context: ServiceContext) {
+  const markDeletedFiles = await noticeDeletions(context)
   const copy = await RestoredCopy.open(context.folder)
   const events = createEvents()
   const chain = await openChain(context, changes => events.emit('chain', changes))
   const names = new NameCache(context, chain, await openHeaders(context, chain))
   await awaitNames(context, chain)
   context.damage.hasPeers = () => chain.follower.registry.edges().length > 1
+  await markDeletedFiles()
   await refuseTwin(context, chain.follower.registry, copy)
   const overlay = await openOverlay(
     context,

@@ -3,26 +3,31 @@
 // A rebuildable file then starts empty. An irreplaceable one also gets a mark (damage-marks.ts), and whatever depends
 // on it is refused until another edge, a backup or the operator's consent resolves the mark.
 
-import { linkSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { relative, resolve, sep } from 'node:path'
 import { Fault, withoutFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { type Damage, markNameOf, marksIn, readMarks, removeMark, writeMark } from './damage-marks.ts'
 import { isSystemError, syncFolder, unwritten } from './file.ts'
+import { isInInventory, removeFromInventory } from './file-inventory.ts'
 import type { Log } from './log.ts'
 
 /** A `mirrored` file is irreplaceable, small and unknown to other edges, so it is written twice. */
 export type FileClass = 'rebuildable' | 'irreplaceable' | 'mirrored'
 
+type Verify = (isDeleted: boolean) => Promise<void>
+
 interface Watched {
-  readonly verify: () => Promise<void>
+  readonly verify: Verify
   version?: string
   verifiedAt?: number
 }
 
 export const repairHint =
   'Other edges repair it automatically if they have a copy. Otherwise run `sudo inxt edge repair` on this server.'
+
+export const deletedText = 'it was deleted'
 
 const dayMs = 86_400_000
 /** A file that keeps changing is verified at this average rate: 500 MB about every three hours. */
@@ -147,14 +152,26 @@ export class DamagedFiles {
           `${path} is damaged (${what}), and this could not be recorded on disk`,
         )
       await syncFolder(marksIn(this.#folder))
+      // From here on, the mark stands for the file.
+      if (!isReplacedAtOnce) removeFromInventory(this.#folder, this.#nameOf(path))
     } else this.noteRepaired(path)
     try {
       const keptAs = keepAside(resolve(this.#folder, path), isLost, isReplacedAtOnce)
-      this.log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
+      if (what !== deletedText) this.log.warn({ file: path, what, keptAs }, 'a damaged file was set aside')
     } catch (error) {
       // An edge must also start on an unwritable disk.
       if (isLost) throw error
       this.log.warn({ file: path, what }, 'a damaged file is ignored')
+    }
+  }
+
+  /** Deletes a file that is no longer needed, without a later report of its loss. Fault state/unwritten. */
+  remove(path: string): void {
+    removeFromInventory(this.#folder, this.#nameOf(path))
+    try {
+      rmSync(resolve(this.#folder, path), { force: true })
+    } catch (cause) {
+      throw unwritten(path, cause)
     }
   }
 
@@ -181,22 +198,30 @@ export class DamagedFiles {
   }
 
   /** Registers `verify` with `scrub`; it must handle any damage that it finds. Returns a function to unregister. */
-  watch(path: string, verify: () => Promise<void>): () => void {
+  watch(path: string, verify: Verify): () => void {
     this.#watched.set(path, { verify })
     return () => void this.#watched.delete(path)
   }
 
-  /** Verifies the watched files that have changed, and each of them daily. */
+  /** Verifies the watched files that have changed or were deleted, and each of them daily. */
   async scrub(): Promise<void> {
     for (const [path, watched] of this.#watched) {
       const stats = await stat(resolve(this.#folder, path)).catch(() => undefined)
-      if (stats === undefined || !this.#watched.has(path)) continue
+      if (!this.#watched.has(path)) continue
+      if (stats === undefined) {
+        if (this.#isDeleted(path)) await watched.verify(true).catch(withoutFault)
+        continue
+      }
       const version = `${stats.ctimeMs} ${stats.size}`
       const pauseMs = version === watched.version ? dayMs : Math.min(dayMs, stats.size / verifiedBytesPerMs)
       if (realClock.now() < (watched.verifiedAt ?? -dayMs) + pauseMs) continue
       Object.assign(watched, { version, verifiedAt: realClock.now() })
-      await watched.verify().catch(withoutFault)
+      await watched.verify(false).catch(withoutFault)
     }
+  }
+
+  #isDeleted(path: string): boolean {
+    return isInInventory(this.#folder, this.#nameOf(path)) && !existsSync(resolve(this.#folder, path))
   }
 
   #saveMarks(): void {

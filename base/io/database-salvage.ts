@@ -5,7 +5,7 @@ import { rm, stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { realClock } from './clock.ts'
 import { salvagePart } from './damage-marks.ts'
-import { type DamagedFiles, DamageFault } from './damaged-files.ts'
+import { type DamagedFiles, DamageFault, deletedText } from './damaged-files.ts'
 import { clearDraft, isDamage, placeDraft, requireHeaders, suspicionFileOf } from './database.ts'
 
 export interface SalvageSteps {
@@ -47,7 +47,7 @@ export class DatabaseSalvage {
     if (damage.list(path).some(({ part }) => part === salvagePart)) this.begin('its salvage was interrupted')
     if (await this.#isSmall()) await this.#verify()
     this.#unwatch = [
-      damage.watch(path, () => this.#verify()),
+      damage.watch(path, isDeleted => (isDeleted ? this.#rescue() : this.#verify())),
       damage.watch(suspicionFileOf(path), async () => {
         this.begin('its copy for a backup failed the check')
         await rm(suspicionFileOf(path), { force: true })
@@ -79,6 +79,12 @@ export class DatabaseSalvage {
     for (const unwatch of this.#unwatch) unwatch()
     await this.#attempt
     this.#cancelRetry()
+  }
+
+  /** The open connection still reads a deleted file. */
+  async #rescue(): Promise<void> {
+    this.begin(deletedText)
+    await this.#attempt
   }
 
   async #isSmall(): Promise<boolean> {

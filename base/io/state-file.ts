@@ -149,11 +149,11 @@ export async function writeState(
     await writeWhole(copy, text, mode === undefined ? {} : { file: mode })
 }
 
-/** Calls `rewrite` if the file is damaged while its state is in memory. Returns a function that stops watching. */
+/** Calls `rewrite` if the file is damaged or deleted while its state is in memory. Returns a function to stop. */
 export function watchState(file: string, damage: DamagedFiles, rewrite: () => Promise<void>): () => void {
   const ends = copiesOf(resolve(file), damage).map(copy =>
-    damage.watch(copy, async () => {
-      if (!isFault(await checkState(copy, json => json))) return
+    damage.watch(copy, async isDeleted => {
+      if (!isDeleted && !isFault(await checkState(copy, json => json))) return
       await rewrite()
       damage.noteRepaired(copy)
     }),

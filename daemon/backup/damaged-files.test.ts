@@ -41,8 +41,11 @@ import { openDamagedFiles, watchIdentity } from '../health/watch-damage.ts'
 import { tableFiles } from '../open-statements.ts'
 import { readArchive } from './archive.ts'
 import { addBackup } from './backup-folder.ts'
+import { noticeDeletions, updateInventory } from './deleted-files.ts'
 import { findDamage } from './find-damage.ts'
 import { acceptLoss, repairFromBackup } from './repair-damage.ts'
+import { writeRestoreMark } from './restore-mark.ts'
+import { writeBackup } from './write-backup.ts'
 
 type Context = Pick<StorageContext, 'folder' | 'damage' | 'stack' | 'log'>
 type Open = (context: Context) => Promise<{ write(): Promise<unknown>; read(): unknown }>
@@ -235,6 +238,9 @@ async function newEdge(t: TestContext) {
     async run<F, T>(open: (context: Context) => Promise<F>, use: (file: F, context: Context) => T) {
       await using stack = new AsyncDisposableStack()
       const context = { folder, stack, log, damage: await openDamagedFiles({ folder, log }) }
+      const markDeletedFiles = await noticeDeletions(context)
+      await markDeletedFiles()
+      stack.defer(async () => void (await updateInventory(folder)))
       return await use(await open(context), context)
     },
   }
@@ -287,6 +293,125 @@ for (const [pattern, open, atStart, whileOpen] of rows)
       assert.equal(await run(open, outcomeOf), whileOpen === 'refused' ? 'empty' : 'intact')
     })
   }
+
+const deletions: readonly (readonly [pattern: string, open: Open, atStart: Outcome])[] = [
+  ['stores.sqlite', openLogs, 'refused'],
+  ['values.sqlite', openValues, 'refused'],
+  ['blocks', openBlocks, 'refused'],
+  ['domains', openRecords, 'refused'],
+  ['domains/*.json', openRecords, 'refused'],
+  ['statements', openPins, 'refused'],
+  ['statements/pins.json', openPins, 'refused'],
+  ['tenures.json', openOwners, 'intact'],
+  ['tenures.json.mirror', openOwners, 'intact'],
+  ['chain/role.json', openRole, 'intact'],
+  ['aliases.json', stateIn('aliases.json'), 'empty'],
+]
+const remove = (path: string): Promise<void> => fs.rm(path, { recursive: true })
+const damagedIn = async (folder: string) => (await findDamage(folder)).map(({ file }) => file)
+
+for (const [pattern, open, atStart] of deletions) {
+  test(`a deleted ${pattern} is ${atStart} after a start`, async t => {
+    const { folder, run, pathOf } = await newEdge(t)
+    await run(open, file => file.write())
+    await remove(pathOf(pattern))
+    for (const start of ['first start', 'restart']) assert.equal(await run(open, outcomeOf), atStart, start)
+    assert.equal((await findDamage(folder)).length > 0, atStart === 'refused')
+  })
+  if (atStart !== 'refused') continue
+
+  for (const when of ['before', 'after'])
+    test(`a deleted ${pattern} is repaired or given up ${when} the next start`, async t => {
+      const { folder, run, pathOf, backUp } = await newEdge(t)
+      await run(open, file => file.write())
+      const good = await backUp()
+      assert.deepEqual(good.lost, [])
+      const lose = async (): Promise<void> => {
+        await remove(pathOf(pattern))
+        if (when === 'after') await run(open, outcomeOf)
+      }
+      await lose()
+      // The fixture has no registry, from which a backup learns the sites that it lacks.
+      if (pattern !== 'blocks') assert.match(`${(await backUp()).lost}`, /which is damaged/)
+      assert.deepEqual((await repairFromBackup(folder, good.file, async () => {})).remaining, [])
+      assert.equal(await run(open, outcomeOf), 'intact')
+      await lose()
+      assert.deepEqual((await acceptLoss(folder, await findDamage(folder))).remaining, [])
+      for (const start of ['first start', 'restart']) assert.equal(await run(open, outcomeOf), 'empty', start)
+      assert.deepEqual(await findDamage(folder), [])
+    })
+}
+
+for (const [pattern, open] of deletions.filter(([pattern]) => /\.(json|sqlite)$/.test(pattern)))
+  test(`${pattern} is written again if it is deleted while it is open`, async t => {
+    const { folder, run, pathOf } = await newEdge(t)
+    await run(open, file => file.write())
+    await run(open, async (file, { damage }) => {
+      await remove(pathOf(pattern))
+      await damage.scrub()
+      assert.equal(await outcomeOf(file), 'intact')
+    })
+    assert.equal(await run(open, outcomeOf), 'intact')
+    assert.deepEqual(await findDamage(folder), [])
+  })
+
+test('files that an edge or its operator may delete, and those of an earlier release, raise no alarm', async t => {
+  const { folder, run, pathOf } = await newEdge(t)
+  const names = ['withdrawn', 'backup-schedule.json', 'pins.json', 'sites.json', 'stores.sqlite.1.damaged']
+  for (const name of names) await fs.writeFile(join(folder, name), '{}')
+  await run(openRecords, file => file.write())
+  for (const name of names) await remove(pathOf(name))
+  await run(openRecords, (_, { damage }) => damage.remove(pathOf('domains/*.json')))
+  assert.equal(await run(openRecords, outcomeOf), 'empty')
+  await run(openLogs, file => file.write())
+  await remove(pathOf('damage/inventory'))
+  assert.equal(await run(openLogs, outcomeOf), 'intact')
+  assert.deepEqual(await findDamage(folder), [])
+})
+
+test('a backup without content restores without an alarm, and its copy notices deletions', async t => {
+  const { folder, run } = await newEdge(t)
+  await run(openBlocks, file => file.write())
+  await run(openLogs, file => file.write())
+  const source = { data: folder, config: join(folder, '..', 'edge.json'), settings, hasContent: false }
+  await readArchive((await writeBackup(`${folder}.tar.gz`, source)).file, `${folder}-saved`)
+  const restored = join(`${folder}-saved`, 'data')
+  assert.deepEqual(await damagedIn(restored), [])
+  await remove(join(restored, 'stores.sqlite'))
+  assert.deepEqual(await damagedIn(restored), ['stores.sqlite'])
+})
+
+test('an edge does not start without its identity, unless it is to become a new edge', async t => {
+  const { folder, run, pathOf, backUp } = await newEdge(t)
+  const start = () => run(openPins, () => {})
+  await start()
+  const key = await fs.readFile(pathOf('identity.pem'))
+  const good = await backUp()
+  await remove(pathOf('identity.pem'))
+  await assert.rejects(start(), /identity\.pem was deleted/)
+  await repairFromBackup(folder, good.file, async () => {})
+  assert.deepEqual(await fs.readFile(pathOf('identity.pem')), key)
+  for (const consent of [
+    async () => acceptLoss(folder, await findDamage(folder)),
+    () => writeRestoreMark(folder, { address: '192.0.2.1', httpPort: 80, wasRunning: true }),
+  ]) {
+    await fs.writeFile(join(folder, 'identity.pem'), key)
+    await start()
+    await remove(pathOf('identity.pem'))
+    await consent()
+    await start()
+    assert.deepEqual(await findDamage(folder), [])
+  }
+})
+
+test('the loss of both copies of the owners is given up only after the edge has seen it', async t => {
+  const { folder, run } = await newEdge(t)
+  await run(openOwners, file => file.write())
+  for (const name of ['tenures.json', 'tenures.json.mirror']) await remove(join(folder, name))
+  assert.deepEqual((await acceptLoss(folder, await findDamage(folder))).resolved, [])
+  await run(openOwners, () => {})
+  assert.deepEqual(await damagedIn(folder), ['tenures.json'])
+})
 
 for (const [name, open] of [
   ['stores.sqlite', openLogs],

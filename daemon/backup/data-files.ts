@@ -3,6 +3,7 @@
 //
 // A path stands for all files below it, unless a longer path is listed. `*` stands for any part of one name.
 
+import { posix } from 'node:path'
 import type { FileClass } from '../../base/io/damaged-files.ts'
 
 /** Files that only a backup or another edge can bring back. */
@@ -94,6 +95,30 @@ const rebuildable = [
   'traffic.sqlite',
 ]
 
+/**
+ * Files whose deletion is damage (deleted-files.ts). The other irreplaceable ones may be deleted by an operator or by
+ * an earlier release, or are named by a setting, so that the edge does not start without them.
+ */
+const inventoried = [
+  ...mirrored,
+  'identity.pem',
+  'operator.json',
+  'contracts.json',
+  'network.json',
+  'own.deny',
+  'discovery.json',
+  'authority/local-authority.key',
+  'gateway/authority/local-authority.key',
+  'chain/blocks',
+  'blocks/shards',
+  'statements/*.json',
+  'domains/*.json',
+  'domains/secrets/*.sealed',
+  'values.sqlite',
+  'stores.sqlite',
+  'payments.sqlite',
+]
+
 const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 
 /** Rebuildable files that a backup leaves out. */
@@ -111,6 +136,8 @@ const leftOut = [
   'chain/state.sqlite',
   'chain/from-backup',
   'backup-destinations.json',
+  // A backup may be made without content, and its manifest says so
+  'damage/inventory/blocks+shards.seen',
   'blocks/half',
   'blocks/verified',
   'blocks/flushed',
@@ -138,12 +165,14 @@ const leftOut = [
 /** Files being written or found damaged, and SQLite's side files: a database is copied together with its log. */
 const temporary = /\.((half|damaged)(-wal)?|broken|sqlite-(wal|shm|pause|suspect))$/
 
+const sourceOf = (path: string): string => path.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '[^/]*')
+
 const rules = [backedUp, leftOut]
   .flatMap(list => list.map(path => ({ path, isBackedUp: list === backedUp })))
   .sort((a, b) => b.path.length - a.path.length)
   .map(({ path, isBackedUp }) => ({
     path,
-    pattern: new RegExp(`^${path.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '[^/]*')}(/|(\\.mirror)?$)`),
+    pattern: new RegExp(`^${sourceOf(path)}(/|(\\.mirror)?$)`),
     isBackedUp,
   }))
 
@@ -151,6 +180,12 @@ const rules = [backedUp, leftOut]
 export function isBackedUp(path: string): boolean | undefined {
   return temporary.test(path) ? false : rules.find(({ pattern }) => pattern.test(path))?.isBackedUp
 }
+
+export const inventoriedFolders = [...new Set(inventoried.map(path => posix.dirname(path)))]
+const inventoriedPattern = new RegExp(`^(${inventoried.map(sourceOf).join('|')})$`)
+
+/** A name with `+` has no entry, because that character stands for a slash there. */
+export const isInventoried = (file: string): boolean => inventoriedPattern.test(file) && !file.includes('+')
 
 export function classOfFile(file: string): FileClass {
   const path = rules.find(({ pattern }) => pattern.test(file))?.path

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { isFault } from '../../base/fault.ts'
 import { type Damage, readMarks } from '../../base/io/damage-marks.ts'
+import { deletedText } from '../../base/io/damaged-files.ts'
 import { isDamage } from '../../base/io/database.ts'
 import { unlessMissing } from '../../base/io/file.ts'
 import { checkState, mirrorOf } from '../../base/io/state-file.ts'
@@ -15,6 +16,7 @@ import { checkLogFile } from '../../services/domains/io/log-file.ts'
 import { openLogTables, verifyLogTables } from '../../services/key-value/io/log-tables.ts'
 import { openValueTable, verifyValueTable } from '../../services/key-value/io/value-table.ts'
 import { classOfFile, isEdgeFile } from './data-files.ts'
+import { findDeleted } from './deleted-files.ts'
 
 export type FoundDamage = Pick<Damage, 'file' | 'part' | 'what'>
 
@@ -65,6 +67,11 @@ async function checkJson(path: string): Promise<unknown> {
 /** Only the edge may open its own databases, so they are read in a copy only. Fault config/unreadable. */
 export async function findDamage(folder: string, { isCopy = false } = {}): Promise<FoundDamage[]> {
   const found = [...readMarks(folder).values()].map(({ file, part, what }) => ({ file, part, what }))
+  for (const file of await findDeleted(folder)) {
+    const isKnown = found.some(one => one.file === file && one.part === '')
+    // The blocks of a backup are not among its copies.
+    if (!isKnown && !(isCopy && file.startsWith('blocks/'))) found.push({ file, part: '', what: deletedText })
+  }
   const checks = isCopy ? [...fileChecks, ...databaseChecks] : fileChecks
   for (const prefix of ['', 'chain/', 'domains/', 'statements/', 'hosting/']) {
     for (const name of (await readdir(join(folder, prefix)).catch(unlessMissing)) ?? []) {

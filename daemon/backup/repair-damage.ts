@@ -9,6 +9,7 @@ import { readMarks, removeMark, salvagePart } from '../../base/io/damage-marks.t
 import { keepAside } from '../../base/io/damaged-files.ts'
 import { isEnvironmental } from '../../base/io/database.ts'
 import { isSystemError, unlessMissing, unwritten, writeWhole } from '../../base/io/file.ts'
+import { removeFromInventory } from '../../base/io/file-inventory.ts'
 import { lockFolder, lockOwner } from '../../base/io/folder-lock.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { openLogTables, readStores } from '../../services/key-value/io/log-tables.ts'
@@ -19,6 +20,7 @@ import { storesFile } from '../../services/key-value/leader/regain-stores.ts'
 import { isInPart, isLastingSpace, valuesFile } from '../../services/key-value/lost-values.ts'
 import { blocksFolder } from '../content/damaged-blocks.ts'
 import { readArchive } from './archive.ts'
+import { findDeleted } from './deleted-files.ts'
 import { type FoundDamage, findDamage, unlimited } from './find-damage.ts'
 import { openScratchFolder } from './scratch-folder.ts'
 
@@ -57,12 +59,15 @@ function unmark(data: string, { file, part }: FoundDamage): boolean {
 }
 
 /** Works while the edge runs, which continues without the data within seconds. Fault state/unwritten. */
-export function acceptLoss(data: string, accepted: readonly FoundDamage[]): Promise<Repair> {
-  return resolveEach(accepted, async damage =>
-    unmark(data, damage)
-      ? undefined
-      : 'the edge has not set it aside: start the edge, or use --from if it does not start',
-  )
+export async function acceptLoss(data: string, accepted: readonly FoundDamage[]): Promise<Repair> {
+  // The edge must see the loss of tenures.json, or it would guess the owners as for the data of an early release.
+  const deleted = (await findDeleted(data)).filter(file => file !== 'tenures.json')
+  return resolveEach(accepted, async damage => {
+    const isDeleted = deleted.includes(damage.file)
+    if (isDeleted) removeFromInventory(data, damage.file)
+    if (unmark(data, damage) || isDeleted) return undefined
+    return 'the edge has not set it aside: start the edge, or use --from if it does not start'
+  })
 }
 
 /** `confirm` gets the date of the backup, and may throw. Faults: state/*, store/full, input/invalid. */

@@ -17,6 +17,7 @@ import {
   unreadable,
   unwritten,
 } from '../../base/io/file.ts'
+import { inventoryFolder } from '../../base/io/file-inventory.ts'
 import { type SettingName, type Settings, settingDefinitions } from '../../config/all-settings.ts'
 import { blockBytesMax } from '../../content/dag/block.ts'
 import { parseCid, verifies } from '../../content/dag/cid.ts'
@@ -256,12 +257,15 @@ export async function copyState(data: string, target: string): Promise<void> {
 }
 
 async function copyData(data: string, target: string, folder: string, room: RequireRoom): Promise<void> {
-  await fs.mkdir(join(target, folder))
+  await fs.mkdir(join(target, folder), { recursive: true })
+  // The copy of the inventory must not name a file that is created after the copy of its folder.
+  if (folder === '' && existsSync(join(data, inventoryFolder)))
+    await copyData(data, target, inventoryFolder, room)
   const names = await fs.readdir(join(data, folder))
   // The chain comes first, because it names versions whose keys are in other files.
   for (const name of names.toSorted((a, b) => Number(b === 'chain') - Number(a === 'chain'))) {
     const path = join(folder, name)
-    if (path === 'blocks' || isBackedUp(path) === false) continue
+    if (path === 'blocks' || path === inventoryFolder || isBackedUp(path) === false) continue
     const [from, to] = [join(data, path), join(target, path)]
     try {
       const stats = await followed(from)

@@ -71,9 +71,16 @@ export class DamagedBlocks {
       const parts = objects.of(part)
       return parts.roots().some(root => !parts.isComplete(root))
     }
+    // A mark without a part stands for the whole folder, and gives way to those of its sites and objects.
+    if (damage.list(blocksFolder).some(({ part }) => part === '')) {
+      this.lost(pins, pinnedSites.roots().pinned.map(formatCid).filter(isIncomplete))
+      for (const space of objects.spaces().filter(isIncomplete))
+        damage.mark(blocksFolder, `an object of ${labelOfSpace(space)}`, space)
+      damage.resolve(blocksFolder, '')
+    }
     const review = async (): Promise<void> => {
       for (const { part } of damage.list(blocksFolder))
-        if (part !== '' && !isIncomplete(part)) damage.resolve(blocksFolder, part)
+        if (!isIncomplete(part)) damage.resolve(blocksFolder, part)
     }
     stack.defer(startInterval(reviewMs, review, err => log.error({ err }, 'reviewing damaged blocks failed')))
   }

@@ -3,10 +3,11 @@
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { marksIn } from '../../base/io/damage-marks.ts'
-import { DamagedFiles } from '../../base/io/damaged-files.ts'
+import { DamagedFiles, deletedText } from '../../base/io/damaged-files.ts'
 import { makeFolder, writeWhole } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { classOfFile } from '../backup/data-files.ts'
+import { identityFile, updateInventory } from '../backup/deleted-files.ts'
 import type { StorageContext } from '../edge-context.ts'
 import type { Problems } from './problems.ts'
 
@@ -23,17 +24,18 @@ export async function openDamagedFiles({
   return new DamagedFiles(folder, log, classOfFile).refresh()
 }
 
-/** Writes the key again from memory if its file changes in place. A new file is the operator's work. */
+/** Writes the key again from memory if its file changes in place. A new or deleted file is the operator's work. */
 export async function watchIdentity({
   folder,
   damage,
 }: Pick<StorageContext, 'folder' | 'damage'>): Promise<void> {
-  const path = join(folder, 'identity.pem')
+  const path = join(folder, identityFile)
   const key = await readFile(path)
   const fileId = (): Promise<string> => stat(path).then(({ ino, birthtimeMs }) => `${ino} ${birthtimeMs}`)
   let known = await fileId()
-  damage.watch(path, async () => {
-    if (known !== (await fileId()) || (await readFile(path).catch(() => undefined))?.equals(key)) return
+  damage.watch(path, async isDeleted => {
+    if (isDeleted || known !== (await fileId())) return
+    if ((await readFile(path).catch(() => undefined))?.equals(key)) return
     await damage.setAside(path, 'it differs from the key in use', new Map(), { isReplacedAtOnce: true })
     await writeWhole(path, key, { file: 0o600 })
     known = await fileId()
@@ -41,16 +43,22 @@ export async function watchIdentity({
 }
 
 export function watchDamage({ folder, damage, stack, log }: StorageContext, problems: Problems): void {
+  let deleted: readonly string[] = []
   const report = async (): Promise<void> => {
     if (damage.list().length > 0) damage.refresh()
+    const unmarked = deleted.flatMap(file => (damage.has(file) ? [] : { file, what: deletedText }))
     problems.setAll(
       'damage',
-      damage.list().map(({ file, what }) => ({ subject: file, cause: `${file} is damaged (${what})` })),
+      [...damage.list(), ...unmarked].map(({ file, what }) => ({
+        subject: file,
+        cause: `${file} is damaged (${what})`,
+      })),
     )
     problems.setAll(
       'repaired',
       damage.repaired().map(file => ({ subject: file, cause: `${file} was damaged and has been rebuilt` })),
     )
+    deleted = await updateInventory(folder)
   }
   const onError = (err: unknown): void => log.error({ err }, 'checking the data folder failed')
   report().catch(onError)

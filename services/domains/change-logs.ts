@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { errorCodeOf } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -20,7 +20,7 @@ import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import type { Access, BaseHost } from '../host.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
-import { domainOfLogFile, LogFile, logFilesIn, removeLogFile } from './io/log-file.ts'
+import { domainOfLogFile, LogFile, logFilesIn } from './io/log-file.ts'
 
 export type { Claimant }
 
@@ -294,7 +294,12 @@ export class ChangeLogs {
       this.#logs.delete(logKey(id))
       this.#ofKeys.delete(logKey(id))
       this.#files.delete(this.#fileOf(logKey(id)))
-      await removeLogFile(this.#fileOf(logKey(id)))
+      try {
+        this.#options.damage.remove(this.#fileOf(logKey(id)))
+      } catch (error) {
+        // A file that stays is read at the next start, and removed again when its room is needed.
+        withoutFault(error)
+      }
     }
     if (fits()) return
     this.#options.meter.count('zones.full')

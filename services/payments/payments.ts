@@ -70,6 +70,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const contracts = new PaymentContracts({ rpc, addresses })
   // Without prices, the file has only copies that other edges gave to this one.
   const damage = Object.keys(prices).length > 0 ? host.damage : DamagedFiles.ofCaches(log)
+  if (damage !== host.damage) host.damage.resolve(ledgerFile)
   const database = await openLedgerFile(host.folder, damage)
   stack.defer(() => database.close())
   const peerKey = `0x${toHex(publicKeyOf(peers.self))}`

@@ -4,7 +4,9 @@ import { readdir } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
+import { isInInventory } from '../../../base/io/file-inventory.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { identityFile } from '../../../daemon/backup/deleted-files.ts'
 import { type FoundDamage, findDamage } from '../../../daemon/backup/find-damage.ts'
 import { acceptLoss, type Repair, repairFromBackup } from '../../../daemon/backup/repair-damage.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
@@ -63,6 +65,6 @@ export async function edgeRepair(options: RepairOptions): Promise<void> {
 async function requireEdgeFolder(data: string): Promise<void> {
   const hint = 'Run the command with sudo on the server, or name the data folder with --data.'
   const names = await readdir(data).catch(cause => Promise.reject(unreadable(data, cause, hint)))
-  if (!names.includes('identity.pem'))
+  if (!names.includes(identityFile) && !isInInventory(data, identityFile))
     throw new Fault('input/invalid', `there is no edge in ${data}`, { hint })
 }

@@ -28,7 +28,7 @@ export type SavedRole = Omit<Infer<typeof schema>, 'version'>
 export async function readRole(file: string): Promise<SavedRole> {
   const read = (path: string) => checkState(path, json => parse(schema, json, 'state/broken', 'the role'))
   const first = await read(file)
-  const found = isFault(first) ? ((await read(mirrorOf(file))) ?? first) : first
+  const found = first === undefined || isFault(first) ? ((await read(mirrorOf(file))) ?? first) : first
   if (isFault(found))
     throw new Fault('state/broken', `${file} is damaged: ${found.message}`, {
       hint: 'Move the data folder away. Then restore a backup, or join the network again.',

@@ -10,7 +10,7 @@
 // The seal has the length and the CRC-32 of the confirmed part, and is updated after each flush. It tells such a torn
 // line from a file that was cut off or changed.
 
-import { open, readdir, rm } from 'node:fs/promises'
+import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import * as v from 'valibot'
@@ -71,11 +71,6 @@ export async function logFilesIn(folder: string): Promise<string[]> {
     throw unreadable(folder, cause)
   })
   return names.filter(name => name.endsWith('.json')).map(name => join(folder, name))
-}
-
-/** A file that stays is read at the next start, and removed again when its room is needed. */
-export function removeLogFile(path: string): Promise<void> {
-  return rm(path, { force: true }).catch(() => {})
 }
 
 /** Calls must not overlap. */
