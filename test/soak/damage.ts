@@ -1,7 +1,9 @@
-// The fault that damages files, and its rule: damaged is not empty. An edge serves what was confirmed, or fails and
-// reports it. Other edges repair it by themselves. On an only server, `inxt edge repair` takes the data from a backup.
+// The fault that damages or deletes files, and its rule: damaged is not empty. An edge serves what was confirmed, or
+// fails and reports it. Other edges repair it by themselves. On an only server, `inxt edge repair` takes the data from
+// a backup.
 
 import { globSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
 import type { CheckResult } from '../../client/check-result.ts'
@@ -17,6 +19,7 @@ const patterns = [
   'stores.sqlite',
   'values.sqlite',
   'domains/*.json',
+  'statements/versions.json',
   'statements/*.json',
   'objects/*.json',
   '{tenures.json,chain/role.json}',
@@ -24,32 +27,66 @@ const patterns = [
 ]
 /** Files whose damage would force a full restore on a single server. */
 const patternsWithPeers = ['chain/blocks']
+/** Files and folders whose deletion an edge must report, or repair from other edges. */
+const deletable = [
+  'stores.sqlite',
+  'values.sqlite',
+  'domains',
+  'domains/*.json',
+  'statements/versions.json',
+  'statements/rules.json*',
+  'blocks',
+]
 
 export const damageFaults: Steps = {
-  'damaged files': alone(4, async soak => {
-    const server = soak.pick(soak.network.edges)!
-    const isOnly = soak.network.edges.length === 1
-    for (const change of ['change a secret', 'change a value', 'change a record']) await soak.act(change)
-    const end = soak.troubles.begin({ codes: [...absence, 'state/broken'], hosts: [server] })
-    await server.stopEdge('SIGTERM')
-    if (isOnly) await backUp(soak, server)
-    const data = join(server.mountPoint, 'inxt')
-    for (const pattern of isOnly ? patterns : [...patterns, ...patternsWithPeers]) {
-      const file = soak.pick(globSync(pattern, { cwd: data }).sort())
-      if (file === undefined || soak.chance(0.4)) continue
-      const [kind, share] = [soak.pick(damageKinds)!, soak.pick([0, 0.1, 0.3, 0.5, 0.7, 0.9])!]
-      soak.log(`${file} of ${server} has ${kind} at ${share}`)
-      await damageFile(join(data, file), kind, share)
-    }
-    await server.startEdge()
-    await soak.untilAnswering([server])
-    for (const fact of soak.team.facts.values()) fact.isTouched = true
-    await (isOnly ? repairOnlyServer(soak, server) : soak.work())
-    end()
-  }),
+  'damaged files': alone(4, soak => harmFiles(soak, damageSome)),
+  'deleted files': alone(3, soak => harmFiles(soak, deleteSome)),
 }
 
-async function repairOnlyServer(soak: Soak, server: Host): Promise<void> {
+/** Returns whether the edge must report damage. A changed byte may hit an unused page or a mirrored file. */
+type Harm = (soak: Soak, server: Host, data: string) => Promise<boolean>
+
+async function harmFiles(soak: Soak, harm: Harm): Promise<void> {
+  const server = soak.pick(soak.network.edges)!
+  const isOnly = soak.network.edges.length === 1
+  for (const change of ['change a secret', 'change a value', 'change a record', 'preview'])
+    await soak.act(change)
+  const end = soak.troubles.begin({ codes: [...absence, 'state/broken'], hosts: [server] })
+  await server.stopEdge('SIGTERM')
+  if (isOnly) await backUp(soak, server)
+  const mustReport = await harm(soak, server, join(server.mountPoint, 'inxt'))
+  await server.startEdge()
+  await soak.untilAnswering([server])
+  for (const fact of soak.team.facts.values()) fact.isTouched = true
+  await (isOnly ? repairOnlyServer(soak, server, mustReport) : soak.work())
+  end()
+}
+
+async function damageSome(soak: Soak, server: Host, data: string): Promise<boolean> {
+  const isOnly = soak.network.edges.length === 1
+  for (const pattern of isOnly ? patterns : [...patterns, ...patternsWithPeers]) {
+    const file = soak.pick(globSync(pattern, { cwd: data }).sort())
+    if (file === undefined || soak.chance(0.4)) continue
+    const [kind, share] = [soak.pick(damageKinds)!, soak.pick([0, 0.1, 0.3, 0.5, 0.7, 0.9])!]
+    soak.log(`${file} of ${server} has ${kind} at ${share}`)
+    await damageFile(join(data, file), kind, share)
+  }
+  return false
+}
+
+async function deleteSome(soak: Soak, server: Host, data: string): Promise<boolean> {
+  const isOnly = soak.network.edges.length === 1
+  const possible = isOnly ? deletable : [...deletable, ...patternsWithPeers]
+  const chosen = [soak.pick(possible)!, ...possible.filter(() => soak.chance(0.3))]
+  const files = globSync(chosen, { cwd: data }).sort()
+  for (const file of files) {
+    soak.log(`${file} of ${server} is deleted`)
+    await rm(join(data, file), { recursive: true, force: true })
+  }
+  return files.length > 0
+}
+
+async function repairOnlyServer(soak: Soak, server: Host, mustReport: boolean): Promise<void> {
   for (const fact of soak.team.facts.values()) {
     const found = await fact.read(server.address).catch(() => undefined)
     if (found !== undefined && !fact.possible.has(found) && !/^status 5/.test(found))
@@ -57,6 +94,7 @@ async function repairOnlyServer(soak: Soak, server: Host): Promise<void> {
   }
   // Without a report, the next check requires that nothing is lost.
   const listed = await server.run('inxt edge repair --json')
+  if (listed.code === 0 && mustReport) throw new Violation(rule, `${server} has not noticed a deletion`)
   if (listed.code === 0) return
   const { remaining }: { remaining: { file: string }[] } = JSON.parse(listed.stdout)
   await requireDamageReport(server, 'doctor', ({ checks = [] }) =>
