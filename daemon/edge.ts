@@ -381,6 +381,7 @@ async function openNaming(
   const isPrivate = isPrivateNetwork(chain.addresses)
   const certificates = await openCertificates(context, network, {
     isPrivate,
+    mayBeTrial: host.mayBeTrial,
     challenges,
     namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {

@@ -78,7 +78,10 @@ export interface BaseHost {
   date(): number
   /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
   isClockRight(): boolean
-  /** Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). */
+  /**
+   * Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). Background work
+   * with effects outside the edge must wait until then.
+   */
   mayBeTrial(): boolean
   readonly random: Random
   /** Unwound when the edge stops. */

@@ -15,6 +15,10 @@ const schema = v.object({
 })
 export type Original = Omit<Infer<typeof schema>, 'version'>
 
+/** Completes the sentence "Until it replaces its original, …". */
+export const testRestoreEffect =
+  'it runs no application or scheduled function, orders no certificate, and sends no heartbeat, notification or NOTIFY'
+
 export const restoreMarkIn = (folder: string): string => join(folder, 'chain', 'from-backup')
 
 export const confirmationHint = (folder: string): string =>

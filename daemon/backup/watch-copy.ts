@@ -6,6 +6,7 @@ import type { ChainPart } from '../chain/chain.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { entryElsewhere, findRunning, isKnownGone } from '../health/find-twin.ts'
 import type { Network } from '../live-network.ts'
+import { confirmationHint, testRestoreEffect } from './restore-mark.ts'
 import type { RestoredCopy, Standing } from './restored-copy.ts'
 
 const reviewMs = 1000
@@ -16,8 +17,13 @@ interface Parts {
   readonly network: Network
 }
 
-export function watchCopy({ settings, log, stack }: EdgeContext, { copy, chain, network }: Parts): void {
+export function watchCopy(context: EdgeContext, { copy, chain, network }: Parts): void {
+  const { settings, folder, log, stack } = context
   if (!copy.isUnconfirmed) return
+  log.warn(
+    { hint: confirmationHint(folder) },
+    `this edge is a test restore: until it replaces its original, ${testRestoreEffect}`,
+  )
   const { peer, publicKey } = network.overlay
   const { registry } = chain.follower
   const isOther = (edge: { readonly peer: string }): boolean => edge.peer !== peer
@@ -42,11 +48,13 @@ export function watchCopy({ settings, log, stack }: EdgeContext, { copy, chain, 
     // An orderly shutdown would tell the other edges that the original leaves.
     process.exit(1)
   }
-  const stop = startInterval(
-    reviewMs,
-    async () => (copy.isUnconfirmed ? copy.review(standing()) : stop()),
-    onError,
-  )
+  const review = async (): Promise<void> => {
+    await copy.review(standing())
+    if (copy.isUnconfirmed) return
+    log.info('this edge has replaced its original')
+    stop()
+  }
+  const stop = startInterval(reviewMs, review, onError)
   stack.defer(stop)
 }
 

@@ -32,6 +32,8 @@ export type CertificateContext = Omit<EdgeContext, 'onReload'>
 
 interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'> {
   readonly seal: Seal | undefined
+  /** Whether this is a test restore, which shares the account and its rate limits with the original. */
+  readonly mayBeTrial?: (() => boolean) | undefined
 }
 
 interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obtain' | 'challenge'> {
@@ -48,6 +50,7 @@ interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obt
 /** Timeout of one order at one authority. */
 export const orderMs = 120_000
 const accountName = 'account'
+const testRestoreText = 'a test restore orders and revokes no certificate until it replaces its original'
 
 export class AcmeAccount {
   readonly #context: CertificateContext
@@ -88,7 +91,8 @@ export class AcmeAccount {
         (old === undefined && (await isIssuedElsewhere?.(host))) ||
         hasLostEdge?.(host) ||
         this.#orders!.isCauseGone(host),
-      waitsForDns,
+      // A change of the delegation also ends a test restore.
+      waitsForDns: reason => reason === testRestoreText || waitsForDns(reason),
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {
         onStored?.(certificate)
@@ -123,6 +127,7 @@ export class AcmeAccount {
     old: StoredCertificate | undefined,
     begin: () => void,
   ): Promise<StoredCertificate> {
+    this.#refuseInTestRestore()
     const certificate = currentCertificate(host, await this.#orders!.obtain(host, old?.certId, begin))
     this.#context.log.info({ host }, 'a certificate was issued')
     return certificate
@@ -144,8 +149,13 @@ export class AcmeAccount {
     return ExposedKeys.open({ manager, files, revoke: certificate => this.#revoke(certificate) })
   }
 
+  #refuseInTestRestore(): void {
+    if (this.#options.mayBeTrial?.()) throw new Fault('certificate/refused', testRestoreText)
+  }
+
   /** Asks the authorities in turn, because only the issuer knows the certificate. */
   async #revoke(certificate: Certificate): Promise<void> {
+    this.#refuseInTestRestore()
     const failures: string[] = []
     for (const session of this.#sessions.values()) {
       try {

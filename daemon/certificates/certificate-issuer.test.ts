@@ -125,3 +125,15 @@ test('a blocked edge gets the renewal from the next one, but a rejection stands'
   issuer.account.outageOf = async () => undefined
   await assert.rejects(issuer.obtain(host, old, assert.fail), { code: 'certificate/refused' })
 })
+
+test('a test restore begins no order', async () => {
+  const { account } = new CertificateIssuer({
+    context: { folder: 'unused', settings: { 'domains.roots': '' } },
+    network: { follower: {} },
+    mayBeTrial: () => true,
+  } as never)
+  await assert.rejects(
+    account.order('shop.example.org', undefined, () => assert.fail()),
+    /a test restore orders and revokes no certificate/,
+  )
+})

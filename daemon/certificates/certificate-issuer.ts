@@ -44,6 +44,7 @@ export interface IssuerOptions {
   /** Returns the edges that DNS names for `host` now, to which the authority sends its challenges. */
   readonly namedFor: (host: string) => readonly LiveEdge[]
   readonly isPrivate: boolean
+  readonly mayBeTrial: () => boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
 }
 
@@ -74,6 +75,7 @@ export class CertificateIssuer {
     })
     this.account = new AcmeAccount(options.context, {
       seal: options.seal,
+      mayBeTrial: options.mayBeTrial,
       prepare: challenge => this.#publishChallenge(challenge),
       types: ['tls-alpn-01', 'http-01'],
       dns: this.#dns,

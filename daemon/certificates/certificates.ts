@@ -37,6 +37,7 @@ import { openDnsChallenges } from './open-dns-challenges.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
+  readonly mayBeTrial: () => boolean
   readonly challenges: ChallengeTable
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
   /** Returns the addresses of the edges that have a tunnel to a host. */
@@ -151,7 +152,7 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, challenges, isPending, isZoneLoading, isPrivate, namedFor }: CertificateSources,
+  { domains, challenges, isPending, isZoneLoading, isPrivate, mayBeTrial, namedFor }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -192,6 +193,7 @@ async function openAuthority(
     edgesOf,
     namedFor,
     isPrivate,
+    mayBeTrial,
     dnsChallenges,
   })
   let offer: ReturnType<typeof openCertificateOffers> | undefined

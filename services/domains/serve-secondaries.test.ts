@@ -38,3 +38,25 @@ test('the next owner of a domain gets no record of the one before, whatever its 
   const later = await transferOf(builtBy('eve', 3))
   assert.equal(secondaries.journalOf(domain)!.since(later, 2), undefined)
 })
+
+test('a test restore sends NOTIFY only after it has replaced its original', async () => {
+  await using stack = new AsyncDisposableStack()
+  let isUnconfirmed = true
+  const notified: unknown[] = []
+  const secondaries = new Secondaries({
+    host: { stack, mayBeTrial: () => isUnconfirmed, addresses: { listening: ['192.0.2.1'] } },
+    secrets: { tsigKeys: () => new Map([['key', {}]]) },
+    sockets: { notify: ({ to }: { to: unknown }) => notified.push(to) },
+    permits: () => true,
+  } as unknown as SecondariesOptions)
+  const secondary = { address: '192.0.2.53', key: 'key' }
+  const built = builtBy('ann', 1)
+  Object.assign(built.log, { settings: { secondaries: [secondary] } })
+  secondaries.notify(built)
+  secondaries.round()
+  assert.deepEqual(notified, [])
+  isUnconfirmed = false
+  secondaries.round()
+  secondaries.round()
+  assert.deepEqual(notified, [secondary])
+})

@@ -40,6 +40,8 @@ export class Secondaries {
   readonly #options: SecondariesOptions
   readonly #versions = new Map<string, Version>()
   readonly #notified = new Map<string, { serial: number; stop: AbortController; problems: string[] }>()
+  /** Zones that a test restore announces when it has replaced its original. */
+  readonly #deferred = new Map<string, Built>()
   readonly #mutex = createKeyedMutex()
 
   constructor(options: SecondariesOptions) {
@@ -81,8 +83,11 @@ export class Secondaries {
   }
 
   /** Announces the zone if its serial is new. */
-  notify({ log, zone }: Built): void {
+  notify(built: Built): void {
     const { host, secrets, permits, sockets } = this.#options
+    const { log, zone } = built
+    if (host.mayBeTrial()) return void this.#deferred.set(log.id.domain, built)
+    this.#deferred.delete(log.id.domain)
     const { secondaries = [] } = log.settings
     const last = this.#notified.get(log.id.domain)
     if (secondaries.length === 0 || zone.isUnavailable) return void this.#stopNotifying(log.id.domain)
@@ -104,7 +109,13 @@ export class Secondaries {
     }
   }
 
+  round(): void {
+    if (this.#deferred.size === 0 || this.#options.host.mayBeTrial()) return
+    for (const built of this.#deferred.values()) this.notify(built)
+  }
+
   forget(domain: string): void {
+    this.#deferred.delete(domain)
     this.#stopNotifying(domain)
     this.#versions.delete(domain)
   }

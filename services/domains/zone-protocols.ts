@@ -139,6 +139,7 @@ export class ZoneProtocols {
 
   round(): void {
     this.#follower.round()
+    this.#secondaries.round()
   }
 
   problemsOf(domain: string): string[] {

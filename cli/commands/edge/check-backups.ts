@@ -2,7 +2,7 @@
 
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import { readDestinations } from '../../../daemon/backup/destinations.ts'
-import { confirmationHint, readOriginal } from '../../../daemon/backup/restore-mark.ts'
+import { confirmationHint, readOriginal, testRestoreEffect } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
 
 const dayMs = 86_400_000
@@ -18,8 +18,7 @@ async function checkCopy(data: string): Promise<CheckResult[]> {
   if (original === undefined) return []
   const [refusal, , hint = ''] = refusedCopy(data, original).lines()
   if (original.wasRunning) return [warning('restore', refusal, hint)]
-  const effect = 'it sends no heartbeat or notification, and runs no scheduled function'
-  const what = `this restored server has not replaced ${original.address} yet, so ${effect}`
+  const what = `this restored server has not replaced ${original.address} yet, so ${testRestoreEffect}`
   return [warning('restore', what, confirmationHint(data))]
 }
 

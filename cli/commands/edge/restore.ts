@@ -124,8 +124,8 @@ export async function edgeRestore(
     'edge.address' in changes &&
     (await readOriginal(data))
   ) {
-    line('  Scheduled functions, heartbeats and notifications wait until other edges or the parent zone')
-    line('  name its new address.')
+    line('  Applications, scheduled functions, certificate orders, heartbeats and notifications wait until')
+    line('  other edges or the parent zone name its new address.')
     line(`  ${confirmationHint(data)}`)
   }
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
