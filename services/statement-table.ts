@@ -34,7 +34,10 @@ export interface StatementKind<S> {
   readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
 }
 
-/** The statements of one kind. Readers check the rights of a signer at each use. */
+/**
+ * The statements of one kind. Readers check the rights of a signer at each use. While the kind is damaged, `get` and
+ * `of` lack statements, so a reader that answers from them or acts on an absence calls `requireIntact` first.
+ */
 export interface Statements<S> {
   get(label: string, subject: string): S | undefined
   of(label: string): S[]
@@ -177,7 +180,13 @@ class KindRows<S> implements Statements<S> {
   }
 
   isIntact(): boolean {
-    return !this.#options.damage?.has(fileOf(this.#kind.name))
+    return !this.#options.damage?.has(...this.files())
+  }
+
+  /** Includes the file of release 0.3.0, which may have been damaged before its migration. */
+  files(): string[] {
+    const { name, released } = this.#kind
+    return released === undefined ? [fileOf(name)] : [fileOf(name), released.file]
   }
 
   /** Undefined for a kind that does not keep track. */
@@ -186,8 +195,8 @@ class KindRows<S> implements Statements<S> {
   }
 
   requireIntact(): void {
-    const { name } = this.#kind
-    this.#options.damage?.requireIntact(fileOf(name), `the list of ${name}`)
+    for (const file of this.files())
+      this.#options.damage?.requireIntact(file, `the list of ${this.#kind.name}`)
   }
 
   add(label: string, json: unknown, isVouched = false): Verdict {
@@ -277,7 +286,7 @@ export class StatementTable {
   readonly #options: TableOptions
   readonly #kinds = new Map<
     string,
-    Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent'>
+    Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent' | 'isIntact' | 'files'>
   >()
 
   constructor(options: TableOptions) {
@@ -300,7 +309,7 @@ export class StatementTable {
   }
 
   damagedKinds(): string[] {
-    return [...this.#kinds.keys()].filter(kind => this.#options.damage?.has(fileOf(kind)))
+    return [...this.#kinds].flatMap(([kind, rows]) => (rows.isIntact() ? [] : kind))
   }
 
   currentKinds(): string[] {
@@ -311,10 +320,11 @@ export class StatementTable {
   async caughtUp(damagedThere: readonly string[], currentThere: readonly string[] = []): Promise<void> {
     const { damage } = this.#options
     for (const [kind, rows] of this.#kinds) {
-      if (damagedThere.includes(kind) || !damage?.list(fileOf(kind)).some(one => one.hadPeers)) continue
+      const repairable = rows.files().filter(file => damage?.list(file).some(one => one.hadPeers))
+      if (damagedThere.includes(kind) || repairable.length === 0) continue
       if (rows.isCurrent() !== undefined && !currentThere.includes(kind)) continue
       await rows.saved()
-      damage.resolve(fileOf(kind))
+      for (const file of repairable) damage?.resolve(file)
     }
   }
 

@@ -57,6 +57,14 @@ const reconcileMs = 2000
 const startDelayMs = 1000
 /** Lag behind the chain beyond which an edge no longer knows which sites are live. */
 const behindMsMax = 120_000
+/** Files that name versions to keep, with those of release 0.3.0. */
+const listsOfVersions = [
+  'statements/versions.json',
+  'statements/pins.json',
+  'followed-roots.json',
+  'kept-versions.json',
+  'pins.json',
+]
 
 export interface ContentPart {
   readonly store: DiskStore
@@ -362,7 +370,7 @@ function startReplication(
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],
     hasOtherCopies: root => hasEnoughOtherCopies(network, root, settings['content.replicas']),
     mayRelease: () =>
-      !context.damage.has('statements/versions.json', 'statements/pins.json', 'followed-roots.json') &&
+      !context.damage.has(...listsOfVersions) &&
       network.follower.status().behindMs < behindMsMax &&
       network.standing.isCurrent &&
       !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&

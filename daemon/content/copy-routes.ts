@@ -22,7 +22,9 @@ export function copyRoutes({ network, pinnedSites, replication, kept, statements
       for (const label of kept.labels())
         for (const { versions } of kept.notesOf(label))
           for (const { root } of versions) sites.set(root, label)
-      const roots = pinnedSites.roots().complete.map(formatCid).filter(network.named.has)
+      const stored = pinnedSites.roots().complete.map(formatCid)
+      // A damaged list may have named any of them.
+      const roots = kept.isIntact() ? stored.filter(network.named.has) : stored
       return { copies: roots.map(root => ({ root, site: sites.get(root) })) }
     }),
     ...serve(peerApi.storeCopies, ({ body: { roots } }) => {

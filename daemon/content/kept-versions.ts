@@ -65,6 +65,15 @@ export class KeptVersions {
     return isPreview ? at + this.#options.previewTtlMs : undefined
   }
 
+  isIntact(): boolean {
+    return this.#options.notes.isIntact()
+  }
+
+  /** Call it before saying that a version does not exist. Fault net/unreachable while the list is damaged. */
+  requireIntact(): void {
+    this.#options.notes.requireIntact()
+  }
+
   /** Returns the time that the next list of kept versions must exceed. The last list may no longer count. */
   listedAt(label: string): number | undefined {
     return this.#options.notes.get(label, listSubject)?.note.at
@@ -89,13 +98,17 @@ export class KeptVersions {
     return this.#named(label, hostLabel).length > 0
   }
 
-  /** A version that has been live is no preview at its own host, but still is one at that of its branch. */
+  /**
+   * A version that has been live is no preview at its own host, but still is one at that of its branch. Fault
+   * net/unreachable if the version may be in the damaged part of the list.
+   */
   async find(label: string, hostLabel: string): Promise<FoundVersion | undefined> {
     const named = this.#named(label, hostLabel)
     const kept = named.find(({ isPreview }) => !isPreview)
-    return kept !== undefined && (await this.mayRun(label, kept.root))
-      ? kept
-      : named.find(({ isPreview }) => isPreview)
+    if (kept !== undefined && (await this.mayRun(label, kept.root))) return kept
+    const preview = named.find(({ isPreview }) => isPreview)
+    if (preview === undefined) this.requireIntact()
+    return preview
   }
 
   /** Whether a preview is known only from accounts that could not make it live. */

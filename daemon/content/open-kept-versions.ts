@@ -180,7 +180,6 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
       if (!kept.has(label, hostLabel)) await asked.get(label)
       if (cancelChange !== undefined) changed()
       const found = await kept.find(label, hostLabel)
-      if (found === undefined) notes.requireIntact()
       return found && !denied.hasRoot(found.root) ? { label, ...found, sequence: 0 } : undefined
     },
     routes: {

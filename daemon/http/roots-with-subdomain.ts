@@ -15,7 +15,7 @@ import type { Previews } from '../content/previews.ts'
 import type { Network } from '../live-network.ts'
 
 export interface CidSubdomains {
-  /** `root` is a canonical CID. */
+  /** `root` is a canonical CID. Fault net/unreachable for an unknown one while the list of versions is damaged. */
   isServed(root: string): boolean
   /** Whether `<label>.ipfs.<suffix>` exists: the canonical label of a root does, and any version of a site. */
   isRoot(label: string): boolean
@@ -29,17 +29,22 @@ export interface CidSubdomains {
 export function createCidSubdomains(
   network: Pick<Network, 'named' | 'name'>,
   previews: Pick<Previews, 'has'> | undefined,
-  kept: Pick<KeptVersions, 'has'>,
+  kept: Pick<KeptVersions, 'has' | 'isIntact' | 'requireIntact'>,
   settings: Settings,
 ): CidSubdomains | undefined {
   if (settings['gateway.subdomains'] === 'off') return undefined
-  const isServed = (root: string): boolean => network.named.has(root)
+  const isServed = (root: string): boolean => {
+    if (network.named.has(root)) return true
+    kept.requireIntact()
+    return false
+  }
   const isRoot = (label: string): boolean => {
     // An edge that missed a version finds it at the first request, which needs an address.
     const site = splitVersionLabel(label)?.site
     if (site !== undefined) return network.name(site) !== undefined
     const root = canonicalCid(label)
-    return root !== undefined && isServed(root) && labelOf(root) === label
+    // Resolvers would cache the denial of a version that a damaged list has lost.
+    return root !== undefined && (network.named.has(root) || !kept.isIntact()) && labelOf(root) === label
   }
   const suffixes = [settings['edge.suffix']]
   return {

@@ -57,7 +57,10 @@ export const noticeKind: StatementKind<Notice> = {
   isNeeded: () => true,
 }
 
-type Table = Pick<SharedStatements<Notice>, 'get' | 'of' | 'add' | 'spread' | 'saved' | 'fetch'>
+type Table = Pick<
+  SharedStatements<Notice>,
+  'get' | 'of' | 'add' | 'spread' | 'saved' | 'fetch' | 'requireIntact'
+>
 
 export class Notices {
   readonly #table: Table
@@ -89,9 +92,13 @@ export class Notices {
     return new Map(rows.map(one => [keyOf(one), one]))
   }
 
-  /** Reads the notices of other edges, so that a change that follows replaces them. */
-  fetch(): Promise<void> {
-    return this.#table.fetch(label)
+  /**
+   * Reads the notices of other edges, so that a change that follows replaces them. Fault net/unreachable while the
+   * notices are damaged.
+   */
+  async fetch(): Promise<void> {
+    this.#table.requireIntact()
+    await this.#table.fetch(label)
   }
 
   /** Resolves when the other edges were given the notices, and this one has stored them. Faults of the disk. */

@@ -100,6 +100,7 @@ export function openPrivacy({
     access,
     versions,
     findVersion: hostLabel => otherVersions.find(hostLabel),
+    requireVersionList: () => otherVersions.kept.requireIntact(),
     rootsWith: content.rootsWith,
     countSignature: createClientLimits(realClock.now).countSignature,
     now: Date.now,

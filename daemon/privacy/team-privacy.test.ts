@@ -44,6 +44,7 @@ test('only publishers read an upload, and the check does not grow with the names
     access,
     versions: {} as VersionVisibility,
     findVersion: async () => undefined,
+    requireVersionList() {},
     rootsWith: () => [],
     countSignature() {},
     now: () => 0,

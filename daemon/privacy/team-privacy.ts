@@ -33,6 +33,8 @@ export interface TeamPrivacyOptions {
   readonly access: Pick<SiteAccess, 'network' | 'watchGeneration' | 'caughtUp'>
   readonly versions: VersionVisibility
   readonly findVersion: (hostLabel: string) => Promise<Site | undefined>
+  /** Fault net/unreachable while the list of versions is damaged. */
+  readonly requireVersionList: () => void
   /** Returns the stored versions that contain a block. */
   readonly rootsWith: (cid: CID) => readonly CID[]
   /** Fault net/limited. */
@@ -144,6 +146,7 @@ export class TeamPrivacy implements Privacy {
     const root = canonicalCid(hostLabel)
     if (root === undefined || (await versions.isPublic(root))) return 'open'
     const previews = versions.usesOf(root).filter(({ kind }) => kind.endsWith('preview'))
+    if (versions.usesOf(root).length === 0) this.#options.requireVersionList()
     // No function runs under a CID, so its code would be served as files.
     if (previews.length === 0 || versions.isRestricted(root) || (await versions.needsProtection(root)))
       return 'withheld'

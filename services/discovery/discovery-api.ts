@@ -29,6 +29,8 @@ export interface DiscoveryRoutesOptions {
   readonly caughtUp?: () => Promise<void>
   /** Resolves when the private ones of these accepted records are on the disk. */
   readonly save?: (records: readonly SignedRecord[]) => Promise<void>
+  /** Fault net/unreachable while the private registrations are damaged. */
+  readonly requireIntact?: () => void
   /** Whether a record proves that its sender may list all services of a site. */
   readonly isReader?: (site: string, record: SignedRecord) => boolean
   /** Returns the time of a monotonic clock in ms. */
@@ -47,6 +49,7 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
   const list = (request: CheckedRequest<typeof discoveryApi.services>, type: string | undefined) => {
     if (request.query.reader !== undefined && !limiter.take(networkOf(request.client, 32), options.now()))
       throw new Fault('net/limited', 'this client sent too many signed requests')
+    options.requireIntact?.()
     return listServices(options, request, type)
   }
   return {

@@ -117,6 +117,7 @@ export async function openDiscovery(
           for (const record of records.filter(isPrivate)) kept.accepted(record)
           if (records.some(record => isPrivate(record) || kept.hasEnded(record))) await kept.saved()
         },
+        requireIntact: kept.requireIntact,
         isReader: (site, record) => discovery.isReader(site, record),
         now: clock.now,
         after: clock.after,

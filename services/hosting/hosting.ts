@@ -31,10 +31,11 @@ import { lastWords } from './io/run-tool.ts'
 import { sessionRoutes } from './io/sessions.ts'
 import { machinesRoute } from './machines-route.ts'
 import { startMeasuring } from './measure-machines.ts'
-import { openServiceOrders } from './owner-orders.ts'
+import { openServiceOrders, type ServiceOrders } from './owner-orders.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 
 const engineRetryMs = 60_000
+const obstacleCheckMs = 1000
 
 /** `acceptCacheClient` serves a Redis client of an application. */
 export async function openHosting(
@@ -71,8 +72,15 @@ export async function openHosting(
   const leases = createEpoch()
   const own = { find, folder, states, orders: orders.of, onListed, onStopping: () => revokeLeases(leases) }
   let engine: Engine | undefined
+  let retryAt = Number.NEGATIVE_INFINITY
   const tryEngine = async (): Promise<void> => {
-    if (engine !== undefined) return
+    if (engine !== undefined || host.clock.now() < retryAt) return
+    const obstacle = obstacleOf(host, orders)
+    if (obstacle !== undefined) {
+      why = `${protocolPhrases.noHosting}: ${obstacle}`
+      return
+    }
+    retryAt = host.clock.now() + engineRetryMs
     try {
       engine = await openEngine(host, folder, links)
       runner = await offerMachine(host, { ...own, engine })
@@ -89,7 +97,7 @@ export async function openHosting(
   }
   if (settings['hosting.run'] === 'on') {
     await tryEngine()
-    if (engine === undefined) host.every(engineRetryMs, 'opening the container engine', tryEngine)
+    if (engine === undefined) host.every(obstacleCheckMs, 'opening the container engine', tryEngine)
   } else
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the containers and images of applications could not be deleted'),
@@ -111,6 +119,13 @@ export async function openHosting(
     },
     application: originsOf(host, { peers, checkCaller, find, states, socketOf }, leases, () => runner),
   }
+}
+
+/** Returns why the engine must stay closed. Opening it would also prune a cluster that the original still uses. */
+function obstacleOf(host: Host, orders: ServiceOrders): string | undefined {
+  if (host.mayBeTrial()) return 'it is a test restore until it replaces its original'
+  if (!orders.isIntact()) return 'the list of stopped services is damaged; see `inxt edge repair`'
+  return undefined
 }
 
 function originsOf(

@@ -16,6 +16,7 @@ export interface ServiceOrders {
   readonly routes: Routes
   /** Returns the orders for the published version, the newest one last. */
   of(name: string): readonly ServiceOrder[]
+  isIntact(): boolean
 }
 
 /** Only the route knows the scopes of a deploy key. So edges accept any publisher, who could unpublish it too. */
@@ -69,7 +70,7 @@ export async function openServiceOrders(host: Host, find: FindApplication): Prom
     await Promise.all([orders.saved(), orders.spread(name, order)])
     return {}
   })
-  return { routes, of }
+  return { routes, of, isIntact: () => orders.isIntact() }
 }
 
 function byDate(a: ServiceOrder, b: ServiceOrder): number {

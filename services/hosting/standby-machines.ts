@@ -28,7 +28,7 @@ const standby = v.object({
 type Standby = Infer<typeof standby>
 
 export interface StandbyMachines {
-  /** Finds applications with their standby machines. */
+  /** Finds applications with their standby machines. Fault net/unreachable while the list of those is damaged. */
   readonly find: FindApplication
   /** Adds the machines that could run an application too. It asks them every few seconds at most. */
   invite(deployment: Deployment, states: InstanceStates): Promise<void>
@@ -65,6 +65,8 @@ export async function openStandbyMachines(
   })
   const find: FindApplication = async (name, asker) => {
     const found = await findPublished(name, asker)
+    // A standby machine that is missing from the list would give up its volumes.
+    if (found !== undefined && peers.registered().length > 1) statements.requireIntact()
     const all = statements.of(name)
     if (found === undefined || all.length === 0) return found
     const { application } = found

@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { followingApi, type PinNote } from '../../base/api/following.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
-import { pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
+import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import type { Verdict } from '../statement-table.ts'
@@ -51,7 +51,9 @@ export class PinNotes {
     return new PinNotes(notes)
   }
 
+  /** Fault net/unreachable while the pins are damaged. Other sources have no pins, and are not affected. */
   get(label: string, source: string): PinNote | undefined {
+    if (isPinSource(source)) this.#notes.requireIntact()
     return this.#notes.get(label, source)
   }
 

@@ -31,12 +31,12 @@ const patternsWithPeers = ['chain/blocks']
 const deletable = [
   'stores.sqlite',
   'values.sqlite',
-  'domains',
   'domains/*.json',
   'statements/versions.json',
   'statements/rules.json*',
-  'blocks',
 ]
+/** Only a backup is sure to have all their files: other edges may have released a version or a secret. */
+const deletableFolders = ['domains', 'blocks']
 
 export const damageFaults: Steps = {
   'damaged files': alone(4, soak => harmFiles(soak, damageSome)),
@@ -76,7 +76,7 @@ async function damageSome(soak: Soak, server: Host, data: string): Promise<boole
 
 async function deleteSome(soak: Soak, server: Host, data: string): Promise<boolean> {
   const isOnly = soak.network.edges.length === 1
-  const possible = isOnly ? deletable : [...deletable, ...patternsWithPeers]
+  const possible = [...deletable, ...(isOnly ? deletableFolders : patternsWithPeers)]
   const chosen = [soak.pick(possible)!, ...possible.filter(() => soak.chance(0.3))]
   const files = globSync(chosen, { cwd: data }).sort()
   for (const file of files) {

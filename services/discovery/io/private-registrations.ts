@@ -31,6 +31,8 @@ export interface PrivateRegistrations {
   stored(): SignedRecord[]
   /** Resolves when they are on the disk. Faults: store/full, state/unwritten. */
   saved(): Promise<void>
+  /** Fault net/unreachable while they are damaged. */
+  requireIntact(): void
 }
 
 /** Release 0.3.0 has this format in its file and in its messages. */
@@ -112,5 +114,6 @@ export async function openPrivateRegistrations(
     hasEnded: record => ending.has(record),
     stored: () => texts().flatMap(text => read(text)?.record ?? []),
     saved: () => statements.saved(),
+    requireIntact: () => statements.requireIntact(),
   }
 }

@@ -1,0 +1,143 @@
+// What the readers of each kind of statement answer while its file is damaged. Rules and the history have such tests
+// beside their sources.
+
+import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import * as v from 'valibot'
+import { peerApi } from '../base/api/peers.ts'
+import { DamageFault } from '../base/io/damaged-files.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
+import { parseCid } from '../content/dag/cid.ts'
+import { versionLabel } from '../edge/sites/version-hosts.ts'
+import { callRoute } from '../edge/testing-routes.ts'
+import type { Records } from '../overlay/records/records.ts'
+import { pinSource } from '../registry-contract/signed/pinning-key.ts'
+import { discoveryApi } from '../services/discovery/api.ts'
+import { openDiscovery } from '../services/discovery/discovery.ts'
+import type { PublishedApplication } from '../services/hosting/applications.ts'
+import { openStandbyMachines } from '../services/hosting/standby-machines.ts'
+import { PinNotes } from '../services/ipfs/pin-notes.ts'
+import { type TestEdgeOptions, TestNetwork } from '../services/testing-host.ts'
+import { copyRoutes } from './content/copy-routes.ts'
+import { KeptVersions } from './content/kept-versions.ts'
+import { type NoteRules, noteKind } from './content/note-statements.ts'
+import { createCidSubdomains } from './http/roots-with-subdomain.ts'
+import { Notices, noticeKind } from './notify/notices.ts'
+import { TeamPrivacy, type TeamPrivacyOptions } from './privacy/team-privacy.ts'
+import { type VersionSources, VersionVisibility } from './privacy/version-visibility.ts'
+
+const lostRoot = 'bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku'
+
+/** Starts the second edge of a private network with a mark for `file`. */
+async function startDamaged(t: TestContext, file: string, options: TestEdgeOptions = {}) {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-statements-'))
+  const network = Object.assign(new TestNetwork(), { trustsEdges: true })
+  t.after(async () => {
+    await network.stop(2)
+    await rm(folder, { recursive: true })
+  })
+  const other = network.start(1)
+  const host = network.start(2, { ...options, folder })
+  host.damage.mark(file, 'it is empty')
+  return { network, other, host, repair: () => host.damage.resolve(file) }
+}
+
+for (const file of ['statements/versions.json', 'kept-versions.json'])
+  test(`with a damaged ${file}, no host of a version is denied, and a leaving edge hands all over`, async t => {
+    const { host, repair } = await startDamaged(t, file)
+    const rules = { nameOf: () => ({ owner: '', root: undefined }) } as unknown as NoteRules
+    const notes = await host.statements.open(noteKind(rules, () => {}))
+    const kept = new KeptVersions({
+      ...rules,
+      notes,
+      wasLive: async () => true,
+      bytesMax: 0,
+      sizeOf: () => 0,
+    })
+    const network = { named: { has: () => false }, name: () => undefined } as never
+    const subdomains = createCidSubdomains(network, undefined, kept, settingsFrom([]))!
+    const sources: Partial<VersionSources> = { sites: () => [], zones: () => [] }
+    const privacy = new TeamPrivacy({
+      versions: new VersionVisibility(sources as VersionSources),
+      requireVersionList: () => kept.requireIntact(),
+    } as TeamPrivacyOptions)
+    const pinnedSites = { roots: () => ({ complete: [parseCid(lostRoot)] }) }
+    const routes = copyRoutes({ network, kept, pinnedSites } as never)
+    const byName = () => kept.find('shop', versionLabel(lostRoot, 'shop')!)
+    const inTeam = () => privacy.accessTo(lostRoot, [], { client: '' })
+
+    await assert.rejects(byName(), DamageFault)
+    await assert.rejects(inTeam(), DamageFault)
+    assert.throws(() => subdomains.isServed(lostRoot), DamageFault)
+    assert.equal(subdomains.isRoot(lostRoot), true)
+    assert.deepEqual(await callRoute(routes, peerApi.copies), {
+      copies: [{ root: lostRoot, site: undefined }],
+    })
+
+    repair()
+    assert.equal(await byName(), undefined)
+    assert.equal(await inTeam(), 'withheld')
+    assert.equal(subdomains.isServed(lostRoot), false)
+    assert.equal(subdomains.isRoot(lostRoot), false)
+    assert.deepEqual(await callRoute(routes, peerApi.copies), { copies: [] })
+  })
+
+test('damaged pins fail for a pinned site, but not for one that follows another source', async t => {
+  const { host, repair } = await startDamaged(t, 'statements/pins.json')
+  const notes = await PinNotes.open(host, () => undefined)
+  const source = pinSource(`0x${'11'.repeat(32)}`)
+  assert.throws(() => notes.get('shop', source), DamageFault)
+  assert.equal(notes.get('shop', 'example.org'), undefined)
+  repair()
+  assert.equal(notes.get('shop', source), undefined)
+})
+
+test('damaged notifications are not shown as unset', async t => {
+  const { host } = await startDamaged(t, 'statements/notifications.json')
+  const notices = new Notices(await host.statements.open(noticeKind), host.date)
+  await assert.rejects(notices.fetch(), DamageFault)
+})
+
+test('an application is not found without its standby machines', async t => {
+  const { host, repair } = await startDamaged(t, 'statements/standbys.json')
+  const published = { root: lostRoot } as PublishedApplication
+  const { find } = await openStandbyMachines(host, async name => (name === 'app' ? published : undefined))
+  await assert.rejects(find('app', new AbortController()), DamageFault)
+  assert.equal(await find('site', new AbortController()), undefined)
+  repair()
+  assert.equal(await find('app', new AbortController()), published)
+})
+
+test('services are not listed without the private ones', async t => {
+  const records = { range: async () => [] } as Partial<Records> as Records
+  const peers = { records, verify: () => false }
+  const { host, repair } = await startDamaged(t, 'statements/services.json', { peers })
+  Object.assign(host, { addresses: { announced: [], listening: [] } })
+  const { routes } = await openDiscovery(host, () => false)
+  const list = () => callRoute(routes, discoveryApi.services, { params: { domain: 'shop.inxt' } })
+  await assert.rejects(list(), DamageFault)
+  repair()
+  assert.partialDeepStrictEqual(await list(), { services: [] })
+})
+
+for (const file of ['statements/words.json', 'words.json'])
+  test(`another edge repairs a damaged ${file}`, async t => {
+    const { network, other, host } = await startDamaged(t, file)
+    const kind = {
+      name: 'words',
+      schema: v.string(),
+      subjectOf: () => '',
+      judge: () => 'new' as const,
+      isNeeded: () => true,
+      released: { file: 'words.json', parse: () => undefined },
+    }
+    const theirs = await other.statements.open(kind)
+    const own = await host.statements.open(kind)
+    theirs.add('shop', 'kept')
+    assert.throws(() => own.add('shop', 'new'), DamageFault)
+    await network.pass(6000)
+    assert.deepEqual([own.of('shop'), host.damage.list()], [['kept'], []])
+  })
