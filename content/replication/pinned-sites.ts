@@ -154,7 +154,10 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
     bytesOf: root => complete.get(root)?.bytes,
     isPinned: root => pinned.has(root),
     blockLost(root) {
-      if (complete.delete(formatCid(root))) damaged.add(formatCid(root))
+      const key = formatCid(root)
+      complete.delete(key)
+      // After a start, a root without any block is listed but not complete. It must not pass for an aborted fetch.
+      if (pinned.has(key)) damaged.add(key)
     },
     roots: () => ({
       complete: [...complete.keys()].map(key => pinned.get(key)!),

@@ -199,7 +199,9 @@ const openBlocks: Open = async context => {
     },
     async read() {
       const bytes = await store.get(block.cid)
-      if (bytes === undefined) damage.requireIntact('blocks/shards', 'the site')
+      // Replication releases a root that was never complete, which would end its mark.
+      if (bytes === undefined && pinnedSites.wasComplete(block.cid))
+        damage.requireIntact('blocks/shards', 'the site')
       return `${Buffer.from(bytes ?? [])}`
     },
   }

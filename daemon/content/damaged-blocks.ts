@@ -71,6 +71,8 @@ export class DamagedBlocks {
       const parts = objects.of(part)
       return parts.roots().some(root => !parts.isComplete(root))
     }
+    for (const { part } of damage.list(blocksFolder))
+      if (pinnedSites.isPinned(part) && isIncomplete(part)) pinnedSites.blockLost(parseCid(part))
     // A mark without a part stands for the whole folder, and gives way to those of its sites and objects.
     if (damage.list(blocksFolder).some(({ part }) => part === '')) {
       this.lost(pins, pinnedSites.roots().pinned.map(formatCid).filter(isIncomplete))
