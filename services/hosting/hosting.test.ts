@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
+import { poll } from '../../base/io/poll.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
-import { until } from '../../test/harness/processes.ts'
 import type { Host } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { openHosting } from './hosting.ts'
@@ -36,11 +36,8 @@ async function start(t: TestContext, prepare: (host: Host) => void) {
   }
   const untilEngineIsOpened = async (): Promise<void> => {
     await network.pass(2000)
-    await until(
-      'the engine is opened',
-      30_000,
-      async () => /hosting\.registry/.exec(await refusal()) ?? undefined,
-    )
+    const isOpened = async (): Promise<boolean> => (await refusal()).includes('hosting.registry')
+    assert.ok(await poll({ withinMs: 30_000, pauseMs: 10 }, isOpened), await refusal())
   }
   await network.pass(2000)
   return { host, refusal, untilEngineIsOpened }
