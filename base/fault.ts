@@ -241,9 +241,6 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'publish/too-few-copies': [undefined, 'Try again when more edges are available.'],
 }
 
-/** A rolling upgrade is promised from the previous release only (docs/compatibility.md). */
-export const upgradeFirstHint = 'Upgrade all edges to release 0.3.0 first.'
-
 /** For `name/invalid`, which clients of release 0.2.0 expect if a valid label has no owner or no site. */
 export const unknownNameMeaning = 'The edge knows no such site.'
 

@@ -1,5 +1,7 @@
 // Finds the edges that lack a feature (base/api/features.ts), and says so in the same words everywhere.
 
+import * as v from 'valibot'
+import { edgeApi } from '../base/api/edge.ts'
 import {
   type Announcement,
   type Feature,
@@ -9,10 +11,11 @@ import {
   oldestPeerRelease,
   releaseText,
 } from '../base/api/features.ts'
-import { Fault, type FaultCode } from '../base/fault.ts'
+import { Fault, type FaultCode, withoutFault } from '../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { listed } from '../base/text/counted.ts'
 
-/** As `edgeReports` returns them. */
+/** As `readFeatures` and `edgeReports` return them. */
 type Reports = readonly {
   readonly edge: { readonly address: string }
   readonly status: Announcement | undefined
@@ -23,6 +26,18 @@ export interface MissingFeature {
   /** Such as `192.0.2.1 runs release 0.4.0, which lacks rules`. */
   readonly what: string
   readonly hint: string
+}
+
+const announcement = { ...edgeApi.status, response: v.pick(edgeApi.status.response, ['version', 'features']) }
+
+/** Asks all edges at the same time. The status of one that does not answer is undefined. */
+export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000): Promise<Reports> {
+  return Promise.all(
+    edges.map(async edge => ({
+      edge,
+      status: await callEdge(edge, announcement, { timeoutMs }).catch(withoutFault),
+    })),
+  )
 }
 
 /** Returns undefined if every edge that answered has the feature. An edge that did not answer is not counted. */
@@ -61,4 +76,30 @@ export function requireFeature(reports: Reports, feature: Feature, refusal: Refu
   const { code = 'edge/failed', meaning, override } = refusal
   const hint = override === undefined ? missing.hint : `${missing.hint} Or accept that with ${override}.`
   throw new Fault(code, missing.what, { meaning, hint })
+}
+
+/** `effect` is a sentence that says what goes wrong at an edge without the feature. */
+export async function warnOfMissingFeature(
+  request: {
+    readonly network: { readonly edges: readonly EdgeEndpoint[] }
+    onWarning?: ((text: string) => void) | undefined
+  },
+  feature: Feature,
+  effect: string,
+): Promise<void> {
+  if (request.onWarning === undefined) return
+  const missing = missingFeature(await readFeatures(request.network.edges), feature)
+  if (missing !== undefined) request.onWarning(`${missing.what}. ${effect} ${missing.hint}`)
+}
+
+/** Names the edges that are too old to be in one network with an edge of this release. */
+export function unsupportedEdges(reports: Reports): { what: string; hint: string }[] {
+  return reports.flatMap(({ edge, status }) =>
+    status !== undefined && isBefore(status.version, oldestPeerRelease)
+      ? {
+          what: `${edge.address} runs ${releaseText(status)}, which cannot share data with edges of this release`,
+          hint: `Upgrade all edges to release ${oldestPeerRelease} first, one release at a time.`,
+        }
+      : [],
+  )
 }

@@ -1,12 +1,14 @@
 // Makes sure that other edges store the live and kept versions of an edge before it leaves its network.
 
 import { edgeApi } from '../base/api/edge.ts'
+import { hasFeature } from '../base/api/features.ts'
 import { type Copy, listedMax, peerApi } from '../base/api/peers.ts'
-import { Fault, isFault, withoutFault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
 import { delay, realClock } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { poll } from '../base/io/poll.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
+import { missingFeature, readFeatures } from './edge-features.ts'
 
 export interface StoringEdge {
   readonly peerKey: string
@@ -33,9 +35,10 @@ const namedMax = 10
 export async function copiesAt(edge: StoringEdge): Promise<readonly Copy[] | undefined> {
   const answer = await callEdge(edge, peerApi.copies, { timeoutMs }).catch(withoutFault)
   if (answer !== undefined) return answer.copies
-  // Edges of release 0.3.0 lack the route, and also list versions that were replaced minutes ago.
   const status = await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)
-  return status?.isWithheld ? undefined : status?.content.holds.map(root => ({ root }))
+  if (status === undefined || hasFeature(status, 'copy-hand-over')) return undefined
+  // The status also lists versions that were replaced minutes ago.
+  return status.content.holds.map(root => ({ root }))
 }
 
 /** Resolves when another edge has each version. Fault content/missing, which names the others. */
@@ -79,7 +82,7 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
   let sites: readonly string[] = []
   const isShared = await poll({ withinMs: patienceMs, pauseMs: roundMs }, async () => {
     const answer = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(async error => {
-      if (await isReleased(leaving)) return { sites: [] }
+      if (missingFeature(await readFeatures([leaving]), 'copy-hand-over')) return { sites: [] }
       throw error
     })
     sites = answer.sites
@@ -93,17 +96,6 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
       meaning: 'They would be lost with the edge, so it stays in the network.',
       hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies discards the values.',
     },
-  )
-}
-
-/** Whether the edge answers, but lacks the routes for copies, as those of release 0.3.0 do. */
-function isReleased(edge: StoringEdge): Promise<boolean> {
-  return callEdge(edge, peerApi.copies, { timeoutMs }).then(
-    () => false,
-    error =>
-      !isFault(error, 'net/unreachable') &&
-      !isFault(error, 'net/limited') &&
-      !isFault(error, 'access/denied'),
   )
 }
 

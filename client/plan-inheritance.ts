@@ -65,7 +65,10 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   const { rpc, addresses } = chain
   const { account, names, isRemoved } = leaver
   const owned = names.filter(({ owner }) => owner === account)
-  const [team, edges] = await Promise.all([readTeam(rpc, addresses), surveyEdges(chain, leaver.peerKey)])
+  const [team, edges] = await Promise.all([
+    readTeam(rpc, addresses),
+    surveyEdges(chain, 'teams', leaver.peerKey),
+  ])
   const touched = (team?.claims() ?? []).filter(claim => (claim.holders ?? [claim.owner]).includes(account))
   const moved = touched.filter(
     claim => holderOf(claim) === account && (isRemoved || owned.some(({ node }) => node === claim.site)),
@@ -89,7 +92,8 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
     ),
     ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
     liveVersions: liveVersions.flat(),
-    ...edges,
+    earlierEdges: edges.missing?.addresses.toSorted() ?? [],
+    silentEdges: edges.silentEdges,
   }
 }
 

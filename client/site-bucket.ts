@@ -4,9 +4,10 @@ import { type ObjectMetadata, objectsApi, putBytesMax } from '../base/api/object
 import type { JsonRoute } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
 import { concatBytes, utf8 } from '../base/bytes.ts'
-import { Fault, upgradeFirstHint } from '../base/fault.ts'
+import { Fault } from '../base/fault.ts'
 import { callEdge, type EdgeCall } from '../base/io/edge-client.ts'
 import { askInTurn } from './ask-in-turn.ts'
+import { readFeatures, requireFeature } from './edge-features.ts'
 import type { ValueAccess } from './site-values.ts'
 
 export type ListedObjects = ResponseOf<typeof objectsApi.list>
@@ -59,10 +60,10 @@ export class SiteBucket {
       body: concatBytes([head, bytes]),
       timeoutMs: timeoutMs + Math.ceil(bytes.length / bytesPerMsMin),
     })
-    if (!hasMetadata && (Object.keys(httpFields).length > 0 || metadata.customFields?.length))
-      throw new Fault('edge/failed', `an edge of an earlier release stored ${key} without its metadata`, {
-        hint: upgradeFirstHint,
-      })
+    if (hasMetadata || (Object.keys(httpFields).length === 0 && !metadata.customFields?.length)) return
+    const meaning = `${key} was stored without its metadata, so it has to be uploaded again.`
+    requireFeature(await readFeatures(this.#access.edges), 'object-metadata', { meaning })
+    throw new Fault('edge/failed', `an edge did not confirm the metadata of ${key}`, { meaning })
   }
 
   async delete(key: string): Promise<void> {

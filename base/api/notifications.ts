@@ -34,7 +34,7 @@ const notifications = v.object({
   ),
   silentEdges: about(
     v.array(v.string()),
-    'These edges have not confirmed the settings: they are offline, or run an earlier release.',
+    'These edges have not confirmed the settings, usually because they are offline.',
   ),
 })
 

@@ -5,7 +5,7 @@ import { amountText, parseAmount } from '../../base/text/token-amount.ts'
 import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../client/keys/deploy-keys.ts'
 import { addressesOf } from '../../client/network-profile.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
-import { allScopes, type Scope, scopeTexts } from '../../registry-contract/signed/access-rules.ts'
+import { type Scope, scopeTexts } from '../../registry-contract/signed/access-rules.ts'
 import type { SendingOptions } from '../cost-confirmation.ts'
 import { choosePassphrase } from '../passphrase-prompt.ts'
 import { siteLabel } from '../project.ts'
@@ -88,6 +88,5 @@ function rightsLines(scopes: readonly Scope[]): string[] {
   return [
     `It can also ${new Intl.ListFormat('en-GB').format(rights)}.`,
     "Code that it publishes can read the site's secrets, stored values and volumes.",
-    ...(scopes.length < allScopes.length ? ['Edges of an earlier version give it every scope.'] : []),
   ]
 }

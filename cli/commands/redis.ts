@@ -37,9 +37,7 @@ export async function redis(typed: string | undefined, options: RedisOptions): P
 async function revoke(name: string, options: RedisOptions): Promise<void> {
   const { generation } = await revokeRedisAccess({ ...(await chainRequestFor(options)), site: name })
   if (options.json) return printJson({ name, generation })
-  const terminal = createTerminal()
-  terminal.line(`\n  Within a minute, edges refuse every password of ${name} issued so far.`)
-  terminal.line('  Edges of an earlier version accept them until they expire.\n')
+  createTerminal().line(`\n  Within a minute, edges refuse every password of ${name} issued so far.\n`)
 }
 
 const outcomes = {

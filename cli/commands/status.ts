@@ -10,6 +10,7 @@ import { checkNetwork } from '../../client/checks/check-network.ts'
 import { isLeftOut } from '../../client/checks/named-edges.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { durationText } from '../../client/duration-text.ts'
+import { unsupportedEdges } from '../../client/edge-features.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import type { EdgeReport } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
@@ -137,7 +138,7 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
     }),
   )
   for (const { edge, status } of reports)
-    for (const { what, hint } of status?.problems ?? []) {
+    for (const { what, hint } of [...unsupportedEdges([{ edge, status }]), ...(status?.problems ?? [])]) {
       terminal.line(`  ${terminal.paint('yellow', `edge ${edge.number}:`)} ${printableText(what)}`)
       terminal.line(`    ${terminal.paint('dim', printableText(hint))}`)
     }

@@ -36,6 +36,7 @@ import {
   sealingPurpose,
   servicesFile,
 } from '../../services/hosting/sealed-services.ts'
+import { missingFeature, readFeatures } from '../edge-features.ts'
 import { addressesOf } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { publishRuleFiles, writeFiles } from '../proxy/publish-rule-files.ts'
@@ -184,10 +185,12 @@ class Deployment {
       const services = compose.services.map(service => withTerms(unpackedService(service), terms))
       return { ...needsOf({ services }), priceMaxInxt, countries, bytesPerS, architecture }
     }
-    const least = needsWith({ unlimited: isPrivate ? resources : [], earlier: [] })
+    const least = needsWith({ unlimited: isPrivate ? resources : [] })
     const all = await findMachines(network, least, near, isPrivate)
     const candidates = this.#candidates(all)
-    const terms = termsOf(chooseMachines(candidates, least, compose), compose)
+    const machines = chooseMachines(candidates, least, compose)
+    const edges = network.edges.filter(({ address }) => machines.some(({ edge }) => edge === address))
+    const terms = termsOf(machines, compose, missingFeature(await readFeatures(edges), 'application-terms'))
     const needs = needsWith(terms)
     chooseMachines(candidates, needs, compose)
     return { all, needs, terms }
@@ -222,18 +225,17 @@ class Deployment {
   }
 
   #checkEarlierMachines(described: Application, services: readonly FullService[], { earlier }: Terms): void {
-    if (earlier.length === 0) return
-    const who = `${earlier.join(', ')} may run release 0.3.0 or an earlier one`
+    if (earlier === undefined) return
     if (described.version === 3 || services.some(({ seeds }) => seeds !== undefined))
-      throw new Fault('app/failed', `${who}, which cannot run this application`, {
+      throw new Fault('app/failed', earlier.what, {
         meaning:
-          'It lacks further entrances, access rules, volumes that begin with a folder, and room for more than 8 ' +
-          'services or volumes.',
-        hint: 'Upgrade all edges, and deploy again.',
+          'An application cannot have further entrances, access rules, volumes that begin with a folder, or more ' +
+          'than 8 services or volumes there.',
+        hint: earlier.hint,
       })
     const what =
       'services have limits, are restarted after each failure, and open no ordinary connections there'
-    this.#remark('warning', `${who}: ${what}`)
+    this.#remark('warning', `${earlier.what}: ${what}`)
   }
 
   async #choose(

@@ -8,6 +8,7 @@ import {
   parseSealedServices,
   publicPartOf,
 } from '../../services/hosting/sealed-services.ts'
+import { missingFeature } from '../edge-features.ts'
 import { checkProject, startMsOf } from './deploy-application.ts'
 import { limitNotes, termsOf, withTerms } from './machine-terms.ts'
 import { unpackedService } from './pack-services.ts'
@@ -28,8 +29,14 @@ const open: Machine = {
   terms: { allowsUnlimited: false, memoryBytes: 2 ** 32, outgoing: 'none' },
 }
 
-const servicesOn = (...machines: Machine[]) =>
-  compose.services.map(service => withTerms(unpackedService(service), termsOf(machines, compose)))
+function servicesOn(...machines: Machine[]) {
+  const reports = machines.map(machine => ({
+    edge: { address: machine.edge },
+    status: machine.engine && { version: machine === released ? '0.3.0' : '0.4.0' },
+  }))
+  const terms = termsOf(machines, compose, missingFeature(reports, 'application-terms'))
+  return compose.services.map(service => withTerms(unpackedService(service), terms))
+}
 
 test('in a private network only the limits of the file and of the machine apply, and all are named', () => {
   const services = servicesOn(own, { edge: 'silent' } as Machine)

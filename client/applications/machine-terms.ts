@@ -5,28 +5,33 @@ import { type Application, limitsOf, type Resource, resources } from '../../serv
 import type { ComposeApplication } from '../../services/hosting/compose/compose-file.ts'
 import { type Machine, mbitOf } from '../../services/hosting/placement.ts'
 import { type FullService, forEarlierMachines } from '../../services/hosting/sealed-services.ts'
+import type { MissingFeature } from '../edge-features.ts'
 
 export interface Terms {
   /** Resources that are unlimited unless the Compose file sets a limit. */
   readonly unlimited: readonly Resource[]
-  /** Addresses of machines running release 0.3.0 or earlier. */
-  readonly earlier: readonly string[]
+  /** Machines of release 0.3.0 or earlier. */
+  readonly earlier?: MissingFeature | undefined
 }
 
 /** A machine without an engine did not answer, so it counts only if none did. Autoscaling needs a limit for the CPU. */
-export function termsOf(machines: readonly Machine[], { countMax }: Pick<Application, 'countMax'>): Terms {
+export function termsOf(
+  machines: readonly Machine[],
+  { countMax }: Pick<Application, 'countMax'>,
+  earlier?: MissingFeature,
+): Terms {
   const answered = machines.filter(({ engine }) => engine !== undefined)
   const known = answered.length > 0 ? answered : machines
   const allowsUnlimited = known.every(({ terms }) => terms?.allowsUnlimited)
   return {
     unlimited: resources.filter(one => allowsUnlimited && (one !== 'processors' || countMax === undefined)),
-    earlier: known.flatMap(({ edge, terms }) => (terms === undefined ? edge : [])),
+    earlier,
   }
 }
 
 export function withTerms(service: FullService, terms: Terms): FullService {
   const unlimited = service.unlimited?.filter(one => terms.unlimited.includes(one)) ?? []
-  return { ...(terms.earlier.length > 0 ? forEarlierMachines(service) : service), unlimited }
+  return { ...(terms.earlier ? forEarlierMachines(service) : service), unlimited }
 }
 
 /** Returns a sentence for each limit. `services` are those of `compose`, with their terms. */

@@ -12,6 +12,7 @@ import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { askInTurn } from '../ask-in-turn.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
 import type { Network } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { refuseEarly } from '../refuse-early.ts'
@@ -74,7 +75,7 @@ export async function orderServices(
 ): Promise<OrderResult> {
   const { network, chain, wallet, name, service = '' } = request
   const { root, machines } = await readApplication(network, name)
-  refuseUnable(action, name, machines)
+  await refuseUnable(action, request, machines)
   const earlier = machines.flatMap(({ services = [] }) => services.map(({ orderedAt = 0 }) => orderedAt + 1))
   const terms = { root, service, action, at: Math.max(Date.now(), ...earlier) }
   const signature = await wallet.sign(orderText(networkIdOf(chain.addresses), name, terms))
@@ -85,24 +86,25 @@ export async function orderServices(
 }
 
 /** A standby machine that knows no orders would start a stopped application. */
-function refuseUnable(action: ServiceOrder['action'], name: string, machines: readonly Machine[]): void {
+async function refuseUnable(
+  action: ServiceOrder['action'],
+  { network, name }: OrderRequest,
+  machines: readonly Machine[],
+): Promise<void> {
   // An edge that returns cannot tell whether its containers began before the order.
   if (action === 'restart' && isUnseen(machines))
     throw new Fault('app/failed', `no reachable machine runs ${name}, so nothing was restarted`, {
       hint: `See its machines, and try again: inxt app status ${name}`,
     })
   const idle = ['silent', 'refused', ...(action === 'stop' ? [] : ['none'])]
-  for (const { edge, state, engine, architecture } of machines) {
-    if (idle.includes(state)) continue
+  const involved = machines.filter(({ state }) => !idle.includes(state))
+  for (const { edge, engine } of involved)
     if (engine === 'kubernetes')
       throw new Fault('app/failed', `${edge} is a cluster, which cannot ${action} the services of ${name}`, {
         hint: `\`inxt app deploy\` restarts all services, and \`inxt app remove ${name}\` stops them.`,
       })
-    if (architecture === undefined)
-      throw new Fault('app/failed', `${edge} runs an earlier release, which cannot ${action} services`, {
-        hint: 'Upgrade that edge first.',
-      })
-  }
+  const edges = network.edges.filter(({ address }) => involved.some(({ edge }) => edge === address))
+  requireFeature(await readFeatures(edges), 'service-orders', { code: 'app/failed' })
 }
 
 /** Whether only a machine that does not answer can have the containers. */

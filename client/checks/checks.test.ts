@@ -85,6 +85,7 @@ function reportsOf(
     const obstacle = edge?.obstacle && { what: edge.obstacle, hint: 'Wait.' }
     const status = edge && {
       address,
+      version: edge.isEarlier ? '0.3.0' : '0.4.0',
       serving,
       members: serving.map(host => ({ host, standing: 'alive' })),
       problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
@@ -114,6 +115,19 @@ test('changes fail exactly if no edge accepts them', () => {
     const { changes } = verdictOf([checkChanges(reportsOf(...edges), true)])
     assert.equal(changes.state === 'ok' ? 'ok' : changes.what, expected)
   }
+})
+
+test('an edge that is too old for this release is named, and one that does not answer is not', () => {
+  const checks = checkEdges(reportsOf({}, { isEarlier: true }, null), false)
+  assert.deepEqual(
+    checks.filter(({ name }) => name === 'release').map(({ what, hint }) => [what, hint]),
+    [
+      [
+        '192.0.2.2 runs release 0.3.0, which cannot share data with edges of this release',
+        'Upgrade all edges to release 0.4.0 first, one release at a time.',
+      ],
+    ],
+  )
 })
 
 test('a dead follower is a warning, and only a devnet hears of devnets', () => {

@@ -3,6 +3,7 @@
 import { type EdgeStatus, isFailing } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
+import { unsupportedEdges } from '../edge-features.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
 import { isLeftOut } from './named-edges.ts'
@@ -42,7 +43,8 @@ export function checkEdges(
     silent.length === 0
       ? ok(name, answering)
       : warning(name, `${answering}; not ${silent.slice(0, 8).join(', ')}`, startHint(silent[0]!, isDevnet))
-  return [first, ...summarise(name, results, '')]
+  const tooOld = unsupportedEdges(reports).map(({ what, hint }) => warning('release', what, hint))
+  return [first, ...tooOld, ...summarise(name, results, '')]
 }
 
 function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: boolean): CheckResult[] {

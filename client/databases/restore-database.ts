@@ -3,7 +3,7 @@
 import type { RestoredDatabase, RestorePoint } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { missingFeature } from '../edge-features.ts'
+import { missingFeature, readFeatures, requireFeature } from '../edge-features.ts'
 import { requireYes } from '../signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'
 import { edgeReports } from '../status.ts'
@@ -20,7 +20,7 @@ export interface RestoreRequest extends RestorePointsRequest {
 
 /** Lists the restore points of the last seven days, oldest first. Fault access/denied. */
 export function listRestorePoints(request: RestorePointsRequest): Promise<readonly RestorePoint[]> {
-  return withDatabases(request, access => pointsOf(access, request.database))
+  return withDatabases(request, access => pointsOf(access, request))
 }
 
 /**
@@ -29,7 +29,7 @@ export function listRestorePoints(request: RestorePointsRequest): Promise<readon
  */
 export function restoreDatabase(request: RestoreRequest): Promise<RestoredDatabase> {
   return withDatabases(request, async access => {
-    const point = choosePoint(await pointsOf(access, request.database), request.point)
+    const point = choosePoint(await pointsOf(access, request), request.point)
     const effect = point.bytes === 0 ? 'It did not exist then, so it is deleted.' : 'Later writes are undone.'
     await requireYes(
       request,
@@ -60,12 +60,15 @@ export function pointText({ reason, detail = '' }: RestorePoint): string {
   return texts[reason]
 }
 
-async function pointsOf(access: DatabaseAccess, database: string | undefined): Promise<RestorePoint[]> {
-  const { points } = await runOperation(access, 'databases', 'points', {}).catch(cause => {
+async function pointsOf(
+  access: DatabaseAccess,
+  { network, database }: RestorePointsRequest,
+): Promise<RestorePoint[]> {
+  const { points } = await runOperation(access, 'databases', 'points', {}).catch(async cause => {
     if (!isFault(cause, 'bytes/malformed') && !isFault(cause, 'net/unreachable')) throw cause
-    const hint =
-      'Restore points need a release after 0.4.0 on all edges of the site. `inxt status` lists the edges.'
-    throw new Fault(cause.code, cause.message, { meaning: 'The database is unchanged.', hint, cause })
+    const meaning = 'The database is unchanged.'
+    requireFeature(await readFeatures(network.edges), 'restore-points', { code: cause.code, meaning })
+    throw cause
   })
   return points.filter(point => database === undefined || point.database === database)
 }

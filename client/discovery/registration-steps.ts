@@ -5,6 +5,7 @@ import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
+import { warnOfMissingFeature } from '../edge-features.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import type { SignedRequest } from '../signed-request.ts'
@@ -51,17 +52,9 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
   const { network, allow } = request
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
-  if (allow !== undefined) await warnOfEarlierEdges(request, domain)
+  if (allow !== undefined)
+    await warnOfMissingFeature(request, 'private-services', 'Everybody can read the service in the P-Grid.')
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
-}
-
-async function warnOfEarlierEdges(
-  { network: { edges }, onWarning }: OfferRequest,
-  domain: string,
-): Promise<void> {
-  const answers = await Promise.all(edges.map(edge => readServices(edge, domain).catch(withoutFault)))
-  if (answers.some(answer => answer !== undefined && !answer.keepsPrivate))
-    onWarning?.('some edges are of an earlier version, which lets everybody read the service in the P-Grid')
 }
 
 export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)

@@ -24,6 +24,7 @@ import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 
 export interface ChangeResult {
@@ -81,8 +82,6 @@ export class RemoteZone {
   #unheard: readonly string[] = []
   /** In the last read, an edge did not know the claim. */
   #isClaimMissing = false
-  /** Number of edges whose release does not store changes. */
-  #earlierCount = 0
   /** The lowest limit of the edges that state one. */
   #bytesMax = Number.POSITIVE_INFINITY
   /** Whether all edges answered the last read and none runs release 0.3.0. */
@@ -132,7 +131,6 @@ export class RemoteZone {
   }
 
   async read(): Promise<void> {
-    const { domain } = this.#log.id
     const held = new Map<EdgeEndpoint, readonly string[]>()
     const failures: Fault[] = []
     let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
@@ -160,7 +158,7 @@ export class RemoteZone {
         throw error
       }
     })
-    if (held.size === 0) throw readFailure(domain, failures)
+    if (held.size === 0) throw await readFailure(this.#edges, failures)
     for (const download of downloads)
       if (!held.has(download.edge)) await this.#requireKnown(download, readOwners)
     this.#held = held
@@ -168,7 +166,6 @@ export class RemoteZone {
     this.#isInStep = presentCount === this.#edges.length
     this.#unheard = silent
     this.#isClaimMissing = failures.some(({ code }) => code === 'name/invalid')
-    this.#earlierCount = failures.filter(({ code }) => code === 'edge/failed').length
   }
 
   /**
@@ -349,8 +346,7 @@ export class RemoteZone {
   }
 
   #needed(): number {
-    const { copies } = this.#options
-    return copiesNeeded(this.#edges.length - (copies ? 0 : this.#earlierCount), copies)
+    return copiesNeeded(this.#edges.length, this.#options.copies)
   }
 
   /** Edges read a new claim from the chain at different times. */
@@ -457,13 +453,10 @@ const tooFew = (what: string): Fault =>
     hint: 'Start the missing edges, or remove them from the network. --copies 1 continues without them.',
   })
 
-function readFailure(domain: string, failures: readonly Fault[]): Fault {
+async function readFailure(edges: readonly EdgeEndpoint[], failures: readonly Fault[]): Promise<Fault> {
   const telling = failures.find(failure => !isEdgeFailure(failure))
   if (telling !== undefined) return telling
-  if (!failures.some(({ code }) => code === 'edge/failed'))
-    return failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
-  return new Fault('edge/failed', `no edge answers with the records of ${domain}`, {
-    meaning: 'Edges of an earlier version do not store changes of records.',
-    hint: '`inxt status` shows the version of each edge. `inxt domain zone publish` works with all versions.',
-  })
+  const invalid = failures.find(({ code }) => code === 'edge/failed')
+  if (invalid !== undefined) requireFeature(await readFeatures(edges), 'record-changes')
+  return invalid ?? failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
 }

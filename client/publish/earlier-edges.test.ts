@@ -19,9 +19,9 @@ test('tunnels and "buffer" need edges that are newer than 0.4.0', () => {
   const origin = 'https://origin.example'
   for (const [target, settings, expected] of [
     [origin, {}, undefined],
-    ['tunnel:home', {}, 'tunnels as origins'],
-    [origin, { fallbacks: 'tunnel:home' }, 'tunnels as origins'],
-    [origin, { buffer: true }, '"buffer" in _proxy.json'],
+    ['tunnel:home', {}, 'tunnel-origins'],
+    [origin, { fallbacks: 'tunnel:home' }, 'tunnel-origins'],
+    [origin, { buffer: true }, 'origin-buffer'],
   ] as const) {
     const proxy = utf8(JSON.stringify({ origins: { [target]: settings } }))
     const { rules } = readRules({ _redirects: utf8(`/* ${target}/:splat 200`), '_proxy.json': proxy })

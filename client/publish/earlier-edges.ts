@@ -2,17 +2,19 @@
 // code only, and ignore `_proxy.json`.
 
 import type { CID } from 'multiformats/cid'
+import type { Feature } from '../../base/api/features.ts'
 import { fileText } from '../../base/bytes.ts'
-import { Fault, upgradeFirstHint, withoutFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { redirectsBytesMax, tunnelIn } from '../../edge/sites/redirects.ts'
 import { readRules, type SiteRules } from '../../edge/sites/rule-files.ts'
+import { missingFeature, readFeatures, requireFeature } from '../edge-features.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
-import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
+import { edgeReports, requireLive } from '../status.ts'
 import type { Delivery } from './store-copies.ts'
 
 interface CodeRequest extends SelectionOptions {
@@ -20,11 +22,7 @@ interface CodeRequest extends SelectionOptions {
   readonly publicCode?: boolean | undefined
 }
 
-const earlierAmong = (reports: readonly EdgeReport[]): string[] =>
-  reports.flatMap(({ edge, status }) => (status && !status.content.opensPrivateCode ? edge.address : []))
-
-const earlierText = (addresses: readonly string[]): string =>
-  `these edges run a release before 0.3.0: ${addresses.slice(0, 8).join(', ')}`
+const override = '--allow-earlier-edges'
 
 /**
  * Returns the addresses of the edges that would ignore the `_proxy.json` of a stored version. An edge that the site
@@ -34,21 +32,22 @@ export async function edgesIgnoringRules(
   { monitor, steps }: Delivery,
   root: CID,
   allowsEarlierEdges: boolean,
-): Promise<string[]> {
-  const earlier = earlierAmong(await edgeReports({ edges: monitor.live() }))
-  if (earlier.length === 0) return []
+): Promise<readonly string[]> {
+  const reports = await readFeatures(monitor.live())
+  const missing = missingFeature(reports, 'proxy-file')
+  if (missing === undefined) return []
   using blocks = readBlocksFrom(monitor.live())
   const bytes = await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax)
   if (bytes === undefined) return []
-  const what = `${earlierText(earlier)}. They ignore ${proxyFileName}`
   if (!allowsEarlierEdges && protectsVisitors(fileText(bytes)))
-    throw new Fault('publish/discloses', what, {
+    requireFeature(reports, 'proxy-file', {
+      code: 'publish/discloses',
       meaning:
         'Its passwords, lists of addresses and exceptions from the cache would not apply there. The site is unchanged.',
-      hint: `${upgradeFirstHint} Or accept that with --allow-earlier-edges.`,
+      override,
     })
-  await steps.note(what)
-  return earlier
+  await steps.note(missing.what)
+  return missing.addresses
 }
 
 /** Returns whether a `_proxy.json` keeps visitors out, or their responses apart. An invalid one closes the site. */
@@ -60,18 +59,19 @@ export function protectsVisitors(text: string): boolean {
 
 /** Faults: publish/discloses, publish/unsupported, net/unreachable. */
 export async function isCodePrivate(request: CodeRequest): Promise<boolean> {
-  const earlier = earlierAmong(requireLive(await edgeReports(request.network)))
-  if (earlier.length === 0) return request.publicCode !== true
-  const what = earlierText(earlier)
+  const reports = requireLive(await edgeReports(request.network))
   if (request.generated?.has(optionsFile))
-    throw new Fault('publish/unsupported', `${what}. They cannot run the functions of other hosts`, {
-      hint: upgradeFirstHint,
+    requireFeature(reports, 'private-code', {
+      code: 'publish/unsupported',
+      meaning: 'The functions of projects for other hosts cannot run there. Nothing was sent.',
     })
   if (request.publicCode) return false
-  throw new Fault('publish/discloses', `${what}. They cannot run encrypted code`, {
+  requireFeature(reports, 'private-code', {
+    code: 'publish/discloses',
     meaning: 'Without encryption, anyone could read the code and the files that it guards. Nothing was sent.',
-    hint: `${upgradeFirstHint} Or accept that with --public-code.`,
+    override: '--public-code',
   })
+  return true
 }
 
 /** Stops a version that would fail at an edge of 0.4.0. Fault publish/unsupported. */
@@ -89,26 +89,17 @@ export async function requireSupported(
   const files = { ...(redirects && { _redirects: redirects }), ...(proxy && { [proxyFileName]: proxy }) }
   const feature = newFeatureOf(readRules(files).rules)
   if (feature === undefined) return
-  const earlier = (await edgeReports(network)).filter(({ status }) => status && !status.content.enforcesRules)
-  if (earlier.length === 0) return
-  const addresses = earlier
-    .slice(0, 8)
-    .map(({ edge }) => edge.address)
-    .join(', ')
-  throw new Fault(
-    'publish/unsupported',
-    `these edges run release 0.4.0 or earlier, which lacks ${feature}: ${addresses}`,
-    {
-      meaning: 'Their visitors would get errors. The site is unchanged.',
-      hint: 'Upgrade them first, or accept that with --allow-earlier-edges.',
-    },
-  )
+  requireFeature(await readFeatures(network.edges), feature, {
+    code: 'publish/unsupported',
+    meaning: 'Visitors would get errors there. The site is unchanged.',
+    override,
+  })
 }
 
 /** Names what the rule files use that release 0.4.0 lacks. */
-export function newFeatureOf({ redirects, proxy }: SiteRules): string | undefined {
+export function newFeatureOf({ redirects, proxy }: SiteRules): Feature | undefined {
   const listed = [...(proxy?.origins.values() ?? [])]
   if ([...redirects.origins, ...listed.flatMap(({ fallbacks }) => fallbacks)].some(tunnelIn))
-    return 'tunnels as origins'
-  return listed.some(({ buffer }) => buffer !== undefined) ? `"buffer" in ${proxyFileName}` : undefined
+    return 'tunnel-origins'
+  return listed.some(({ buffer }) => buffer !== undefined) ? 'origin-buffer' : undefined
 }

@@ -1,10 +1,11 @@
 // Reads a site from a CAR file or from IPFS, before its upload.
 
-import { Fault, upgradeFirstHint } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
+import { requireFeature } from '../edge-features.ts'
 import { type DagSource, download, openCar } from '../io/ipfs-source.ts'
 import type { Network } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
@@ -70,10 +71,7 @@ async function fetchSite(
   }
   const live = requireLive(await edgeReports(network))
   const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? 0))
-  if (bytesMax === 0)
-    throw new Fault('edge/failed', 'no edge states its limit for the size of a site', {
-      hint: upgradeFirstHint,
-    })
+  if (bytesMax === 0) requireFeature(live, 'site-size-limit')
   const guard = createGuard({
     allowed: providerNetwork.flatMap(text => text.split(',')),
     isOurs: () => false,

@@ -12,6 +12,7 @@ import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
 import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { missingFeature, readFeatures } from '../edge-features.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'
 import type { SiteRequest } from '../site-request.ts'
@@ -91,12 +92,14 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
       holder,
     })
     const call = { authorization, timeoutMs, params: { name }, query }
-    const answers = edges.map(async edge => ({
-      address: edge.address,
-      answer: await callEdge(edge, requestLogApi.requests, call).catch(error =>
+    const answers = edges.map(async edge => {
+      const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
         isFault(error) ? error : Promise.reject(error),
-      ),
-    }))
+      )
+      const hasNoLog = !isFault(answer) && answer.summary === undefined
+      const why = hasNoLog ? missingFeature(await readFeatures([edge]), 'request-log')?.what : undefined
+      return { address: edge.address, answer, why }
+    })
     return mergeRequests(name, await Promise.all(answers), terms.limit)
   })
 }
@@ -104,6 +107,8 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
 interface EdgeAnswer {
   readonly address: string
   readonly answer: RequestLogResponse | Fault
+  /** Reason for an answer without a summary. */
+  readonly why?: string | undefined
 }
 
 /** Throws the Fault of an edge if none has answered. */
@@ -140,16 +145,16 @@ function topOf(site: string, kind: TopKind, summaries: readonly RequestSummary[]
     .map(entry => ({ ...entry, command: suggestRule(site, kind, entry.value) }))
 }
 
-function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {
+function stateOf({ address, answer, why }: EdgeAnswer): EdgeLogState {
   if (isFault(answer)) return { address, state: 'failed', why: answer.message }
   const { summary } = answer
-  if (summary === undefined) return { address, state: 'outdated' }
+  if (summary === undefined) return { address, state: 'outdated', ...(why && { why }) }
   return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
 }
 
 function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
   if (state === 'failed') return `The requests at ${address} are missing: ${why}`
-  if (state === 'outdated') return `${address} runs an earlier release, which stores no requests.`
+  if (state === 'outdated') return `${why ?? `${address} runs an earlier release, which stores no requests`}.`
   if (state === 'off') return `${address} stores no requests, because its requestLog.retentionMs is 0.`
   if (beginsAt === undefined) return undefined
   return `The log at ${address} is complete only since ${new Date(beginsAt).toISOString()}.`

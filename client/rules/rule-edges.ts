@@ -10,6 +10,7 @@ import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
+import { type MissingFeature, missingFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/upload-missing-blocks.ts'
@@ -30,13 +31,12 @@ const grantMs = 60_000
 const timeoutMs = 15_000
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
-const isOutdated = ({ status }: EdgeReport): boolean => status !== undefined && !status.content.enforcesRules
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
 
 export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
-  /** Addresses of the edges whose release ignores rules. */
-  readonly outdated: readonly string[]
+  /** The edges whose release ignores rules. */
+  readonly outdated: MissingFeature | undefined
   readonly #site: RuleSite
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
@@ -45,9 +45,9 @@ export class RuleEdges implements AsyncDisposable {
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
     this.rights = rights
-    this.outdated = addressesOf(reports.filter(isOutdated))
+    this.outdated = missingFeature(reports, 'rules')
     this.#site = site
-    this.#reports = reports.filter(report => !isOutdated(report))
+    this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
     this.#isPrivate = isPrivateNetwork(site.chain.addresses)
   }

@@ -73,7 +73,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
       request.onWarning?.(`The rules of _proxy.json are not listed: ${error.message}`)
       return undefined
     })
-    if (edges.outdated.length > 0) request.onWarning?.(outdatedText(edges))
+    if (edges.outdated) request.onWarning?.(edges.outdated.what)
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
         id,
@@ -98,10 +98,12 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const rule = completeRule(request)
   const summary = ruleSummary(rule)
   return withRules(request, 'manage', async (edges, name, chain) => {
-    if (edges.outdated.length > 0) {
-      if (!request.allowEarlierEdges || edges.outdated.length === request.network.edges.length)
-        throw new Fault('rule/unsupported', outdatedText(edges))
-      onWarning?.(outdatedText(edges))
+    if (edges.outdated) {
+      const { addresses, what, hint } = edges.outdated
+      if (addresses.length === request.network.edges.length)
+        throw new Fault('rule/unsupported', what, { hint })
+      if (!request.allowEarlierEdges) throw new Fault('rule/unsupported', what)
+      onWarning?.(what)
     }
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))
@@ -176,9 +178,6 @@ const inForce = (changes: readonly RuleChange[]) =>
   changes.filter((one): one is RuleChange & { rule: SiteRule } => isInForce(one, Date.now()))
 
 const secretOf = ({ rule }: RuleChange) => (rule?.action === 'password' ? rule.secret : undefined)
-
-const outdatedText = ({ outdated }: RuleEdges): string =>
-  `These edges run release 0.4.0 or earlier, which ignores rules: ${outdated.join(', ')}`
 
 function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
   const needsSecret = given.action === 'password' && !('secret' in given && given.secret !== undefined)

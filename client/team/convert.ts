@@ -2,7 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
-import { readTeam, teamMethod } from '../../registry-contract/io/read-team.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
@@ -14,13 +14,9 @@ import {
   requireAdministrator,
   type TeamChain,
 } from './members.ts'
-import { requireUpgradedEdges } from './survey-edges.ts'
+import { requireAtAllEdges } from './survey-edges.ts'
 
-const earlier = {
-  method: teamMethod,
-  release: '0.3.0',
-  meaning: 'An edge of release 0.3.0 cannot verify the changes of a team.',
-}
+const effectAtEarlierEdge = 'Such an edge cannot verify the changes of a team.'
 
 export interface Conversion {
   /** Undefined if the network is already a team. */
@@ -40,7 +36,7 @@ export async function planConversion(
   await requireAdministrator(chain, account)
   const chosen = new Set(administrators.map(typed => findMember(members, typed).account))
   const change: TeamChange = { kind: 'founded', administrators: [...chosen] }
-  await requireUpgradedEdges(chain, earlier)
+  await requireAtAllEdges(chain, 'teams', effectAtEarlierEdge)
   const team = (await readTeam(chain.rpc, chain.addresses))!
   team.apply({ block: 0, kind: 'changed', change, by: account })
   const converted = members.map(member => {
@@ -69,7 +65,7 @@ export function convertNetwork(request: ConvertRequest): Promise<ConvertedNetwor
     if (change === undefined) return { members, applied: undefined }
     if (!(await request.approve(members))) throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the operator read the plan.
-    await requireUpgradedEdges(chain, earlier)
+    await requireAtAllEdges(chain, 'teams', effectAtEarlierEdge)
     const { blockNumber } = await wallet.send(teamCall(change))
     return { members, applied: await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress)) }
   })

@@ -59,11 +59,7 @@ export function teamWarnings(
 }
 
 /** Returns the warnings for a network that is not a team. The heir gets `names`. */
-export function inheritanceWarnings(
-  plan: InheritancePlan,
-  { leaver, names }: { readonly leaver: string; readonly names: readonly string[] },
-  wording: Wording,
-): string[] {
+export function inheritanceWarnings(plan: InheritancePlan, leaver: string, wording: Wording): string[] {
   return [
     ...sentenceIf(
       wording,
@@ -81,11 +77,6 @@ export function inheritanceWarnings(
       wording,
       plan.earlierEdges,
       list => `${list} runs release 0.3.0, which still accepts the signatures of ${leaver}.`,
-    ),
-    ...sentenceIf(
-      wording,
-      names.length + plan.domains.length > 0 ? plan.silentEdges : [],
-      list => `${list} does not answer. If it runs release 0.3.0, upgrade it before it returns.`,
     ),
   ]
 }

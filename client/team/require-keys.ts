@@ -1,13 +1,13 @@
 // Makes a private network of an earlier release as private as a new one.
 
 import { Fault } from '../../base/fault.ts'
-import { accessMethod, readAccess } from '../../registry-contract/built-in/public-methods.ts'
+import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { listMembers, requireAdministrator } from './members.ts'
-import { requireUpgradedEdges } from './survey-edges.ts'
+import { requireAtAllEdges } from './survey-edges.ts'
 
 const consequences = [
   'Members, history, lists of sites, whole zones and container images will need a key.',
@@ -15,11 +15,7 @@ const consequences = [
   'Readers notice nothing. This cannot be undone, and no edge can return to release 0.4.0.',
 ]
 
-const earlier = {
-  method: accessMethod,
-  release: '0.4.0 or earlier',
-  meaning: 'Such an edge would keep showing everything to non-members.',
-}
+const effectAtEarlierEdge = 'Such an edge would keep showing everything to non-members.'
 
 /**
  * Hides members, history, lists of sites, zones and images from callers without a key. Asks for consent. Returns
@@ -33,13 +29,13 @@ export function requireKeys(request: SignedRequest): Promise<AppliedChange | und
       })
     await requireAdministrator(chain, wallet.address)
     if ((await readAccess(chain.rpc)) !== 'public') return undefined
-    await requireUpgradedEdges(chain, earlier)
+    await requireAtAllEdges(chain, 'required-keys', effectAtEarlierEdge)
     const dashboard = `Members will be able to sign in to the dashboard at https://${chain.addresses.suffix}/.`
     const details = consequences.toSpliced(1, 0, dashboard)
     if (!(await request.ask?.({ kind: 'consent', text: 'Require keys?', details })))
       throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the administrator read the question.
-    await requireUpgradedEdges(chain, earlier)
+    await requireAtAllEdges(chain, 'required-keys', effectAtEarlierEdge)
     const { blockNumber } = await wallet.send(teamCall({ kind: 'keysRequired' }))
     return confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
   })

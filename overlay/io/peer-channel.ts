@@ -14,7 +14,7 @@ import type { Libp2p } from 'libp2p'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { assert, Fault, isFault, upgradeFirstHint } from '../../base/fault.ts'
+import { assert, Fault, isFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
@@ -54,7 +54,7 @@ export interface PeerChannelOptions {
 export class EarlierEdgeFault extends Fault {
   constructor(host: string) {
     super('net/unreachable', `${host} runs a release before 0.3.0, which has no encrypted channel`, {
-      hint: upgradeFirstHint,
+      hint: 'Upgrade all edges to release 0.3.0 first.',
     })
   }
 }

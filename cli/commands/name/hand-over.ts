@@ -35,7 +35,6 @@ export async function nameHandOver(
     to === null
       ? 'Until they have caught up, they still hand the data to the account of an earlier offer.'
       : `They get the offer from the others if they return before ${dayText(untilAt)}.`
-  if (unconfirmed.length > 0)
-    lines.unshift(...report, late, 'An edge of release 0.3.0 does not catch up.', '')
+  if (unconfirmed.length > 0) lines.unshift(...report, late, '')
   createTerminal().line(`\n  ${lines.join('\n  ')}\n`)
 }

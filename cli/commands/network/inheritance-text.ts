@@ -54,6 +54,6 @@ function inheritanceLines(plan: InheritancePlan, { leaver, heir, names }: Partie
       ({ domain, name }) =>
         `The key ${name} of ${domain} is revoked. Create another with \`inxt key dns add\`.`,
     ),
-    ...inheritanceWarnings(plan, { leaver, names }, wording),
+    ...inheritanceWarnings(plan, leaver, wording),
   ]
 }

@@ -63,7 +63,7 @@ function print({ json }: AdministrationOptions, notifications: Notifications, ti
   for (const { edge, what } of failures) row('failing', `edge ${edge}: ${what}`)
   if (silentEdges.length > 0) {
     line(`\n  These edges have not confirmed the settings: ${printableText(silentEdges.join(', '))}.`)
-    line('  They get them when they return, or after an upgrade from release 0.3.0.')
+    line('  They get them when they return.')
   }
   if (webhook && !heartbeat)
     line('\n  Only a heartbeat notices that all servers are down: add --heartbeat URL.')

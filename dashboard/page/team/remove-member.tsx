@@ -219,7 +219,7 @@ function warningsOf(removal: Removal): string[] {
   const { name } = removal.member
   const warnings = removal.isTeam
     ? teamWarnings(removal, wording)
-    : inheritanceWarnings(removal, { leaver: name, names: removal.names }, wording)
+    : inheritanceWarnings(removal, name, wording)
   if (!removal.isLastAdministrator) return warnings
   return [
     `${name} is the last administrator. \`sudo inxt network invite administrator\` on a server makes another.`,

@@ -1,6 +1,7 @@
 // Carries the messages and requests about stores over the channel between edges.
 
 import type { Duplex } from 'node:stream'
+import { features } from '../../../base/api/features.ts'
 import { valueBytesMax } from '../../../base/api/values.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { sqlAnswerMs } from '../../../base/databases/limits.ts'
@@ -63,9 +64,18 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
   const carry = (peer: string, space: string, request: StoreRequest): Promise<Uint8Array> => {
     const over = async (way: PeerRequests) => way.ask(peer, encode({ ...aboutOf(host, space), request }))
     if (!isLargeRequest(request)) return over(request.kind === 'sql' ? queries : requests)
-    return inTurn(peer, () => over(large)).catch(error => {
+    return inTurn(peer, () => over(large)).catch(async error => {
       if (!(error instanceof UnknownServiceFault)) throw error
-      throw new Fault('store/full', 'the leader of the store takes values of up to 1 MiB: upgrade all edges')
+      // An edge that is starting has no service for small requests either, and counts as unreachable.
+      await carry(peer, space, { kind: 'find', wakes: false })
+      const { release, phrase } = features['large-values']
+      throw new Fault(
+        'store/full',
+        `the leader of the store runs a release before ${release}, which lacks ${phrase}`,
+        {
+          hint: `Upgrade all edges to release ${release} or later.`,
+        },
+      )
     })
   }
   const send = openMessages(host, (bytes, from) => {
