@@ -3,11 +3,12 @@ import { test } from 'node:test'
 import * as v from 'valibot'
 import { Fault } from '../base/fault.ts'
 import { eventually } from '../base/io/eventually.ts'
-import { type SharedKind, statementMessages } from './statement-exchange.ts'
+import { statementMessages } from './statement-exchange.ts'
+import type { StatementKind } from './statement-table.ts'
 import { TestNetwork } from './testing-host.ts'
 
 /** A statement is a number, and the highest one wins. */
-async function startEdge(network: TestNetwork, number: number, own: Partial<SharedKind<number>> = {}) {
+async function startEdge(network: TestNetwork, number: number, own: Partial<StatementKind<number>> = {}) {
   const judged: number[] = []
   const statements = await network.start(number).statements.open<number>({
     name: 'numbers',
@@ -102,24 +103,11 @@ test('a statement of a signer without rights needs half of the edges, or one in 
   }
 })
 
-test('only an edge without the table is reached in the ways of its release', async () => {
+test('an edge that has yet to open its table does not count as compared', async () => {
   const network = new TestNetwork()
-  const sent: string[] = []
-  const first = await startEdge(network, 1, {
-    earlier: {
-      send: async ({ peer }) => sent.push(peer),
-      read: async () => [8],
-      readAll: async () => [['blog', 3]],
-    },
-  })
+  const starting = network.start(1)
   const second = await startEdge(network, 2)
-  network.start(3)
-  first.add('shop', 7)
-  await first.spread('shop', 7)
-  assert.deepEqual([sent, second.get('shop', '')], [[TestNetwork.peerOf(3)], 7])
-  await first.fetch('shop')
-  assert.equal(first.get('shop', ''), 8)
-  await passUntil(network, () => second.get('blog', '') === 3)
+  assert.equal(await second.compareWith(starting.peers.members()[0]!), 'failed')
 })
 
 test('one comparison brings large statements that do not fit into one message', async () => {

@@ -13,11 +13,9 @@ import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Random, sample } from '../base/random.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import type { Infer } from '../base/schema.ts'
-import { EarlierEdgeFault, UnknownServiceFault } from '../overlay/io/peer-channel.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import {
   bucketCount,
-  type Labelled,
   type Row,
   rowOf,
   type StatementKind,
@@ -27,17 +25,6 @@ import {
 } from './statement-table.ts'
 
 type Peer = EdgeEntry & { readonly peer: string }
-
-/** Edges of release 0.3.0 have no table. The functions throw the Faults of a request. */
-export interface EarlierEdges<S> {
-  send?(edge: Peer, label: string, statement: S): Promise<unknown>
-  read?(edge: Peer, label: string): Promise<readonly S[]>
-  readAll?(edge: Peer): Promise<readonly Labelled<S>[]>
-}
-
-export interface SharedKind<S> extends StatementKind<S> {
-  readonly earlier?: EarlierEdges<S>
-}
 
 /**
  * After 'current' and 'complete', this edge has all that the other one has. With 'complete', that one may itself lack
@@ -124,7 +111,6 @@ const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 
 export class StatementExchange {
   readonly #options: ExchangeOptions
-  readonly #earlier = new Map<string, EarlierEdges<unknown>>()
   readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>(entriesUpTo(100_000))
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
@@ -137,9 +123,8 @@ export class StatementExchange {
     this.#options = options
   }
 
-  async open<S>(kind: SharedKind<S>): Promise<SharedStatements<S>> {
+  async open<S>(kind: StatementKind<S>): Promise<SharedStatements<S>> {
     const statements = await this.#options.table.open(kind)
-    this.#earlier.set(kind.name, kind.earlier ?? {})
     return Object.assign(statements, {
       spread: (label: string, statement: S) => this.#wait(this.#send([[kind.name, label, statement]])),
       fetch: (label: string) => this.#wait(this.#fetch(kind.name, label)),
@@ -195,8 +180,7 @@ export class StatementExchange {
 
   async #compare(edge: Peer, kind = ''): Promise<Comparison> {
     const { table, ask } = this.#options
-    const answer = await orEarlier(ask(edge.peer, { ask: 'compare', digest: table.index.digest() }))
-    if (answer === undefined) return this.#readAllOfEarlier(edge).then(() => 'complete')
+    const answer = await ask(edge.peer, { ask: 'compare', digest: table.index.digest() })
     const isWhole = answer.digests === undefined || (await this.#takeMissing(edge, answer.digests))
     if (!isWhole) return 'partial'
     if (answer.isStarting) return 'failed'
@@ -235,34 +219,21 @@ export class StatementExchange {
     this.#refused.set(given, { until: clock.now() + pauseMs, pauseMs })
   }
 
-  async #readAllOfEarlier(edge: Peer): Promise<void> {
-    for (const [kind, earlier] of this.#earlier) {
-      const all = (await earlier.readAll?.(edge).catch(withoutFault)) ?? []
-      await this.#addAll(all.map(([label, statement]) => [kind, label, statement]))
-    }
-  }
-
   async #fetch(kind: string, label: string): Promise<void> {
     const { peers, ask } = this.#options
     const read = async (edge: Peer): Promise<void> => {
-      const answer = await orEarlier(ask(edge.peer, { ask: 'name', kind, label }))
-      const earlier = answer === undefined ? await this.#earlier.get(kind)!.read?.(edge, label) : undefined
-      await this.#addAll(answer?.rows ?? earlier?.map(statement => [kind, label, statement]) ?? [])
+      const answer = await ask(edge.peer, { ask: 'name', kind, label })
+      await this.#addAll(answer.rows ?? [])
     }
     const neighbours = peers.nearest(this.#others(), neighboursAsked)
     await Promise.all(neighbours.map(edge => read(edge).catch(withoutFault)))
   }
 
-  /** Only the first edge sends to earlier ones. They have ways of their own to pass a statement on. */
   async #send(sent: readonly Sent[], from?: string): Promise<void> {
     const { ask, random } = this.#options
-    const send = async (edge: Peer): Promise<void> => {
-      if ((await orEarlier(ask(edge.peer, { ask: 'take', rows: sent }))) || from !== undefined) return
-      for (const [kind, label, statement] of sent)
-        await this.#earlier.get(kind)!.send?.(edge, label, statement)
-    }
+    const send = ({ peer }: Peer) => ask(peer, { ask: 'take', rows: sent }).catch(withoutFault)
     const others = this.#others().filter(({ peer }) => peer !== from)
-    await Promise.all(sample(random, others, receiversMax).map(edge => send(edge).catch(withoutFault)))
+    await Promise.all(sample(random, others, receiversMax).map(send))
   }
 
   /** Returns the statements that were new. */
@@ -308,14 +279,6 @@ export class StatementExchange {
     const { peers } = this.#options
     return peers.members().filter(({ peer }) => peer !== peers.self)
   }
-}
-
-/** Returns undefined if the edge has said, over an authenticated connection, that it has no table. */
-function orEarlier(asking: Promise<StatementResponse>): Promise<StatementResponse | undefined> {
-  return asking.catch(error => {
-    if (error instanceof EarlierEdgeFault || error instanceof UnknownServiceFault) return undefined
-    throw error
-  })
 }
 
 function batchOf(found: readonly Row[]): StatementResponse {

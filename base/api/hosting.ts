@@ -56,7 +56,7 @@ const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
   hashes: about(
     recordOf(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
-    'The SHA-256 of the encrypted archive of each volume. Only edges of release 0.2.0 need archives.',
+    'Empty. Machines listed archives of volumes here for edges of release 0.2.0.',
   ),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
@@ -213,7 +213,7 @@ export const hostingApi = defineRoutes({
   volume: {
     method: 'GET',
     path: '/inxt/apps/<name>/volumes/<hash>',
-    summary: 'Returns the encrypted archive of a volume.',
+    summary: 'Returns an encrypted archive that `snapshot.hashes` lists. Machines no longer make any.',
     caller: 'anybody',
     response: 'application/octet-stream',
   },

@@ -58,7 +58,10 @@ export const proxyApi = defineRoutes({
         v.array(v.string()),
         'These live edges did not answer. They catch up before they serve.',
       ),
-      unsupported: about(v.array(v.string()), 'These edges run an earlier version, and keep the responses.'),
+      unsupported: about(
+        v.array(v.string()),
+        'Always empty. Up to release 0.5.0, it listed the edges of release 0.2.0.',
+      ),
     }),
   },
 })

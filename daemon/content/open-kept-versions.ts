@@ -5,7 +5,6 @@ import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
@@ -26,7 +25,7 @@ import type { ContentPart } from './content.ts'
 import { copyRoutes } from './copy-routes.ts'
 import { KeptVersions } from './kept-versions.ts'
 import { historyFile, LiveHistory } from './live-history.ts'
-import { type NoteRules, noteKind, type StoredNote, storedNote, trimNotes } from './note-statements.ts'
+import { type NoteRules, noteKind, type StoredNote, trimNotes } from './note-statements.ts'
 
 export interface VersionsPart {
   readonly kept: KeptVersions
@@ -55,7 +54,6 @@ interface Parts {
 /** A name may use the space of this many sites of the largest size, beside its live version. */
 const sitesMax = 3
 const askedAgainMs = 10_000
-const answerMs = 2000
 /** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
 const askedMax = 100
 const readAheadMs = 500
@@ -135,24 +133,14 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     network.changed()
   }
   const noteActions: (() => void)[] = []
-  const notes: SharedStatements<StoredNote> = await statements.open({
-    ...noteKind(rules, (label, added) => {
+  const notes: SharedStatements<StoredNote> = await statements.open(
+    noteKind(rules, (label, added) => {
       trimNotes(rules, notes, label, added)
       makeDue(label)
       cancelChange ??= realClock.after(batchMs, changed)
       for (const action of noteActions) action()
     }),
-    earlier: {
-      async read(edge, name) {
-        const answer = await callEdge(edge, publisherApi.keptVersions, {
-          params: { name },
-          timeoutMs: answerMs,
-        })
-        const owner = rules.nameOf(name)?.owner ?? ''
-        return answer.notes.map(note => storedNote(rules.network, name, owner, note))
-      },
-    },
-  })
+  )
   context.stack.defer(() => cancelChange?.())
   const kept = new KeptVersions({
     ...rules,

@@ -175,7 +175,7 @@ test('a key whose records fill most of a log can still change it', () => {
   assert(edge.peakBytes < keyShares.change * 256 * kib, `${edge.peakBytes} bytes`)
 })
 
-test('a log is not compacted early while an edge is down or runs release 0.3.0', () => {
+test('a log is not compacted early while an edge is down', () => {
   const edge = new Edge('a')
   edge.isInStep = false
   edge.churn(300)

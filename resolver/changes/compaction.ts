@@ -12,14 +12,14 @@ import { setKey } from './record-sets.ts'
 export interface CompactionTerms {
   /** Size limit of a log on an edge. */
   readonly bytesMax: number
-  /** Whether all edges are reachable and can compact. */
+  /** Whether all edges are reachable. */
   readonly isInStep: boolean
 }
 
 /** Shares of a log that keys may fill, so that they can always compact it, and the owner can always revoke one. */
 export const keyShares = { change: 0.75, compaction: 0.875 }
 
-/** Edges of 0.3.0 cannot compact, and store 3 MiB of the changes of keys by default. */
+/** Obsolete bytes at which a log is compacted, while all edges are reachable and otherwise. */
 const wasteBytes = { inStep: 64 * 1024, apart: 3 * 1024 * 1024 }
 const partBytes = 128 * 1024
 /** A revocation must have time to list a restatement, before the originals end. */

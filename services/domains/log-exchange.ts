@@ -16,7 +16,6 @@ import { wholeNumber } from '../../base/schema.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
-import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOfSigned } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -32,14 +31,14 @@ const request = v.variant('kind', [
     kind: v.literal('give'),
     ...claimant,
     known: v.array(v.string()),
-    from: v.optional(wholeNumber),
+    from: v.optional(wholeNumber, 0),
   }),
 ])
 const response = v.object({
   logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
   changes: v.optional(v.array(signedChange)),
   next: v.optional(wholeNumber),
-  /** Not sent by release 0.3.0. */
+  /** Edges up to release 0.5.0 compact early only if all others send this. */
   canCompact: v.optional(v.boolean()),
 })
 
@@ -52,11 +51,6 @@ const aloneMs = 15_000
 /** How long the sender of a change waits for the other edges. */
 const spreadMs = 2000
 const unheardMax = 32
-/**
- * Edges of 0.3.0 ask for no pages, and get the rest in later rounds. By default, a message of more than 13 MiB would
- * end their comparison, also for all other domains.
- */
-const unpagedBytes = 8 * 1024 * 1024
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
 
 interface Summary {
@@ -73,7 +67,6 @@ export class LogExchange {
   #known: ReadonlySet<PeerId> = new Set()
   /** Members that this edge has caught up with since it started. */
   readonly #heard = new Set<PeerId>()
-  readonly #compacting = new Set<PeerId>()
   #summary: Promise<Summary> | undefined
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
@@ -92,10 +85,7 @@ export class LogExchange {
       timeoutMs: 20_000,
       isBulk: true,
       answer: async (asked, from) => {
-        if (asked.kind === 'give') {
-          const size = asked.from === undefined ? unpagedBytes : undefined
-          return logs.find(asked)?.page(asked.known, asked.from ?? 0, size) ?? { changes: [] }
-        }
+        if (asked.kind === 'give') return logs.find(asked)?.page(asked.known, asked.from) ?? { changes: [] }
         if (asked.kind === 'compare') {
           const { digest, logs } = await this.#summarize()
           return { canCompact: true, ...(digest !== asked.digest && { logs }) }
@@ -119,11 +109,11 @@ export class LogExchange {
     return this.#hasCaughtUp
   }
 
-  /** Whether all registered edges are alive, and have said that they can compact. */
+  /** Whether all registered edges are alive, and this edge has caught up with each. */
   isInStep(): boolean {
     const { self, registered } = this.#host.peers
     const alive = new Set(this.#others())
-    return registered().every(({ peer }) => peer === self || (alive.has(peer) && this.#compacting.has(peer)))
+    return registered().every(({ peer }) => peer === self || (alive.has(peer) && this.#heard.has(peer)))
   }
 
   /** Returns the edges not yet synced with. After a restore from backup, they may have changes that this one lacks. */
@@ -181,12 +171,10 @@ export class LogExchange {
   /** Returns whether this edge now has what the other one has. */
   async #catchUpWith(peer: PeerId): Promise<boolean> {
     try {
-      const { logs = [], canCompact } = await this.#ask(peer, {
+      const { logs = [] } = await this.#ask(peer, {
         kind: 'compare',
         digest: (await this.#summarize()).digest,
       })
-      if (canCompact) this.#compacting.add(peer)
-      else this.#compacting.delete(peer)
       let isWhole = true
       for (const { domain, owner, digest } of logs) {
         const own = this.#logs.isDamaged({ domain, owner }) ? undefined : this.#logs.find({ domain, owner })
@@ -211,7 +199,7 @@ export class LogExchange {
     } catch (error) {
       if (!isFault(error)) throw error
       this.#host.log.debug({ peer, what: error.message }, 'comparing the changes of domains failed')
-      return error instanceof EarlierEdgeFault
+      return false
     }
   }
 

@@ -1,4 +1,4 @@
-// The public HTTP interface of applications: their state, and the encrypted copies of their volumes.
+// The public HTTP interface of applications: their state on each machine.
 
 import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
@@ -7,7 +7,6 @@ import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
 import { type FindApplication, requireApplication } from './applications.ts'
 import type { InstanceStates } from './instance-states.ts'
-import type { Runner } from './io/run-applications.ts'
 import { takeoverOf } from './takeover.ts'
 
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
@@ -24,13 +23,11 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
   })
 }
 
-export function appRoutes(runner: () => Runner | undefined, answer: (name: string) => AppResponse): Routes {
+export function appRoutes(answer: (name: string) => AppResponse): Routes {
   return {
-    ...serve(hostingApi.volume, ({ params }) => {
-      const stream = runner()?.readVolume(params.name, params.hash)
-      if (stream === undefined)
-        throw new Fault('content/missing', 'this machine has no such copy of a volume')
-      return stream
+    // Machines made such archives only while an edge of release 0.2.0 shared the application.
+    ...serve(hostingApi.volume, () => {
+      throw new Fault('content/missing', 'this machine has no such copy of a volume')
     }),
     ...serve(hostingApi.instance, ({ params }) => answer(params.name)),
   }

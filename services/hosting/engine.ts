@@ -52,9 +52,6 @@ export interface Copies {
   open(deployment: Deployment): Promise<VolumeReplica>
   close(tenure: string): Promise<void>
   snapshotOf(tenure: string): VolumeSnapshot | undefined
-  /** Keeps archives for edges of release 0.2.0 up to date while it is called. */
-  offerEarlier(deployment: Deployment): void
-  readEarlier(tenure: string, hash: string): AsyncIterable<Uint8Array> | undefined
 }
 
 export interface Reports {

@@ -107,7 +107,7 @@ export async function openHosting(
     routes: {
       ...machinesRoute(host, measured, peer => engineOf(states, peer)),
       ...orders.routes,
-      ...appRoutes(() => runner, answer),
+      ...appRoutes(answer),
       ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
       ...sessionRoutes(host, (name, task) => requireRunner().prepareSession(name, task)),

@@ -75,8 +75,6 @@ class Machines extends TestNetwork {
   readonly cannotStart = new Map<number, Error>()
   /** Live machines that can reach only each other. */
   readonly cutOff = new Set<number>()
-  /** Edges of release 0.2.0, with their responses. */
-  readonly earlier = new Map<string, AppResponse>()
   /** Holds the disks by machine and tenure. */
   readonly disks = new Map<string, Disk>()
   /** Rows acknowledged to clients. */
@@ -117,8 +115,7 @@ class Machines extends TestNetwork {
       states: createInstanceStates(
         host,
         name => reconciler.answer(name),
-        async ({ peer }, name) =>
-          this.earlier.get(peer) ?? this.#reconcilers.get(this.#reach(number, peer))!.answer(name),
+        async ({ peer }, name) => this.#reconcilers.get(this.#reach(number, peer))!.answer(name),
       ),
       copies: this.#copiesOf(number, host),
       containers: {
@@ -247,8 +244,6 @@ class Machines extends TestNetwork {
       },
       close,
       snapshotOf: () => undefined,
-      offerEarlier() {},
-      readEarlier: () => undefined,
     }
   }
 
@@ -511,23 +506,6 @@ test('a member that cannot fetch copies holds up the responses for half a minute
   assert.match(machines.answerOf(1).why, /no other machine has the newest copy/)
   await machines.pass(20_000)
   assert.ok(machines.confirmed.length > 35)
-})
-
-test('no machine takes the volumes while an edge of the release runs the application', async () => {
-  const machines = new Machines(withVolume)
-  await machines.stop(3)
-  const { peers } = machines.start(3)
-  machines.earlier.set(peers.self, { state: 'running', root: 'first', why: '' })
-  await machines.pass(40_000)
-  assert.equal(machines.peak, 0)
-  assert.match(machines.answerOf(1).why, /upgrade all edges to 0\.3\.0 first/)
-  const snapshot = { at: 1_700_000_000_000, hashes: { data: '0'.repeat(64) } }
-  machines.earlier.set(peers.self, { state: 'none', root: 'first', why: '', snapshot })
-  await machines.pass(40_000)
-  assert.equal(machines.peak, 0, 'its archive is newer')
-  await machines.stop(3)
-  await machines.pass(15_000)
-  assert.deepEqual([machines.running(), machines.answerOf(1).why], [['first at 1'], ''])
 })
 
 test('the volumes pass a machine by that cannot start the application', async () => {

@@ -12,6 +12,7 @@ import { Autoscaling } from './autoscaling.ts'
 import { autoscalingView } from './autoscaling-view.ts'
 import type { Deployment, Running } from './deployment.ts'
 import { Hosted, spareIntervalMs } from './hosted-application.ts'
+import type { InstanceStates } from './instance-states.ts'
 import { isChosen } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
 import { type Room, type VersionOptions, Versions } from './versions.ts'
@@ -21,6 +22,7 @@ export type { Room }
 
 export interface ReconcilerOptions extends VersionOptions, WriterOptions {
   readonly find: FindApplication
+  readonly states: InstanceStates
   /** Called at each check of an application that is published for this machine. */
   readonly onListed: (deployment: Deployment) => void
   /** Called with the names that this machine must learn again after a restart, its free room, and its fallbacks. */

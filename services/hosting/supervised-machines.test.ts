@@ -8,7 +8,8 @@ import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../host.ts'
-import type { SharedKind, SharedStatements } from '../statement-exchange.ts'
+import type { SharedStatements } from '../statement-exchange.ts'
+import type { StatementKind } from '../statement-table.ts'
 import { TestNetwork } from '../testing-host.ts'
 import type { Application } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
@@ -94,7 +95,7 @@ class Machines extends TestNetwork {
     Object.assign(host.sites, { rootOf: () => this.#published.root, onChange() {}, may })
     const { find, invite } = await openStandbyMachines(host, async () => this.#published)
     let orders!: Machine['orders']
-    const open = async (kind: SharedKind<ServiceOrder>) => (orders = await host.statements.open(kind))
+    const open = async (kind: StatementKind<ServiceOrder>) => (orders = await host.statements.open(kind))
     const { of } = await openServiceOrders({ ...host, statements: { open } as Host['statements'] }, find)
     const answerOf = (peer: string, name: string): AppResponse => {
       if (!this.isAlive(peer)) throw new Fault('net/unreachable', 'no answer')

@@ -5,17 +5,12 @@ import type { Host } from '../host.ts'
 import type { Deployment } from './deployment.ts'
 import type { Copies } from './engine.ts'
 import { type Hosted, retryMs, spareIntervalMs, unpaid } from './hosted-application.ts'
-import type { InstanceStates } from './instance-states.ts'
 import type { Versions } from './versions.ts'
 import type { VolumeReplica } from './volume-replica.ts'
 
 export interface WriterOptions {
-  readonly states: InstanceStates
   readonly copies: Copies | undefined
 }
-
-const heldByEarlierEdge =
-  'a machine of a release before 0.3.0 has the volumes: upgrade all edges to 0.3.0 first'
 
 export class VolumeWriter {
   readonly #host: Host
@@ -43,15 +38,12 @@ export class VolumeWriter {
       const machines = application.machines.filter(peer => !standbys.includes(peer))
       replica.follow({ ...application, machines }, standbys)
       // A machine that resumes its lease must not wait for one that is dead.
-      if (!replica.mayRun || application.serviceKeys === undefined) await asked
-      const isFree = await this.#yieldToEarlierEdges(one, deployment, copies)
-      if (!isFree) one.why = heldByEarlierEdge
-      else if (one.why === heldByEarlierEdge) one.why = ''
+      if (!replica.mayRun) await asked
       const isUnpaid = sites.isUnpaid(name)
       if (isUnpaid) one.why = unpaid
       else if (one.why === unpaid || (one.yieldsUntil > 0 && clock.now() >= one.yieldsUntil))
         [one.why, one.yieldsUntil] = ['', 0]
-      replica.isAble = isFree && !isUnpaid && !replica.isLeaving && one.yieldsUntil === 0
+      replica.isAble = !isUnpaid && !replica.isLeaving && one.yieldsUntil === 0
       if (!replica.mayRun || !replica.isAble) {
         one.lookAt = clock.now() + spareIntervalMs
         return await this.leave(one)
@@ -93,30 +85,5 @@ export class VolumeWriter {
     replica.isLeaving = true
     while (!isOver() && !replica.isDispensable)
       await new Promise<void>(resolve => this.#host.clock.after(200, resolve))
-  }
-
-  /**
-   * Edges of release 0.2.0 know no lease, and cannot run an application with a sealed part. Returns false while one
-   * of them runs the application, or has newer data.
-   */
-  async #yieldToEarlierEdges(one: Hosted, deployment: Deployment, copies: Copies): Promise<boolean> {
-    const { name, application } = deployment
-    if (application.serviceKeys !== undefined) return true
-    const earlier = this.#host.peers.members().flatMap(edge => {
-      const isListed = application.machines.includes(edge.peer)
-      const answer = isListed ? this.#options.states.answerOf(name, edge.peer) : undefined
-      return answer === undefined || answer.volumes !== undefined ? [] : [answer]
-    })
-    const isTaken = earlier.some(({ state }) => state === 'running' || state === 'failing')
-    if (isTaken) await this.leave(one)
-    if (one.running !== undefined) {
-      if (earlier.length > 0) copies.offerEarlier(deployment)
-      return true
-    }
-    const index = one.replica?.head?.index ?? 0
-    const archives = earlier.flatMap(({ snapshot }) =>
-      Object.keys(snapshot?.hashes ?? {}).length > 0 ? snapshot! : [],
-    )
-    return !isTaken && archives.every(({ at }) => at <= index)
   }
 }

@@ -3,7 +3,6 @@
 
 import * as v from 'valibot'
 import { followingApi, type PinNote } from '../../base/api/following.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
@@ -17,7 +16,6 @@ const releasedFile = v.object({
   version: v.literal(1),
   notes: v.array(v.tuple([v.string(), followingApi.note.body])),
 })
-const timeoutMs = 3000
 
 export class PinNotes {
   readonly #notes: SharedStatements<PinNote>
@@ -40,13 +38,6 @@ export class PinNotes {
         siteOf(label, note)?.refresh()
       },
       released: { file: 'pins.json', parse: json => (v.is(releasedFile, json) ? json.notes : undefined) },
-      earlier: {
-        send: (edge, name, body) => callEdge(edge, followingApi.note, { params: { name }, body, timeoutMs }),
-        async read(edge, name) {
-          const { note } = await callEdge(edge, followingApi.state, { params: { name }, timeoutMs })
-          return note === undefined ? [] : [note]
-        },
-      },
     })
     return new PinNotes(notes)
   }

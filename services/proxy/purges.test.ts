@@ -89,13 +89,3 @@ test('a gap between two purges empties the cache of the site', async () => {
   await edges[0].purges.start('shop', { urls: ['/b'] })
   assert.deepEqual(edges[1].applied, ['shop all'])
 })
-
-test('edges of an earlier version are named, and do not stop caching', async () => {
-  const { exchange, edges } = bench()
-  for (const { peer } of edges.slice(1)) exchange.earlier.add(peer)
-  assert.deepEqual((await edges[0].purges.start('shop', { all: true })).unsupported, [
-    '192.0.2.2',
-    '192.0.2.3',
-  ])
-  assert.equal(await edges[0].purges.knowsAll(), true)
-})

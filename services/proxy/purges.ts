@@ -10,7 +10,6 @@ import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
 import type { PurgeKnowledge } from '../../edge/proxy/other-edges.ts'
-import { EarlierEdgeFault } from '../../overlay/io/peer-channel.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
 import type { Ask, OpenExchange } from './edge-exchange.ts'
@@ -86,7 +85,7 @@ export class Purges {
     this.#answer(message)
     const outcomeAt = async ({ peer }: Peer): Promise<keyof PurgeResult> => {
       const outcome = peer === peers.self || (await this.#askFor(confirmationMs, peer, message))
-      return outcome === 'earlier' ? 'unsupported' : outcome ? 'confirmed' : 'unconfirmed'
+      return outcome ? 'confirmed' : 'unconfirmed'
     }
     const edges = peers.members()
     const outcomes = await Promise.all(edges.map(outcomeAt))
@@ -95,7 +94,7 @@ export class Purges {
     return {
       confirmed: having('confirmed'),
       unconfirmed: having('unconfirmed'),
-      unsupported: having('unsupported'),
+      unsupported: [],
     }
   }
 
@@ -183,9 +182,7 @@ export class Purges {
     const withinMs = since === undefined ? Number.MAX_SAFE_INTEGER : beganAt - since + 2 * travelMs + ms
     const outcome = await this.#askFor(ms, peer, { kind: 'counts', withinMs })
     if (outcome === undefined) return false
-    // An earlier edge knows no purges. It counts as an answer, or an upgrade of the network would stop all caching.
-    const counts = outcome === 'earlier' ? [] : outcome.counts
-    const missed = counts.filter(
+    const missed = outcome.counts.filter(
       one => one.ageMs >= youngMs && one.number > this.#counts.numberOf(one) && sites.ownerOf(one.site),
     )
     for (const label of new Set(missed.map(one => one.site))) this.#apply(label, { all: true })
@@ -196,19 +193,18 @@ export class Purges {
   }
 
   /** Repeats a question for up to `ms`, because the stream to an edge that has restarted fails once. */
-  #askFor(ms: number, peer: PeerId, asked: Question): Promise<Answer | 'earlier' | undefined> {
+  #askFor(ms: number, peer: PeerId, asked: Question): Promise<Answer | undefined> {
     const { clock, log } = this.#host
     const endsAt = clock.now() + ms
     return new Promise(resolve => {
       const cancel = clock.after(ms, () => resolve(undefined))
-      const finish = (outcome: Answer | 'earlier'): void => {
+      const finish = (outcome: Answer): void => {
         cancel()
         resolve(outcome)
       }
       const attempt = (): void =>
         void this.#ask(peer, asked).then(finish, err => {
-          if (err instanceof EarlierEdgeFault) finish('earlier')
-          else if (!isFault(err)) log.error({ err }, 'a message about purges failed because of a bug')
+          if (!isFault(err)) log.error({ err }, 'a message about purges failed because of a bug')
           else if (clock.now() + retryMs < endsAt) clock.after(retryMs, attempt)
         })
       attempt()

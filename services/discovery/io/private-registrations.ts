@@ -3,15 +3,11 @@
 
 import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
-import { callEdge } from '../../../base/io/edge-client.ts'
-import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
-import { jsonMessage, readJsonMessage } from '../../../overlay/json-messages.ts'
 import { hasEnded } from '../../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../../overlay/records/record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
 import type { BaseHost } from '../../host.ts'
 import type { Labelled } from '../../statement-table.ts'
-import { discoveryApi } from '../api.ts'
 import { isPrivate, registrationPlace } from '../read-registration.ts'
 import { parseRecordText, recordText } from '../record-text.ts'
 
@@ -35,7 +31,7 @@ export interface PrivateRegistrations {
   requireIntact(): void
 }
 
-/** Release 0.3.0 has this format in its file and in its messages. */
+/** Release 0.3.0 wrote this file. */
 const releasedList = v.object({ version: v.literal(1), records: v.array(v.string()) })
 const verify = createVerify()
 
@@ -78,26 +74,8 @@ export async function openPrivateRegistrations(
       file: 'private-services.json',
       parse: json => (v.is(releasedList, json) ? labelled(json.records) : undefined),
     },
-    earlier: {
-      send: (edge, _, text) =>
-        callEdge(edge, discoveryApi.register, {
-          body: { records: [text], isForwarded: true },
-          timeoutMs: 2000,
-        }),
-      async readAll({ peer }) {
-        const reply = await earlierEdges.ask(peer, new Uint8Array())
-        return labelled(readJsonMessage(releasedList, reply, 'a list of services').records)
-      },
-    },
   })
   const texts = (): string[] => statements.labels().flatMap(label => statements.of(label))
-  const earlierEdges: PeerRequests = new PeerRequests(host.peers.channel, {
-    name: 'private-services',
-    bytesMax: 64 * 1024 * 1024,
-    timeoutMs: 10_000,
-    answer: () => jsonMessage({ version: 1, records: texts() }),
-    onBug: err => host.log.error({ err }, 'listing private services failed because of a bug'),
-  })
   const ending = new WeakSet<SignedRecord>()
   return {
     accepted(record) {

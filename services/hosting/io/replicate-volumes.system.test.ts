@@ -36,7 +36,7 @@ import { openVolumes } from '../privileged/volume-handlers.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
 import { diskProblem, mountDisk } from './loop-disk.ts'
 import { Volumes } from './replicate-volumes.ts'
-import { decryptArchive, encryptArchive } from './volume-archive.ts'
+import { encryptArchive } from './volume-archive.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 const key = new Uint8Array(32).fill(7)
@@ -267,20 +267,11 @@ for (const isOwn of [false, true])
       }
       await writeFile(join(stored, 'state.json'), JSON.stringify({ version: 1, snapshot, isOwn }))
     })
-    const { folder, host, volumes, deployment, take } = machines[0]!
+    const { folder, host, volumes, take } = machines[0]!
     const rows = join(await take(), 'rows')
     assert.equal(await readFile(rows, 'utf8'), isOwn ? 'written later' : 'archived')
     assert.equal((await stat(rows)).uid, firstUser + 999)
     assert.deepEqual(await readdir(join(folder, 'store')), [])
-
-    volumes.offerEarlier(deployment)
-    await until(() => volumes.snapshotOf('app')?.hashes['data'])
-    await writeFile(
-      join(folder, 'offered'),
-      volumes.readEarlier('app', volumes.snapshotOf('app')!.hashes['data']!)!,
-    )
-    await decryptArchive(join(folder, 'offered'), key, join(folder, 'tar'), bytesMax)
-    assert.deepEqual(execFileSync('tar', ['-xOf', join(folder, 'tar'), './rows']), await readFile(rows))
 
     network.owners.set('app', bob)
     assert.equal(volumes.snapshotOf(host.tenures.keyOf('app')), undefined)

@@ -19,7 +19,7 @@ import { copiesFile } from '../privileged/volume-files.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
 import { VolumeReplica } from '../volume-replica.ts'
 import { CopyExchange } from './copy-exchange.ts'
-import { EarlierCopies, earlierStateFile } from './earlier-copies.ts'
+import { earlierStateFile, migrateVolumes } from './earlier-copies.ts'
 import { limitBytes } from './limit-bytes.ts'
 import { VolumeStore } from './volume-store.ts'
 
@@ -28,7 +28,6 @@ type VolumesRuntime = Omit<OpenRuntime, typeof Symbol.asyncDispose>
 interface Opened {
   readonly replica: VolumeReplica
   readonly store: VolumeStore
-  readonly earlier: EarlierCopies
 }
 
 const unusedMs = 7 * 86_400_000
@@ -88,8 +87,7 @@ export class Volumes implements Copies, EngineVolumes {
       bytesMax: settings['hosting.volumeBytesMax'],
       request: (peer, ids) => this.#exchange.request(tenure, peer, ids),
     })
-    const earlier = new EarlierCopies(this.#host, store, folder)
-    await earlier.migrate(deployment, this.#runtime)
+    await migrateVolumes({ host: this.#host, runtime: this.#runtime, store, folder }, deployment)
     const replica = new VolumeReplica({
       self: peers.self,
       clock,
@@ -100,7 +98,7 @@ export class Volumes implements Copies, EngineVolumes {
       send: (peer, message) => this.#exchange.send(tenure, peer, message),
       onError: (error, what) => this.#report(tenure, error, what),
     })
-    this.#opened.set(tenure, { replica, store, earlier })
+    this.#opened.set(tenure, { replica, store })
     return replica
   }
 
@@ -127,23 +125,12 @@ export class Volumes implements Copies, EngineVolumes {
   }
 
   snapshotOf(tenure: string): VolumeSnapshot | undefined {
-    const { replica, earlier } = this.#opened.get(tenure) ?? {}
-    if (replica !== undefined)
-      return earlier?.offered ?? (replica.head && { at: replica.head.index, hashes: {} })
+    const replica = this.#opened.get(tenure)?.replica
+    if (replica !== undefined) return replica.head && { at: replica.head.index, hashes: {} }
     const isStored =
       this.#stored.has(tenure) ||
       [copiesFile, earlierStateFile].some(name => existsSync(join(this.#folder, tenure, name)))
     return isStored ? { at: 0, hashes: {} } : undefined
-  }
-
-  offerEarlier(deployment: Deployment): void {
-    this.of(deployment.tenure)
-      .earlier.offer(deployment)
-      .catch(error => this.#report(deployment.tenure, error, 'archiving volumes for an earlier edge'))
-  }
-
-  readEarlier(tenure: string, hash: string): AsyncIterable<Uint8Array> | undefined {
-    return this.#opened.get(tenure)?.earlier.read(hash)
   }
 
   async export(

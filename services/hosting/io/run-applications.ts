@@ -136,11 +136,6 @@ export class Runner {
     return this.#reconciler.running(name)?.instance.socket
   }
 
-  /** Returns an encrypted archive of a volume, if this machine offers it. */
-  readVolume(name: string, hash: string): AsyncIterable<Uint8Array> | undefined {
-    return this.#engine.copies?.readEarlier(this.#host.tenures.keyOf(name), hash)
-  }
-
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
   async execute(name: string, service: string, command: readonly string[]): Promise<CommandResponse> {
     const running = this.#running(name)

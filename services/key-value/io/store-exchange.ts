@@ -7,7 +7,7 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { sqlAnswerMs } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
-import { EarlierEdgeFault, UnknownServiceFault } from '../../../overlay/io/peer-channel.ts'
+import { UnknownServiceFault } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
 import { isLargeRequest } from '../large-values.ts'
@@ -17,7 +17,6 @@ import {
   decode,
   encode,
   memberMessage,
-  type StoreReply,
   type StoreRequest,
   storeReply,
   storeRequest,
@@ -39,11 +38,9 @@ const messageBytesMax = 1024 * 1024
 /** Messages to an edge are dropped while this much waits for it. */
 const queuedBytesMax = 8 * 1024 * 1024
 const reconnectMs = 250
-/** An edge of release 0.2.0 that restarts is waited for this long, because it may return without an upgrade. */
-const earlierEdgeMs = 600_000
 
 export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {
-  const { peers, clock, log } = host
+  const { peers, log } = host
   const onBug = (err: unknown): void => log.error({ err }, 'a message about a store failed because of a bug')
   const open = (name: string, timeoutMs: number, bytesMax = requestBytesMax): PeerRequests =>
     new PeerRequests(peers.channel, {
@@ -86,24 +83,12 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
       if (!isFault(error)) onBug(error)
     }
   })
-  const earlierUntil = new Map<string, number>()
   return {
     send(peer, space, id, message) {
       if (host.tenures.isCurrent(tenureOfSpace(space)))
         send(peer, encode({ ...aboutOf(host, space), id, message }))
     },
-    async ask(peer, space, request): Promise<StoreReply> {
-      try {
-        const reply = decode(storeReply, await carry(peer, space, request))
-        earlierUntil.delete(peer)
-        return reply
-      } catch (cause) {
-        if (cause instanceof EarlierEdgeFault) earlierUntil.set(peer, clock.now() + earlierEdgeMs)
-        if (request.kind === 'find' && !isInternalSpace(space) && clock.now() < (earlierUntil.get(peer) ?? 0))
-          return { hasEarlierEdge: true }
-        throw cause
-      }
-    },
+    ask: async (peer, space, request) => decode(storeReply, await carry(peer, space, request)),
     isReachable: peer =>
       peers.channel.verify(peer).then(
         () => true,
@@ -120,8 +105,8 @@ export function aboutOf({ tenures }: ExchangeHost, space: string): { site: strin
 }
 
 /**
- * Edges learn of a sale at different times. Meanwhile they exchange nothing of that site. Release 0.3.0 takes the
- * name of an internal store for a label without an owner, and so takes no part in it. Fault access/denied.
+ * Edges learn of a sale at different times. Meanwhile they exchange nothing of that site.
+ * Fault access/denied.
  */
 export function spaceIn({ tenures }: ExchangeHost, { site, owner }: { site: string; owner: string }): string {
   const label = isInternalSpace(site) ? labelOfSpace(site) : site

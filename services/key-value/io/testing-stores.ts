@@ -43,8 +43,6 @@ export interface TestStoreOptions
   readonly edges?: number
   /** Keeps the logs in files. */
   readonly isOnDisk?: boolean
-  /** Adds an edge without a channel, like one of release 0.2.0. */
-  readonly hasEarlierEdge?: boolean
   readonly settings: Partial<Settings>
   readonly memory?: ProcessMemory
   readonly limits?: Host['limits']
@@ -61,8 +59,7 @@ export async function openTestStores(
   const network = stack.use(new TestEdges())
   const edges = []
   while (edges.length < count) edges.push(await network.add())
-  const others = options.hasEarlierEdge ? [await network.add({ isEarlier: true })] : []
-  const all = [...edges, ...others].map(({ peer }) => ({ peer }) as Peer)
+  const all = edges.map(({ peer }) => ({ peer }) as Peer)
   const file = { path: ':memory:', bytesMax: 2 ** 30, onBroken: () => assert.fail('damaged') }
   const store = await openSqliteStore({ ...file, siteBytesMax: 2 ** 30, now: date })
   const earlier = new ReplicatedValues({

@@ -14,7 +14,7 @@ import { Survey } from './survey.ts'
 /** Witnesses change when edges register, so this many edges are asked whether they know a store. */
 const askedMax = 100
 
-export type Founding = 'founded' | 'refused' | 'has an earlier edge'
+export type Founding = 'founded' | 'refused'
 
 export function nextId({ date, random }: StoreContext, former: StoreId | undefined): StoreId {
   const generation = (former?.generation ?? 0) + 1
@@ -41,8 +41,6 @@ export async function foundStore(
   const isEmpty = survey.isEmpty && again.isEmpty && again.named.isSubsetOf(named)
   if (survey.damagedEdges !== undefined) return 'refused'
   if (isForced ? survey.bestCopy !== undefined : !isEmpty) return 'refused'
-  // An edge of release 0.2.0 would go on changing keys that the store has taken over.
-  if (survey.hasEarlierEdge) return 'has an earlier edge'
   const answering = asked.filter(peer => survey.replies.has(peer))
   const isMajority = (peers: readonly string[]): boolean =>
     isForced || 2 * witnesses.filter(peer => peers.includes(peer)).length > witnesses.length

@@ -114,7 +114,7 @@ export class LocalStores {
         const onClaim = (): void => void this.#claiming.add(space)
         const outcome = await foundStore(this.#context, space, { isForced, onClaim })
         if (outcome === 'founded') this.#startAlone(space)
-        return { isGranted: outcome === 'founded', hasEarlierEdge: outcome === 'has an earlier edge' }
+        return { isGranted: outcome === 'founded' }
       } finally {
         this.#claiming.delete(space)
       }

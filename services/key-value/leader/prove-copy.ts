@@ -43,12 +43,7 @@ function judge(
   const copies = all.filter(({ pointer }) => compareIds(pointer.id, id) === 0).sort(newestFirst)
   const own = copies.find(({ peer }) => peer === self)
   if (isReplaced || own === undefined) return { waitsFor: [] }
-  // Release 0.3.0 does not say that it holds the lease while it adds the first members.
-  const isAddedBy = ({ peer, epoch, pointer }: Copy): boolean =>
-    epoch === undefined && own.position.index === 0 && `${pointer.members}` === peer
-  const leader = copies.find(
-    copy => copy.holdsLease || replies.get(copy.peer)!.leads !== undefined || isAddedBy(copy),
-  )
+  const leader = copies.find(copy => copy.holdsLease || replies.get(copy.peer)!.leads !== undefined)
   if (leader !== undefined) return { proof: proofFrom([leader]), waitsFor: [] }
   const { pointer } = copies[0]!
   const isLater = announced && (compareIds(announced.id, id) || announced.index - pointer.index) > 0

@@ -31,7 +31,6 @@ const provenMax = 100
 /** Timeout for the members to explain a failed write. */
 const causeMs = 300
 /** Includes the remedy, because Redis clients and the log get no hint. */
-const earlierEdge = 'an edge of the site runs a release before 0.3.0: upgrade all edges to 0.3.0 first'
 
 const salvaging = 'the file of stores is damaged, and its intact stores are being copied'
 
@@ -238,8 +237,7 @@ export class SiteStores {
         if (obstacle !== undefined) why = obstacle
         else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs
-        const { hasEarlierEdge, isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
-        if (hasEarlierEdge) return remember(this.#failure(space, earlierEdge), failureMs)
+        const { isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
         if (isGranted) continue
       }
       await pause(clock, startedAt + retryMs * (1 + random.next()) - clock.now())
@@ -268,7 +266,6 @@ export class SiteStores {
   async #repair(space: string, survey: Survey): Promise<StoreReply> {
     const { edgesOf, stores, ask } = this.#context
     if (survey.isEmpty) {
-      if (survey.hasEarlierEdge) return { hasEarlierEdge: true }
       const founder = edgesOf(space).live.find(peer => survey.replies.has(peer) && stores(peer, space))
       return founder === undefined ? {} : ask(founder, space, { kind: 'found' })
     }

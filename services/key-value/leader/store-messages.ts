@@ -114,7 +114,7 @@ export const storeReply = v.object({
       position,
       isComplete: v.boolean(),
       isVoter: v.boolean(),
-      /** Epoch of the last vote. Release 0.3.0 sends neither this nor `holdsLease`. */
+      /** Epoch of the last vote. */
       epoch: v.optional(epoch),
       holdsLease: v.optional(v.boolean()),
     }),
@@ -129,8 +129,6 @@ export const storeReply = v.object({
   /** Format that the edge's engine writes. */
   engine: v.optional(wholeNumber),
   isGranted: v.optional(v.boolean()),
-  /** Whether the site has an edge of release 0.2.0, which prevents creating its store. */
-  hasEarlierEdge: v.optional(v.boolean()),
 })
 export type StoreReply = Infer<typeof storeReply>
 

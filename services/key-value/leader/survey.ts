@@ -78,10 +78,6 @@ export class Survey {
     return newestOf(this.pointers)
   }
 
-  get hasEarlierEdge(): boolean {
-    return this.newest === undefined && [...this.replies.values()].some(reply => reply.hasEarlierEdge)
-  }
-
   /** Whether the site certainly has no store: no edge has a copy, and every pointer leads nowhere. */
   get isEmpty(): boolean {
     const isUnused = [...this.replies.values()].every(
