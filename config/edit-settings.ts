@@ -2,7 +2,7 @@
 
 import stripJsonComments from 'strip-json-comments'
 import type { SettingName, Settings } from './all-settings.ts'
-import { renamedSettings } from './renamed-settings.ts'
+import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 
 type Span = readonly [start: number, end: number]
 

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { isFault } from '../base/fault.ts'
 import { settingDefinitions } from './all-settings.ts'
+import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 import { assignmentLayer, readLayer } from './io/read-settings.ts'
 import { renamedIn, settingsFrom } from './merge-settings.ts'
 import { presets } from './presets.ts'
-import { renamedSettings } from './renamed-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 
 describe('settings', () => {

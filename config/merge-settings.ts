@@ -3,7 +3,7 @@
 
 import { Fault } from '../base/fault.ts'
 import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
-import { renamedSettings } from './renamed-settings.ts'
+import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 

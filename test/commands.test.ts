@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { respelled } from '../cli/program/earlier-spellings.ts'
+import { respelled } from '../cli/earlier-releases/spellings.ts'
 import { program } from '../cli/program.ts'
 import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }

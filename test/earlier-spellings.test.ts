@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { earlierSpellings } from '../cli/program/earlier-spellings.ts'
+import { earlierSpellings } from '../cli/earlier-releases/spellings.ts'
 import { program } from '../cli/program.ts'
 import { signatureOf } from './record-commands.ts'
 

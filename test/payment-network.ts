@@ -32,12 +32,12 @@ import { PaymentContracts } from '../registry-contract/payments/io/read-payments
 import { parsePrices } from '../registry-contract/payments/prices.ts'
 import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
 import { Billing, type Sender } from '../services/payments/billing.ts'
+import { VoucherExchange } from '../services/payments/earlier-releases/voucher-exchange.ts'
 import { createSender, openEdgeWallet } from '../services/payments/io/claim-sender.ts'
 import { Ledger, openLedgerFile } from '../services/payments/io/ledger.ts'
 import { type CopyParts, LedgerCopies } from '../services/payments/io/ledger-copies.ts'
 import { type ReportParts, reportRoutes, signReport } from '../services/payments/report-routes.ts'
 import { statementRoute } from '../services/payments/statement-route.ts'
-import { VoucherExchange } from '../services/payments/voucher-exchange.ts'
 import { serveRoutes } from './serve-routes.ts'
 
 export const { periodS } = deploymentPresets.production.payments

@@ -1,7 +1,7 @@
 // `inxt --help`, which fits on one screen, and `inxt help`.
 
 import type { Command } from 'commander'
-import { respelled } from './earlier-spellings.ts'
+import { respelled } from '../earlier-releases/spellings.ts'
 import { example } from './options.ts'
 
 /** What a team with a private network needs. At most 40 lines of 80 columns. */

@@ -1,5 +1,9 @@
 // The transactions that collect the earnings of an edge, for commands and the dashboard, under either payment contract.
 
+import {
+  reportsOfEdges,
+  VoucherContract,
+} from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { claimsOf, type Due, total } from '../../registry-contract/payments/bills.ts'
 import type {
@@ -7,7 +11,6 @@ import type {
   EntryOnChain,
   PaymentContracts,
 } from '../../registry-contract/payments/io/read-payments.ts'
-import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

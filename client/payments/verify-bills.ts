@@ -2,6 +2,10 @@
 // wei. The functions throw the Faults of the chain.
 
 import { isFault, withoutFault } from '../../base/fault.ts'
+import {
+  reportsOfEdges,
+  VoucherContract,
+} from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   billableSpan,
@@ -12,7 +16,6 @@ import {
 } from '../../registry-contract/payments/bills.ts'
 import { billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
-import { reportsOfEdges, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

@@ -4,8 +4,8 @@
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { type EdgeStatus, isFailing, problemKinds } from '../../base/api/edge.ts'
+import { renamedMetrics } from '../earlier-releases/renamed-metrics.ts'
 import type { Lifecycle } from './edge-phase.ts'
-import { renamedMetrics } from './renamed-metrics.ts'
 
 type Sample = readonly [labels: Record<string, string>, value: number]
 type GaugeRow = readonly [

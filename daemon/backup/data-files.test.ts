@@ -40,7 +40,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^daemon\/gateway\//, 'gateway'],
     [/^services\/io\/sqlite\//, 'databases'],
     [/^content\//, 'blocks'],
-    [/\/(replicate-volumes|volume-(?!handlers)\w+|earlier-copies)\.ts$/, 'hosting/volumes/app'],
+    [/\/(replicate-volumes|volume-(?!handlers)\w+|migrate-volumes)\.ts$/, 'hosting/volumes/app'],
     [/\/container-(files|layers|pod)\.ts$/, 'hosting/pods/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
     [/\/(run-application|container-trial)\.ts$/, 'hosting/sockets/app'],

@@ -8,8 +8,8 @@ import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 import { freshIdentity } from '../../overlay/io/testing-identity.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
+import { EarlierCertificateRoute } from '../earlier-releases/certificate-route.ts'
 import { CertificateSharing } from './certificate-sharing.ts'
-import { EarlierCertificateRoute } from './earlier-certificate-route.ts'
 
 const host = 'shop.example'
 const refused = { code: 'certificate/refused' }

@@ -10,8 +10,8 @@ import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
+import { withLinksForOldCommands } from '../earlier-releases/dnslink-for-commands.ts'
 import { hasDnslink } from './dnslink.ts'
-import { withLinksForOldCommands } from './links-for-old-commands.ts'
 
 test('a site has a DNSLink if it is announced, came from IPFS, or the operator wants it', () => {
   const usual = { 'ipfs.dnslink': 'auto', 'ipfs.indexers': '' }

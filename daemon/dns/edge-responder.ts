@@ -12,12 +12,12 @@ import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
 import { createSuffixZone, defaultTtls, type Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import { withLinksForOldCommands } from '../earlier-releases/dnslink-for-commands.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { EdgeChooser } from '../selection/choose-edges.ts'
 import type { NamedEdges } from '../selection/named-edges.ts'
-import { withLinksForOldCommands } from './links-for-old-commands.ts'
 import { answeringFrom, ratesOf, type SharedProtection } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 

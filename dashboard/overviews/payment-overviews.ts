@@ -5,13 +5,13 @@ import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { paymentApi, privateUse } from '../../base/api/payments.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { VoucherContract } from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import { periodStart, total } from '../../registry-contract/payments/bills.ts'
 import {
   type EntryOnChain,
   PaymentContracts,
   type SentBill,
 } from '../../registry-contract/payments/io/read-payments.ts'
-import type { VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
 import {
   type AccountOverview,
   allSites,

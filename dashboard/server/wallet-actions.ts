@@ -28,7 +28,7 @@ import {
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
-import { runCommand } from './commands/run-command.ts'
+import { runCommand } from './earlier-releases/run-command.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'

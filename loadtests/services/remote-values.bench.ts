@@ -7,7 +7,7 @@
 import { silentLog } from '../../base/io/log.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
-import type { ExchangeHost } from '../../services/key-value/io/earlier-value-route.ts'
+import type { ExchangeHost } from '../../services/key-value/earlier-releases/value-route.ts'
 import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
 import { createValueExchange } from '../../services/key-value/io/value-exchange.ts'
 import { ReplicatedValues } from '../../services/key-value/replicated-values.ts'

@@ -32,7 +32,7 @@ export interface Application {
   readonly volumeEpoch?: number
   /** Says which responses wait until a second machine has the volumes. The default is `always`. */
   readonly waitForCopy?: WaitForCopy
-  /** Holds the key of the archives of volumes (io/earlier-copies.ts), encrypted for each machine, by peer id. */
+  /** Holds the key of the archives of volumes (earlier-releases/), encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
   /** If set, the volumes are claims in a cluster, which is the only machine (engine-choice.ts). */
   readonly volumeEngine?: 'kubernetes'

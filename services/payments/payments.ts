@@ -15,6 +15,7 @@ import { parsePrices } from '../../registry-contract/payments/prices.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import type { BaseHost, Peer, Peers, Service } from '../host.ts'
 import { Billing } from './billing.ts'
+import type { Neighbour, VoucherExchange } from './earlier-releases/voucher-exchange.ts'
 import { PriceLists } from './edge-prices.ts'
 import { createSender, openEdgeWallet, type SendingChain } from './io/claim-sender.ts'
 import { Ledger, ledgerFile, openLedgerFile } from './io/ledger.ts'
@@ -22,7 +23,6 @@ import { LedgerCopies } from './io/ledger-copies.ts'
 import { RefusalNotices } from './refusal-notices.ts'
 import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
 import { type StatementParts, statementRoute } from './statement-route.ts'
-import type { Neighbour, VoucherExchange } from './voucher-exchange.ts'
 
 export interface PaymentChain extends SendingChain, Pick<StatementParts, 'contractOwners'> {}
 
@@ -98,7 +98,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const vouchers: VoucherExchange | undefined =
     contracts.voucherContract === undefined
       ? undefined
-      : new (await import('./voucher-exchange.ts')).VoucherExchange({
+      : new (await import('./earlier-releases/voucher-exchange.ts')).VoucherExchange({
           peerKey,
           contracts,
           database,

@@ -11,7 +11,7 @@ import { periodStart } from '../../registry-contract/payments/bills.ts'
 import type { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, pricesToJson } from '../../registry-contract/payments/prices.ts'
 import { checkReport, reportBytes, type UsageReport } from '../../registry-contract/payments/usage-report.ts'
-import type { ReportFacts, VoucherExchange } from './voucher-exchange.ts'
+import type { ReportFacts, VoucherExchange } from './earlier-releases/voucher-exchange.ts'
 
 export interface ReportParts {
   readonly contracts: PaymentContracts

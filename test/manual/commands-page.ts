@@ -1,7 +1,7 @@
 // Generates docs/reference/commands.md from the definitions that also produce `--help`.
 
 import type { Command, Option } from 'commander'
-import { earlierSpellings } from '../../cli/program/earlier-spellings.ts'
+import { earlierSpellings } from '../../cli/earlier-releases/spellings.ts'
 import { program } from '../../cli/program.ts'
 
 const keyOf = ({ flags, description, defaultValue }: Option): string =>

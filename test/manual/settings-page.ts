@@ -1,9 +1,9 @@
 // Generates docs/reference/settings.md from the definitions of the settings.
 
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
+import { renamedSettings } from '../../config/earlier-releases/renamed-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { isReloadable } from '../../config/reloadable-settings.ts'
-import { renamedSettings } from '../../config/renamed-settings.ts'
 import type { SettingDefinition } from '../../config/setting-definition.ts'
 import { quantityText, rangeText } from '../../config/units.ts'
 

@@ -10,10 +10,10 @@ import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
+import { renamedSettings } from '../../../config/earlier-releases/renamed-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { renamedSettings } from '../../../config/renamed-settings.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,

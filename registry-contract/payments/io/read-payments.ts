@@ -5,13 +5,13 @@ import { keccak_256 } from '@noble/hashes/sha3.js'
 import { bytesToHex, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
+import type { VoucherRules } from '../../earlier-releases/reported-earnings.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
 import { childNode } from '../../names/label.ts'
 import { parseData } from '../../sync/parse-answers.ts'
 import type { Bill, Offer, Standing } from '../bills.ts'
 import type { Funds } from '../funds.ts'
 import { priceNames } from '../prices.ts'
-import type { VoucherRules } from '../reported-earnings.ts'
 
 type Caller = Pick<Rpc, 'call'>
 /** Strings are hexadecimal, with 0x. */

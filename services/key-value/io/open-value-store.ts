@@ -3,10 +3,10 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../../host.ts'
+import { importRedisFolder } from '../earlier-releases/import-redis-folder.ts'
 import type { StoreLogs } from '../leader/store-log.ts'
 import { logBytesPerValueByte } from '../store-accounts.ts'
 import type { ValueStore } from '../value-store.ts'
-import { importRedisFolder } from './import-redis-folder.ts'
 import { openSalvagedValues } from './salvage-values.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
 

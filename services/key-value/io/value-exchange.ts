@@ -3,8 +3,8 @@
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
+import { type ExchangeHost, earlierValueRoute } from '../earlier-releases/value-route.ts'
 import { type Answer, decodeAnswer, decodeQuestion, encodeMessage, type Question } from '../edge-messages.ts'
-import { type ExchangeHost, earlierValueRoute } from './earlier-value-route.ts'
 
 export interface ValueExchange {
   readonly routes: Routes

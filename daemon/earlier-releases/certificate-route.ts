@@ -9,8 +9,8 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
+import { refusal } from '../certificates/certificate-sharing.ts'
 import type { Overlay } from '../overlay/overlay.ts'
-import { refusal } from './certificate-sharing.ts'
 
 /** Both fields are in base64url. */
 export interface SealedCertificate {

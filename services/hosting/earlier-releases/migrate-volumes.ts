@@ -8,10 +8,10 @@ import { readJson } from '../../../base/io/file.ts'
 import type { Host } from '../../host.ts'
 import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
+import { decryptArchive } from '../io/volume-archive.ts'
+import type { VolumeStore } from '../io/volume-store.ts'
 import type { Runtime } from '../privileged/client.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
-import { decryptArchive } from './volume-archive.ts'
-import type { VolumeStore } from './volume-store.ts'
 
 export const earlierStateFile = 'state.json'
 const hashPattern = /^[0-9a-f]{64}$/

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { UsageReport } from '../payments/usage-report.ts'
 import { reportedCharges } from './reported-earnings.ts'
-import type { UsageReport } from './usage-report.ts'
 
 interface Reporting {
   readonly gb: number[]

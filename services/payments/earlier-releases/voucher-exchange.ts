@@ -2,26 +2,29 @@
 // reports of use with all edges, and approves their vouchers. It stops when that contract loses its power.
 
 import type { DatabaseSync } from 'node:sqlite'
-import { paymentApi, type Voucher } from '../../base/api/payments.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { inOneStep } from '../../base/io/database.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
-import type { Log } from '../../base/io/log.ts'
-import type { UsageReader } from '../../base/usage.ts'
-import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
-import { periodStart, total, withoutBonus } from '../../registry-contract/payments/bills.ts'
-import type { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { fetchReports, VoucherContract } from '../../registry-contract/payments/io/voucher-contract.ts'
-import type { Reports } from '../../registry-contract/payments/reported-earnings.ts'
+import { paymentApi, type Voucher } from '../../../base/api/payments.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { inOneStep } from '../../../base/io/database.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import type { Log } from '../../../base/io/log.ts'
+import type { UsageReader } from '../../../base/usage.ts'
+import {
+  fetchReports,
+  VoucherContract,
+} from '../../../registry-contract/earlier-releases/io/voucher-contract.ts'
+import type { Reports } from '../../../registry-contract/earlier-releases/reported-earnings.ts'
+import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
+import type { EdgeEntry } from '../../../registry-contract/names/registry-state.ts'
+import { periodStart, total, withoutBonus } from '../../../registry-contract/payments/bills.ts'
+import type { PaymentContracts } from '../../../registry-contract/payments/io/read-payments.ts'
 import {
   nearMax,
   type UsageReport,
   usesMax,
   verifiedMax,
-} from '../../registry-contract/payments/usage-report.ts'
-import type { Sender } from './billing.ts'
-import { newUsage } from './unreported-usage.ts'
+} from '../../../registry-contract/payments/usage-report.ts'
+import type { Sender } from '../billing.ts'
+import { newUsage } from '../unreported-usage.ts'
 
 export interface Neighbour extends Pick<EdgeEntry, 'peerKey' | 'address' | 'httpPort'> {
   /** Whether the neighbour has sent data that matched its hash, and is not excluded. */

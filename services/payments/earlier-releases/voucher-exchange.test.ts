@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
-import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'
 import { type ExchangeParts, VoucherExchange } from './voucher-exchange.ts'
 
 const [payer, periodS, now] = [`0x${'a1'.repeat(20)}`, 100, 10_000_000]

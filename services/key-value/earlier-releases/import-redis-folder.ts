@@ -12,8 +12,8 @@ import { utf8 } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Host } from '../../host.ts'
+import { findEngine } from '../io/engine-process.ts'
 import type { StoredValue, ValueStore } from '../value-store.ts'
-import { findEngine } from './engine-process.ts'
 
 export type ImportHost = Pick<Host, 'settings' | 'folder' | 'log'> & {
   readonly peers: Pick<Host['peers'], 'sign'>
@@ -76,7 +76,7 @@ export async function importRedisFolder(
 }
 
 async function startServer(wanted: string, values: string) {
-  const { connectEngine } = await import('./engine-keys.ts')
+  const { connectEngine } = await import('../io/engine-keys.ts')
   const program = wanted === 'redis' ? (await findEngine('auto'))?.path : wanted
   if (program === undefined) throw new Error('there is no redis-server')
   const socket = join(values, 'socket')

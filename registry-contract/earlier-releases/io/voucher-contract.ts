@@ -8,11 +8,11 @@ import { paymentApi, type Voucher } from '../../../base/api/payments.ts'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, endpointOf } from '../../../base/io/edge-client.ts'
+import { type Due, least, periodStart, total, weekPeriods, withoutBonus } from '../../payments/bills.ts'
+import type { Approvers, EntryOnChain, PaymentContracts } from '../../payments/io/read-payments.ts'
+import { checkReport, type UsageReport } from '../../payments/usage-report.ts'
 import { signerOfHash } from '../../signed/signed-text.ts'
-import { type Due, least, periodStart, total, weekPeriods, withoutBonus } from '../bills.ts'
 import { availableEdges, type ReportedCharge, type Reports, reportedCharges } from '../reported-earnings.ts'
-import { checkReport, type UsageReport } from '../usage-report.ts'
-import type { Approvers, EntryOnChain, PaymentContracts } from './read-payments.ts'
 
 export interface VoucherClaim {
   readonly voucher: Voucher

@@ -4,10 +4,10 @@
 // An edge gets the median of what its neighbours report, at its own price or theirs, whichever is lower. Stored bytes
 // are compared with the other edges that store the site. Small amounts are paid on the edge's own word.
 
-import { bonusesOn, type Charge, least, type PaidUse, total, upTo, weekPeriods } from './bills.ts'
-import { prefixOf } from './choose-edges.ts'
-import { costOf, priceOf, pricesFromJson } from './prices.ts'
-import { type UsageReport, useKey } from './usage-report.ts'
+import { bonusesOn, type Charge, least, type PaidUse, total, upTo, weekPeriods } from '../payments/bills.ts'
+import { prefixOf } from '../payments/choose-edges.ts'
+import { costOf, priceOf, pricesFromJson } from '../payments/prices.ts'
+import { type UsageReport, useKey } from '../payments/usage-report.ts'
 
 export interface ReportedCharge extends Charge {
   readonly peerKey: string

@@ -1,6 +1,6 @@
 // Settings that were renamed: a file, a preset or `--set` may still give them under the old name.
 
-import type { SettingName } from './all-settings.ts'
+import type { SettingName } from '../all-settings.ts'
 
 export const renamedSettings = {
   'certificates.lettersPerHour': 'certificates.sharesPerPeerPerHour',
