@@ -36,9 +36,9 @@ test('an edge reaches an application over the channel, and one of release 0.2.0 
   }
   const { peer, address, httpPort } = await machine.serve(acceptApplicationStreams(machine.host, () => local))
   const overChannel = (name: string) => connectToApplication(edge.host, peer, name, 20_000)
-  const overHttp = (name: string) =>
+  const overHttp = (name: string, peers = edge.host.peers, now = Date.now) =>
     connectChannel({
-      ...requestChannel({ ...edge.host.peers, now: Date.now }, peer, name),
+      ...requestChannel({ ...peers, now }, peer, name),
       edge: { address, httpPort },
       path: targetOf(hostingApi.connection, { params: { name } }),
       timeoutMs: 20_000,
@@ -50,6 +50,14 @@ test('an edge reaches an application over the channel, and one of release 0.2.0 
     assert.deepEqual(visitors.splice(0), [edge.host.peers.self])
     await assert.rejects(connect('other'))
   }
+  const outsider = (await addTestPeer(t, edges, live)).host.peers
+  await assert.rejects(overHttp('myapp', outsider), 'it is no member')
+  await assert.rejects(overHttp('myapp', { ...edge.host.peers, sign: outsider.sign }), 'it is forged')
+  await assert.rejects(
+    overHttp('myapp', edge.host.peers, () => Date.now() - 3_600_000),
+    'it is old',
+  )
+  assert.deepEqual(visitors, [])
   const earlier = await addTestPeer(t, edges, live, true)
   await earlier.serve(acceptApplicationStreams(earlier.host, () => local))
   await assert.rejects(
