@@ -3,10 +3,9 @@
 import type { RestoredDatabase, RestorePoint } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { missingFeature, readFeatures, requireFeature } from '../edge-features.ts'
+import { readFeatures, requireFeature, warnOfMissingFeature } from '../edge-features.ts'
 import { requireYes } from '../signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'
-import { edgeReports } from '../status.ts'
 
 export interface RestorePointsRequest extends DataRequest {
   /** Name of one database. The default is all databases of the site, including deleted ones. */
@@ -36,17 +35,10 @@ export function restoreDatabase(request: RestoreRequest): Promise<RestoredDataba
       `Return the database ${point.database} to ${point.id}, ${pointText(point)}? ${effect}`,
     )
     const restored = await runOperation(access, point.database, 'restore', { point: point.id })
-    if (!request.isPreview) await warnOfEarlierEdges(request)
+    const risk = 'There, a visit to any version that has an undone migration applies it again.'
+    if (!request.isPreview) await warnOfMissingFeature(request, 'deployment-migrations', risk)
     return restored
   })
-}
-
-async function warnOfEarlierEdges({ network, onWarning }: RestoreRequest): Promise<void> {
-  const missing = missingFeature(await edgeReports(network), 'deployment-migrations')
-  if (missing === undefined) return
-  onWarning?.(
-    `${missing.what}. There, a visit to any version that has an undone migration applies it again. ${missing.hint}`,
-  )
 }
 
 export function pointText({ reason, detail = '' }: RestorePoint): string {
