@@ -27,6 +27,7 @@ import {
   testFiles,
 } from './groups.ts'
 import { createReport, type Report, type Totals } from './report.ts'
+import { useTemporaryHome } from './temporary-home.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
 
@@ -56,6 +57,7 @@ const files = testFiles(paths)
   .filter(file => isSystemTest(file) === values.system || (paths.length > 0 && !values.system))
 
 process.env['PATH'] = searchPath
+useTemporaryHome()
 
 if (files.length === 0) {
   console.error(

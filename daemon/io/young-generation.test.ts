@@ -16,9 +16,10 @@ const allocation = `(async () => {
 })()`
 
 test('after an idle collection, the young generations of all threads return to their limit', () => {
+  const source = new URL('./young-generation.ts', import.meta.url)
   const program = `
     import { Worker } from 'node:worker_threads'
-    import { limitYoungGeneration, sizeYoungGenerationOfWorkers } from '${new URL('./young-generation.ts', import.meta.url)}'
+    import { limitYoungGeneration, sizeYoungGenerationOfWorkers } from '${source}'
     sizeYoungGenerationOfWorkers()
     limitYoungGeneration()
     await ${allocation}
