@@ -1,10 +1,10 @@
 // Checks a right before a command acts. The chain and the edges would refuse too, but later and with less help.
 
-import { Fault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
 import { readTeam } from '../registry-contract/io/read-team.ts'
 import { textRecordsAt } from '../registry-contract/io/text-records.ts'
-import { type Action, hintForEnded, nameOf, refusalOf } from '../registry-contract/names/rights.ts'
+import { type Action, actions, hintForEnded, nameOf, refusalOf } from '../registry-contract/names/rights.ts'
 import type { Roster } from '../registry-contract/names/roster.ts'
 import { Team } from '../registry-contract/names/team.ts'
 import type { NameRecord } from '../registry-contract/proofs/storage-layout.ts'
@@ -81,6 +81,15 @@ export async function requireRight(
   }
   const meaning = 'Only the owner of the name can do this.'
   throw new Fault('name/taken', refusal, { meaning, hint: 'Use the wallet of the owner.' })
+}
+
+/** Refuses a member or key of a private network that has no right at all to the site. Fault access/denied. */
+export async function requireAnyRight(chain: OpenChain, rights: SiteRights): Promise<void> {
+  if (chain.addresses.builtIn === undefined || rights.roster === undefined || rights.isFree) return
+  const wallet = await chain.usedWallet().catch(withoutFault)
+  if (wallet === undefined || actions.some(action => rights.refusal(wallet.address, action) === undefined))
+    return
+  throw deniedByTeam(rights.refusal(wallet.address, 'previews')!, rights.roster, wallet.address)
 }
 
 export function deniedByTeam(refusal: string, roster?: Roster, account = ''): Fault {

@@ -105,7 +105,10 @@ export function createHost(base: BaseHost, parts: HostParts): Host {
     sites: hostedSites(base, parts),
     content: hostedContent(base, parts),
     tenures: parts.tenures,
-    publishers: createGrantCheck({ access: parts.access, activity: parts.activity, now: Date.now }, limits),
+    publishers: createGrantCheck(
+      { access: parts.access, activity: parts.activity, rights: parts.privacy.content, now: Date.now },
+      limits,
+    ),
     origins: parts.origins,
     siteRules: parts.siteRules,
     countryOfClient: parts.countryOfClient,

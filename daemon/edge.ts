@@ -372,7 +372,15 @@ async function openNaming(
   const sockets = openDomainSockets(context.settings)
   const domains = await openDomains(host, names, sockets)
   const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
-  const domainZones = await DomainZones.open({ host, names, domains, published: ownerZones, sockets })
+  const domainZones = await DomainZones.open({
+    host,
+    names,
+    domains,
+    published: ownerZones,
+    sockets,
+    checkZoneFile:
+      chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
+  })
   network.addReferences(() => ownerZones.roots())
   const labelOf = (name: string): string | undefined =>
     domains.labelOf(name) ?? labelBelow(suffix, name) ?? siteOfVersionHost(name, suffix)
@@ -399,12 +407,13 @@ async function openNaming(
   const privacy = openPrivacy({
     siteBytesMax: context.settings['content.siteBytesMax'],
     builtIn: chain.builtIn,
+    log: context.log,
     logs: domains.logs,
     network,
     access,
     content,
     otherVersions,
-    zones: () => ownerZones.roots(),
+    zones: ownerZones,
     isRestricted: label => siteRules.isRestricted(label),
   })
   return {
@@ -570,7 +579,10 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       notifications: routes,
       tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
       profile: profileRoute(context.settings, chain),
-      chain: chain.builtIn?.routes(naming.privacy.keys),
+      chain: chain.builtIn?.routes({
+        keys: naming.privacy.keys,
+        noteSignersOf: naming.otherVersions.noteSignersOf,
+      }),
       versions: naming.otherVersions.routes,
       reverseConnections: reverseConnectionRoute(content.suppliers),
     },

@@ -261,6 +261,8 @@ export interface HostedContent {
   providersOf(cid: CID): Promise<readonly Peer[]>
   /** Returns the live versions that this edge stores completely. */
   publishedRoots(): Promise<readonly string[]>
+  /** Whether a site may follow its source to a version that edges store already, without fetching it from IPFS. */
+  mayReuse(label: string, root: string): Promise<boolean>
   /** Stores a version as if it were uploaded. Faults: content/*, bytes/too-large, store/full, publish/refused. */
   store(label: string, root: CID, download: (options: DagOptions) => Promise<void>): Promise<void>
 }

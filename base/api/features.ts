@@ -25,6 +25,7 @@ export const features = {
   'request-log': { release: '0.5.0', phrase: 'a log of past requests' },
   'large-values': { release: '0.5.0', phrase: 'values above 1 MiB' },
   'deployment-migrations': { release: '0.6.0', phrase: 'protection against repeated migrations' },
+  'content-rights': { release: '0.6.0', phrase: 'rights to content' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -28,8 +28,10 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
   let needsGrant = false
   const send = async (edge: EdgeEndpoint, target: string, hasGrant = needsGrant): Promise<HttpResponse> => {
     const way = hasGrant && chain ? await wayAsMember(chain, edge) : undefined
+    // The process of a dashboard has the key of its edge, which must not open more than the visitor's wallet does.
+    const showsKeys = hasGrant || chain === undefined
     const headers = {
-      ...(await proofHeaders(way?.edge ?? edge)),
+      ...(showsKeys && (await proofHeaders(way?.edge ?? edge))),
       ...(way && { authorization: way.authorization }),
     }
     const answer = await requestEdge(

@@ -8,7 +8,7 @@ import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { encodeLinkToken, linkGenerationKey, linkText } from '../../registry-contract/signed/preview-link.ts'
 import { nextGeneration, readGeneration } from '../key-generation.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { readRights, requireRight } from '../rights.ts'
+import { readRights, requireRight, type SiteRights } from '../rights.ts'
 import type { Signer } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
@@ -25,8 +25,13 @@ export async function keepsPrivate({ rpc, addresses }: Chain): Promise<boolean> 
 export async function seesVersions(chain: OpenChain, name: string): Promise<boolean> {
   if (!(await keepsPrivate(chain))) return true
   const wallet = await chain.usedWallet().catch(withoutFault)
-  return (
-    wallet !== undefined && (await readRights(chain, name)).refusal(wallet.address, 'previews') === undefined
+  return wallet !== undefined && seesPreviews(await readRights(chain, name), wallet.address)
+}
+
+/** Edges list only its own previews to a key that may only publish them. */
+function seesPreviews(rights: SiteRights, account: string): boolean {
+  return [rights.refusal(account, 'previews'), rights.refusal(account, 'publish-previews')].includes(
+    undefined,
   )
 }
 
@@ -61,7 +66,9 @@ export async function linkPreviews(
   name: string,
 ): Promise<SitePreview[]> {
   await requireLinks(chain)
-  await requireRight(chain, wallet.address, 'previews', name)
+  const rights = await readRights(chain, name)
+  if (rights.isFree || !seesPreviews(rights, wallet.address))
+    await requireRight(chain, wallet.address, 'previews', name)
   const { previews } = await describeVersions(chain, edges, name, 1)
   const urls = previews.map(({ cid, url, branchUrl }) => [
     url ?? bestUrl(siteUrls(`${cid}.ipfs.${chain.addresses.suffix}`, edges))!,

@@ -104,6 +104,7 @@ class StoredVersion {
       if (misses === 0 || isFault(cause, 'publish/too-few-copies')) throw cause
       if (folder === undefined) {
         throw new Fault('content/missing', `no edge stores ${root} any more`, {
+          meaning: 'Edges delete versions that no site keeps. A team also withholds those of other sites.',
           hint: 'Specify a folder with the files of that version: --folder PATH uploads them again.',
           cause,
         })

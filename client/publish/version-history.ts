@@ -5,7 +5,7 @@ import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { changeBlocksOf } from '../registry-from-edges.ts'
-import { readRights } from '../rights.ts'
+import { readRights, requireAnyRight } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf, followsText } from './point-name.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
@@ -76,6 +76,7 @@ export async function describeVersions(
     readRights(chain, label),
     readNotes(chain, edges, label),
   ])
+  await requireAnyRight(chain, rights)
   const { suffix } = chain.addresses
   const urlOf = (host: string | undefined): string | null => (host && bestUrl(siteUrls(host, edges))) || null
   const kept = notes.find(note => !note.isPreview)?.versions ?? []

@@ -57,6 +57,8 @@ export interface DiskStore extends BlockStore {
    */
   saveVerified(): Promise<void>
   pinnedBy(cid: CID): readonly CID[]
+  /** Both CIDs are canonical. */
+  isPinnedBy(root: string, block: string): boolean
   /** What other threads need for `readBlockFiles`. */
   readonly files: BlockFiles
   /** Counts a read by another thread as a use. */
@@ -174,6 +176,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
     pinStored: (root, blocks) => eviction.pinStored(formatCid(root), blocks),
     unpin: root => eviction.unpin(formatCid(root)),
     pinnedBy: cid => eviction.ownersOf(formatCid(cid)).map(root => parseCid(root)),
+    isPinnedBy: (root, block) => eviction.isPinnedBy(root, block),
     usage: () => eviction.usage(),
     saveVerified: () => verified.save(join(folder, 'verified')),
     files: { folder, verified: verified.memory },

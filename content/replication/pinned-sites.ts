@@ -78,6 +78,8 @@ export interface PinnedSites {
   bytesOf(root: string): number | undefined
   /** Whether this object owns the pins of a canonical root: from the start of `pin` to the end of `release`. */
   isPinned(root: string): boolean
+  /** Returns the links of a node that is part of a stored site. */
+  linksOf(node: string): NodeLinks | undefined
   /** The store lost a block of this root: it is no longer complete and can be pinned again. */
   blockLost(root: CID): void
   roots(): { complete: readonly CID[]; pinned: readonly CID[] }
@@ -153,6 +155,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
     wasComplete: root => complete.has(formatCid(root)) || damaged.has(formatCid(root)),
     bytesOf: root => complete.get(root)?.bytes,
     isPinned: root => pinned.has(root),
+    linksOf: storedLinks.linksOf,
     blockLost(root) {
       const key = formatCid(root)
       complete.delete(key)

@@ -116,6 +116,10 @@ export class EvictionPolicy {
     return [...this.#keysOfOwner].filter(([, keys]) => keys.has(key)).map(([owner]) => owner)
   }
 
+  isPinnedBy(owner: string, key: string): boolean {
+    return this.#keysOfOwner.get(owner)?.has(key) === true
+  }
+
   /** Returns true if the block was not pinned before. */
   pin(owner: string, key: string): boolean {
     let keys = this.#keysOfOwner.get(owner)

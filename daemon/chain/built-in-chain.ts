@@ -28,7 +28,7 @@ import { ChainCopy } from '../../registry-contract/built-in/io/chain-copy.ts'
 import type { Comparison } from '../../registry-contract/built-in/io/compare-copies.ts'
 import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { httpTransport } from '../../registry-contract/built-in/io/http-transport.ts'
-import type { LedgerCalls } from '../../registry-contract/built-in/io/ledger.ts'
+import type { LedgerCalls, NewContent } from '../../registry-contract/built-in/io/ledger.ts'
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { Replica, usualTimes } from '../../registry-contract/built-in/io/replica.ts'
@@ -50,8 +50,8 @@ import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import { overlayListenAddress, type StorageContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
 import { needsPlainCalls } from '../http/plain-calls.ts'
-import type { Caller, KeyCheck } from '../privacy/key-check.ts'
-import { answerRead } from './client-reads.ts'
+import type { Caller } from '../privacy/key-check.ts'
+import { answerRead, type ReadParts } from './client-reads.ts'
 import { chainFile, checkChainFiles, watchChainFiles } from './damaged-chain.ts'
 import { operatorKey } from './operator-key.ts'
 import { PossibleEdges } from './possible-edges.ts'
@@ -89,6 +89,7 @@ export class BuiltIn implements Rpc {
   readonly #workMs = new RateLimiter(workMs)
   readonly #turns = createKeyedMutex()
   #problems: Problems | undefined
+  #checkContent: ((content: NewContent) => Promise<void>) | undefined
 
   private constructor(parts: Parts) {
     this.#parts = parts
@@ -196,7 +197,12 @@ export class BuiltIn implements Rpc {
   /** Does nothing: the edge's disposable stack closes the copy. */
   async close(): Promise<void> {}
 
-  routes(keys: KeyCheck): Routes {
+  /** Sets the check for transactions that point a name to content. A Fault refuses the transaction. */
+  checkContent(check: (content: NewContent) => Promise<void>): void {
+    this.#checkContent = check
+  }
+
+  routes({ keys, noteSignersOf }: Pick<ReadParts, 'keys' | 'noteSignersOf'>): Routes {
     const { addresses, key, copy, replica } = this.#parts
     // The registry follows only confirmed blocks, so it may lack the edge that has to confirm them.
     const isEdge = ({ peer }: Caller): boolean =>
@@ -206,7 +212,7 @@ export class BuiltIn implements Rpc {
         const { client } = caller
         const answer = await this.#answer(body, client, () =>
           answerRead(
-            { chain: this, addresses, keys, inTurn: work => this.#inTurn(client, work) },
+            { chain: this, addresses, keys, noteSignersOf, inTurn: work => this.#inTurn(client, work) },
             body,
             caller,
           ),
@@ -221,7 +227,7 @@ export class BuiltIn implements Rpc {
           body,
           signal,
           work => this.#inTurn(caller.client, work),
-          async () => (isEdge(caller) ? undefined : keys.refusalOf(caller)),
+          async () => (isEdge(caller) ? undefined : keys.refusalOfChain(caller)),
         ),
       ),
       ...serve(chainApi.takeOver, ({ body }) =>
@@ -327,6 +333,7 @@ export class BuiltIn implements Rpc {
     if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
     const [transaction, forwarded] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
+    if ('edges' in trial && trial.content !== undefined) await this.#checkContent?.(trial.content)
     if (transaction.includes(ghostMark) && 'hash' in trial) {
       const { replaceGhost } = await import('../../registry-contract/built-in/io/replace-ghost.ts')
       const openWallet = () => this.#openWallet()

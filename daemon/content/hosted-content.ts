@@ -1,5 +1,7 @@
 // Implements the part of the `Host` by which a service reads the block store, and adds versions from outside to it.
 
+import type { CID } from 'multiformats/cid'
+import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
@@ -11,6 +13,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import { createUploadQuota } from '../http/upload-quota.ts'
 import type { Network } from '../live-network.ts'
+import { followerOf } from '../privacy/content-rights.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
 import type { ContentPart } from './content.ts'
 
@@ -59,18 +62,26 @@ export function hostedContent(
           published.push(root)
       return published
     },
+    async mayReuse(label, root) {
+      const permitted = privacy.content.requireVersion(followerOf(label), root).then(() => true)
+      return (await permitted.catch(withoutFault)) ?? false
+    },
     async store(label, cid, download) {
       const root = formatCid(cid)
       if (denied.hasName(label) || denied.has(root)) throw deniedFault(`this version of ${label}`)
+      const upload = privacy.content.openUpload(followerOf(label), root)
+      const find = async (block: CID) => ((await upload.mayReuse(block)) ? store.get(block) : undefined)
       const put = async (block: Block): Promise<void> => {
         if (inlineBytes(block.cid) !== undefined) return
         if (!(await store.has(block.cid))) {
           quota.admit(label, root, block.bytes.length, realClock.now())
           await store.put(block)
         }
+        upload.received(block.cid)
         replication.blockUploaded(cid, block.cid, realClock.now())
       }
-      await download({ find: block => store.get(block), put, bytesMax, blocksMax: siteBlocksMax(bytesMax) })
+      await download({ find, put, bytesMax, blocksMax: siteBlocksMax(bytesMax) })
+      await privacy.content.completeUpload(followerOf(label), root)
       await replication.holdUploaded(cid, realClock.now())
     },
   }

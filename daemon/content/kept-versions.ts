@@ -81,12 +81,16 @@ export class KeptVersions {
 
   /** Returns the notes that count now, the newest first. */
   notesOf(label: string): readonly VersionNote[] {
+    return this.signedNotesOf(label).map(({ note }) => note)
+  }
+
+  /** As `notesOf`, with the signers. */
+  signedNotesOf(label: string): readonly StoredNote[] {
     const { notes, nameOf } = this.#options
     const counting = notes.of(label).filter(stored => counts(this.#options, label, stored))
     return counting
       .sort(newestFirst)
-      .map(({ note }) => note)
-      .filter(note =>
+      .filter(({ note }) =>
         note.isPreview
           ? this.expiryOf(note)! > this.#options.now()
           : note.versions.some(({ root }) => root === nameOf(label)?.root),

@@ -21,6 +21,7 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { decodeRoot, type Network } from '../live-network.ts'
 import type { StatementPart } from '../open-statements.ts'
+import type { Caller } from '../privacy/key-check.ts'
 import type { ContentPart } from './content.ts'
 import { copyRoutes } from './copy-routes.ts'
 import { KeptVersions } from './kept-versions.ts'
@@ -36,11 +37,19 @@ export interface VersionsPart {
   find(hostLabel: string): Promise<Site | undefined>
   /** Calls `action` as soon as a note is stored. The change of the network follows later, once for a batch. */
   onNote(action: () => void): void
-  /** Sets the check for a new preview whose signer may not publish. A Fault refuses the preview. */
-  checkPreviews(check: PreviewCheck): void
+  /** Whether the chain shows that the name has pointed to the root, whoever published it. */
+  wasEverLive(label: string, root: string): Promise<boolean>
+  /** Returns the signers of the list of kept versions, and of the previews that an account may see. */
+  readonly noteSignersOf: (account: string, label: string) => string[]
+  guardPreviews(guard: PreviewGuard): void
 }
 
-type PreviewCheck = (root: string, by: string, signal: AbortSignal) => Promise<void>
+interface PreviewGuard {
+  /** A Fault refuses the new preview. */
+  requireVersion(signer: string, root: string): Promise<void>
+  /** Returns the only signer whose previews the caller may see, or undefined if it may see all. */
+  onlySignerFor(caller: Caller, label: string): Promise<string | undefined>
+}
 
 interface Parts {
   readonly activity: Activity | undefined
@@ -152,12 +161,18 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
-  let checkPreview: PreviewCheck | undefined
+  let guard: PreviewGuard | undefined
   return {
     kept,
-    checkPreviews(check) {
-      checkPreview = check
+    noteSignersOf: (account, label) =>
+      kept
+        .signedNotesOf(label)
+        .filter(({ note }) => !note.isPreview || network.may(account, 'previews', label))
+        .map(({ by }) => by),
+    guardPreviews(given) {
+      guard = given
     },
+    wasEverLive: async (label, root) => (await history.readAhead(label, root)) && history.has(label, root),
     onNote: action => void noteActions.push(action),
     keepsFiles: (label, root) =>
       history.has(label, root) && network.team().rosterOf(network.name(label)?.owner ?? '') !== undefined,
@@ -172,17 +187,22 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     },
     routes: {
       ...copyRoutes({ network, pinnedSites, replication, kept, statements }),
-      ...serve(publisherApi.keptVersions, ({ params }) => {
+      ...serve(publisherApi.keptVersions, async request => {
+        const { name } = request.params
+        const signer = await guard?.onlySignerFor(request, name)
         notes.requireIntact()
-        return { notes: kept.notesOf(params.name), listedAt: kept.listedAt(params.name) }
+        const visible = kept
+          .signedNotesOf(name)
+          .filter(({ by, note }) => signer === undefined || !note.isPreview || by === signer)
+        return { notes: visible.map(({ note }) => note), listedAt: kept.listedAt(name) }
       }),
-      ...serve(publisherApi.keepVersions, async ({ params, body, signal }) => {
+      ...serve(publisherApi.keepVersions, async ({ params, body }) => {
         // After name/invalid, the publisher would wait a minute for the registration.
         if (denied.sites().has(params.name)) throw deniedFault(params.name)
         await (body.isPreview ? access.caughtUp() : access.confirmRights())
         const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
-        if (by !== undefined && rules.mayPreview(by, params.name) && !rules.mayPublish(by, params.name))
-          for (const { root } of body.versions) await checkPreview?.(root, by, signal)
+        if (by !== undefined && rules.mayPreview(by, params.name))
+          for (const { root } of body.versions) await guard?.requireVersion(by, root)
         const added = kept.add(params.name, body)
         if (cancelChange !== undefined) changed()
         // The publisher sends to all live edges too, so it need not wait for a silent one here.

@@ -24,6 +24,7 @@ import {
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../../services/host.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
+import type { ContentRights } from '../privacy/content-rights.ts'
 
 interface Recorder {
   record(label: string, entry: Record<'by' | 'kind' | 'what', string>): Promise<void>
@@ -34,6 +35,8 @@ export interface GrantCheckOptions {
   /** Returns the system time, because grants expire at a date. */
   readonly now: () => number
   readonly activity?: Recorder | undefined
+  /** Decides whose version a smoke test may run. */
+  readonly rights?: Pick<ContentRights, 'requireVersion'>
 }
 
 export interface Granted extends Publisher {
@@ -48,7 +51,7 @@ export type GrantCheck = CallerCheck<'publisher', Granted>
 const checkedMax = 1000
 
 export function createGrantCheck(
-  { access, now, activity }: GrantCheckOptions,
+  { access, now, activity, rights }: GrantCheckOptions,
   { countSignature }: Pick<ClientLimits, 'countSignature'>,
 ): GrantCheck {
   const signers = new LRUCache<string, string>({ max: checkedMax })
@@ -74,6 +77,7 @@ export function createGrantCheck(
     if (isTrial(route)) {
       await access.confirmRights()
       await access.require(account, route.action, name)
+      await rights?.requireVersion(account!, formatCid(parseCid(params['root']!)))
     }
     const record: Publisher['record'] = async (kind, what) =>
       activity?.record(name, { by: account!, kind, what })

@@ -21,6 +21,7 @@ import { callRoute } from '../../edge/testing-routes.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
 import { encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { accessFor } from '../chain/testing-access.ts'
+import { ContentRights, type ContentRightsOptions } from '../privacy/content-rights.ts'
 import { createRoutes } from './edge-api.ts'
 
 const owner = Wallet.createRandom()
@@ -95,6 +96,7 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
     uploadTtlMs: graceMs,
     blocks: store as unknown as Blocks,
     access,
+    rights: new ContentRights({ isUnlimited: () => true, blocksMax: 1 } as unknown as ContentRightsOptions),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     isStranger: async () => false,
     seesDetails: () => true,

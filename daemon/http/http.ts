@@ -63,6 +63,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     isPublic: root => privacy.isPublic(root),
     records: key => recordsAnswer(network, key),
     access: sources.access,
+    rights: privacy.content,
     preview: sources.preview,
     isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),
     ...content,

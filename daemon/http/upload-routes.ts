@@ -2,7 +2,8 @@
 //
 // They need a grant (check-grant.ts). Uploaded bytes count against the quota of the name (upload-quota.ts), so that no
 // name fills the store, and expire unless the chain refers to them. When an upload is complete, other edges are asked
-// to store it too, before any name refers to it.
+// to store it too, before any name refers to it. In a team, a stored block counts as missing unless the uploader may
+// reuse it (daemon/privacy/content-rights.ts).
 
 import { LRUCache } from 'lru-cache'
 import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
@@ -19,12 +20,14 @@ import type { BlockStore } from '../../content/store/block-store.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
+import type { ContentRights } from '../privacy/content-rights.ts'
 import type { GrantCheck, GrantCheckOptions, Granted } from './check-grant.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
 
 export interface UploadsOptions extends GrantCheckOptions {
   readonly store: BlockStore
   readonly blocks: Blocks
+  readonly rights: Pick<ContentRights, 'isUnlimited' | 'openUpload' | 'completeUpload' | 'requireVersion'>
   /** Called when an upload has displaced its own blocks. */
   readonly onStoreFull: () => void
   readonly replication: ReplicationController
@@ -63,7 +66,7 @@ function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): Grant
 
 export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): Routes {
   const granted = withoutDenied(check, options)
-  const { store, replication, steadyNow } = options
+  const { store, replication, rights, steadyNow } = options
   const quota = createUploadQuota(options)
   const fetch = createFetch(options, quota)
   /** Uploads that a nearly full store took without pins. Their later blocks may have evicted the earlier ones. */
@@ -71,13 +74,14 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
   const missing = serve(publisherApi.missing, granted, async ({ caller: { grant, account }, body }) => {
     const root = parseCid(grant.root)
-    // Whoever may read a root may read the blocks pinned for it, and a key for previews could name any block here.
+    const upload = rights.openUpload(account, grant.root)
+    // Whoever may read a root may read the blocks pinned for it, and a key for previews could name a public root here.
     const mayPin = await options.access.require(account, 'publish', grant.name).catch(withoutFault)
     const absent: string[] = []
     for (const text of body.cids) {
       await inSlice()
       const cid = parseCid(text)
-      const sizeBytes = await store.sizeBytes(cid)
+      const sizeBytes = (await upload.mayReuse(cid)) ? await store.sizeBytes(cid) : undefined
       if (sizeBytes === undefined) absent.push(formatCid(cid))
       if (mayPin === undefined) continue
       // Above the quota a block is not pinned. It stays while nothing else needs the space.
@@ -92,9 +96,11 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   const take = serve(publisherApi.blocks, granted, async ({ caller, body }) => {
     const { grant } = caller
     const root = parseCid(grant.root)
+    const upload = rights.openUpload(caller.account, grant.root)
     const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<number> => {
       await options.blocks.put({ cid, bytes })
+      upload.received(cid)
       if (!replication.blockUploaded(root, cid, steadyNow())) {
         quota.notPinned(grant.name, grant.root, bytes.length)
         unpinned.set(grant.root, true)
@@ -121,10 +127,13 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   })
 
   const complete = serve(publisherApi.complete, granted, async ({ caller }) => {
-    await fetch(caller).catch(error => {
-      const isDisplaced = isFault(error, 'content/missing') && unpinned.has(caller.grant.root)
-      throw isDisplaced ? refuseUpload(options, caller.grant.name, error) : error
-    })
+    const checked = rights.completeUpload(caller.account, caller.grant.root)
+    await checked
+      .then(() => fetch(caller))
+      .catch(error => {
+        const isDisplaced = isFault(error, 'content/missing') && unpinned.has(caller.grant.root)
+        throw isDisplaced ? refuseUpload(options, caller.grant.name, error) : error
+      })
     requireValid(caller, 'publish/refused')
     options.invite(caller.grant, caller.authorization)
     return { complete: true as const }
@@ -132,13 +141,18 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
 
   // It does not wait for the fetch, because publishers count provider records.
   const hold = serve(publisherApi.hold, granted, ({ caller }) => {
-    fetch(caller).catch(withoutFault)
+    const { account, grant } = caller
+    const held = rights.isUnlimited(account)
+      ? fetch(caller)
+      : rights.requireVersion(account, grant.root).then(() => fetch(caller))
+    held.catch(withoutFault)
     return { taken: true as const }
   })
 
   const preview = serve(publisherApi.preview, granted, async ({ caller: { grant, account } }) => {
     if (options.preview === undefined)
       throw new Fault('publish/refused', 'this edge serves sites under their names only')
+    await rights.requireVersion(account, grant.root)
     return { expiresAt: (await options.preview(grant.name, grant.root, account)).expiresAt }
   })
 

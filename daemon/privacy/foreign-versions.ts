@@ -1,37 +1,30 @@
-// Keeps a preview from showing the protected files of another site.
+// Checks a version whose upload an edge of release 0.5.0 or earlier may have received. Such an edge confirms no upload.
 //
-// A version may link to any stored block. The roots of all sites are on the chain, while the other blocks of a
-// protected version are known only to those who can read it. So the check looks for roots. It misses those of versions
-// that are no longer kept, whose blocks may still be stored.
+// The roots of all sites are on the chain, while the other blocks of a protected version are known only to those who
+// can read it. So the check looks for roots. It misses those of versions that are no longer kept.
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import { dagPbCodec, formatCid, parseCid } from '../../content/dag/cid.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
-import type { VersionVisibility } from './version-visibility.ts'
 
 interface Sources {
-  readonly versions: Pick<VersionVisibility, 'usesOf' | 'isPublic'>
-  readonly maySee: (label: string) => boolean
+  /** Whether a root is a version that the publisher may not use. */
+  readonly isForeign: (root: string) => Promise<boolean>
   readonly get: (cid: CID, root: CID) => Promise<Uint8Array>
   readonly blocksMax: number
 }
 
 /** Faults: publish/refused, content/missing, bytes/too-large. */
-export async function refuseForeignVersions(preview: string, sources: Sources): Promise<void> {
-  const { versions, maySee, get, blocksMax } = sources
-  const root = parseCid(preview)
+export async function refuseForeignVersions(version: string, sources: Sources): Promise<void> {
+  const { isForeign, get, blocksMax } = sources
+  const root = parseCid(version)
   async function visit(cid: CID): Promise<Uint8Array | undefined> {
     await inSlice()
-    const uses = versions.usesOf(formatCid(cid))
-    if (
-      uses.length > 0 &&
-      !uses.some(({ label }) => maySee(label)) &&
-      !(await versions.isPublic(formatCid(cid)))
-    )
-      throw new Fault('publish/refused', 'the preview contains a private version of another site', {
-        hint: 'Use a key for both sites, or change one of the files.',
+    if (await isForeign(formatCid(cid)))
+      throw new Fault('publish/refused', 'the version contains a private version of another site', {
+        hint: 'Use a key for both sites, or change one of the files, or upgrade all edges.',
       })
     return cid.code === dagPbCodec ? get(cid, root) : undefined
   }

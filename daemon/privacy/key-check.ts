@@ -6,7 +6,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { proofField, proofsMax, proofText } from '../../base/io/key-proofs.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
-import { endOfKey, nameOf } from '../../registry-contract/names/rights.ts'
+import { endOfKey, isPreviewKey, nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { isSignedByKey } from '../../resolver/changes/change-key.ts'
@@ -59,6 +59,17 @@ const hints = {
     'On a server, use sudo. Release 0.4.0 sends no key, and must be upgraded.',
 }
 
+const previewKeyRefusal: Refusal = {
+  what: 'a key for previews may not read the members or the history of the team',
+  hint: 'Use the key of a member.',
+}
+
+export const notForPreviewKeys = (): Fault =>
+  new Fault('access/denied', previewKeyRefusal.what, {
+    meaning: 'Such a key sees only its own sites.',
+    hint: previewKeyRefusal.hint,
+  })
+
 export class KeyCheck {
   readonly #options: KeyCheckOptions
   readonly #signers = new LRUCache<string, string | DomainKey | false>({ max: signersMax })
@@ -79,6 +90,33 @@ export class KeyCheck {
       if (isFault(error)) return true
       throw error
     }
+  }
+
+  /** Returns the caller's valid keys. Fault net/limited. */
+  async validKeysOf(caller: Caller): Promise<(string | DomainKey)[]> {
+    const valid: (string | DomainKey)[] = []
+    for (const signer of this.#signersOf(caller)) {
+      const refusal =
+        typeof signer === 'string' ? await this.#judgeAccount(signer) : this.#judgeDomainKey(signer)
+      if (refusal === undefined) valid.push(signer)
+    }
+    return valid
+  }
+
+  /** Returns the caller's valid keys if all of them are keys for previews. Fault net/limited. */
+  async onlyPreviewKeysOf(caller: Caller): Promise<string[] | undefined> {
+    if (!this.isOn() || (caller.peer !== undefined && this.#options.isEdge(caller.peer))) return undefined
+    const roster = this.#options.roster()!
+    const isForPreviews = (key: string | DomainKey): key is string =>
+      typeof key === 'string' && isPreviewKey(roster, key)
+    if (![...this.#signersOf(caller)].some(isForPreviews)) return undefined
+    const valid = await this.validKeysOf(caller)
+    return valid.every(isForPreviews) ? valid : undefined
+  }
+
+  /** As `refusalOf`, for a copy of the whole chain. */
+  async refusalOfChain(caller: Caller): Promise<Refusal | undefined> {
+    return (await this.refusalOf(caller)) ?? ((await this.onlyPreviewKeysOf(caller)) && previewKeyRefusal)
   }
 
   /** With `domain`, the key of another domain does not count. Faults: access/denied, net/limited, net/unreachable. */

@@ -1,36 +1,39 @@
 // Connects the privacy of a team (team-privacy.ts) to the registry, the kept versions and the block store.
 
 import { realClock } from '../../base/io/clock.ts'
+import type { Log } from '../../base/io/log.ts'
 import { poll } from '../../base/io/poll.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
-import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import type { ChangeLogs } from '../../services/domains/change-logs.ts'
 import { siteFiles } from '../../services/site-files.ts'
 import type { BuiltIn } from '../chain/built-in-chain.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
-import type { Network } from '../live-network.ts'
-import { refuseForeignVersions } from './foreign-versions.ts'
+import { decodeRoot, type Network } from '../live-network.ts'
 import { KeyCheck } from './key-check.ts'
+import { hasRightTo, openContentRights } from './open-content-rights.ts'
 import { TeamPrivacy } from './team-privacy.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
   /** Absent on an open network. */
   readonly builtIn: BuiltIn | undefined
+  readonly log: Log
   readonly logs: ChangeLogs
   readonly siteBytesMax: number
   readonly network: Network
   readonly access: SiteAccess
-  readonly content: Pick<ContentPart, 'blocks' | 'rootsWith'>
+  readonly content: ContentPart
   readonly otherVersions: VersionsPart
-  readonly zones: () => Iterable<string>
+  readonly zones: Pick<OwnerZones, 'roots' | 'sitesOf'>
   readonly isRestricted: (label: string) => boolean
 }
 
 export function openPrivacy({
   builtIn,
+  log,
   logs,
   siteBytesMax,
   network,
@@ -43,6 +46,10 @@ export function openPrivacy({
   const { registry } = network.follower
   const roster = () => (builtIn ? network.team().rosterOf('') : undefined)
   const isEdge = (peer: string): boolean => network.registered().some(edge => edge.peer === peer)
+  const awaitChain = async (): Promise<void> => {
+    const { height } = builtIn!
+    await poll({ withinMs: 3000, pauseMs: 10 }, () => network.follower.status().height >= height)
+  }
   const keys = new KeyCheck({
     roster,
     isEdge,
@@ -60,8 +67,7 @@ export function openPrivacy({
     },
     async catchUp() {
       await access.caughtUp()
-      const { height } = builtIn!
-      await poll({ withinMs: 3000, pauseMs: 10 }, () => network.follower.status().height >= height)
+      await awaitChain()
     },
     countSignature: createClientLimits(realClock.now).countSignature,
     now: Date.now,
@@ -70,9 +76,9 @@ export function openPrivacy({
     *sites() {
       for (const name of registry.names()) yield [name.label, network.rootOf(name)]
     },
-    notesOf: label => otherVersions.kept.notesOf(label),
+    notesOf: label => otherVersions.kept.signedNotesOf(label).map(({ note, by }) => ({ ...note, by })),
     wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
-    zones,
+    zones: () => zones.roots(),
     isRestricted,
     requiresKeys: () => keys.isOn(),
     convertedAt: () => convertedAt(roster()),
@@ -80,22 +86,28 @@ export function openPrivacy({
   })
   network.onChange(() => versions.changed())
   otherVersions.onNote(() => versions.changed())
-  otherVersions.checkPreviews(async (preview, by, signal) => {
-    if (roster() === undefined) return
-    await refuseForeignVersions(preview, {
-      versions,
-      maySee: label => network.may(by, 'previews', label),
-      get: (cid, root) => content.blocks.get(cid, { root, signal }),
-      blocksMax: siteBlocksMax(siteBytesMax),
-    })
+  const rights = openContentRights({
+    log,
+    siteBytesMax,
+    network,
+    content,
+    otherVersions,
+    versions,
+    zones,
+    roster,
   })
-  return new TeamPrivacy({
+  builtIn?.checkContent(async ({ sender, hashes }) => {
+    // The sender may have become a member, or have registered the name, a moment ago.
+    if (!rights.isUnlimited(sender)) await awaitChain()
+    for (const root of hashes.flatMap(hash => decodeRoot(hash) ?? []))
+      await rights.requireVersion(sender, root)
+  })
+  const privacy = new TeamPrivacy({
     keys,
     isEdge,
     may: (key, action, label) => network.may(key, action, label),
-    *labels() {
-      for (const { label } of registry.names()) yield label
-    },
+    content: rights,
+    hasRightTo: (key, root) => hasRightTo({ network, otherVersions, versions, zones }, key, root),
     roster,
     access,
     versions,
@@ -105,4 +117,9 @@ export function openPrivacy({
     countSignature: createClientLimits(realClock.now).countSignature,
     now: Date.now,
   })
+  otherVersions.guardPreviews({
+    requireVersion: (signer, root) => rights.requireVersion(signer, root),
+    onlySignerFor: (caller, label) => privacy.onlySignerFor(caller, label),
+  })
+  return privacy
 }

@@ -1,7 +1,7 @@
 // What a stranger can read from a network that is a team. docs/decisions/0052 has the reasons.
 //
 // There is one rule for blocks: a stranger gets those of public versions (version-visibility.ts). Edges and members get
-// more over the encrypted channel, which proves an edge's key and binds a member's grant.
+// more (content-rights.ts) over the encrypted channel, which proves an edge's key and binds a member's grant.
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -20,16 +20,19 @@ import {
 } from '../../registry-contract/signed/preview-link.ts'
 import { decodeGrant, signerOf, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
-import type { Caller, KeyCheck } from './key-check.ts'
-import type { VersionVisibility } from './version-visibility.ts'
+import type { ContentRights } from './content-rights.ts'
+import type { Caller, DomainKey, KeyCheck } from './key-check.ts'
+import type { VersionUse, VersionVisibility } from './version-visibility.ts'
 
 export interface TeamPrivacyOptions {
   /** Returns undefined unless the network is a team. */
   readonly roster: () => Roster | undefined
   readonly keys: KeyCheck
   readonly isEdge: (peer: string) => boolean
-  readonly may: (key: string, action: 'previews' | 'publish', label: string) => boolean
-  readonly labels: () => Iterable<string>
+  readonly may: (key: string, action: 'previews' | 'publish-previews', label: string) => boolean
+  readonly content: ContentRights
+  /** Whether a key has any right to the site of an application or a zone. */
+  readonly hasRightTo: (key: string | DomainKey, root: string) => Promise<boolean>
   readonly access: Pick<SiteAccess, 'network' | 'watchGeneration' | 'caughtUp'>
   readonly versions: VersionVisibility
   readonly findVersion: (hostLabel: string) => Promise<Site | undefined>
@@ -42,7 +45,14 @@ export interface TeamPrivacyOptions {
   readonly now: () => number
 }
 
+type Preview = Pick<VersionUse, 'label' | 'by'>
+
 const signaturesMax = 2000
+
+const onlyForTeam = (): Fault =>
+  new Fault('access/denied', 'this private network gives that only to its team', {
+    hint: 'Open the site by its name. The commands of a member can read previews and protected versions.',
+  })
 
 export class TeamPrivacy implements Privacy {
   readonly #options: TeamPrivacyOptions
@@ -55,6 +65,10 @@ export class TeamPrivacy implements Privacy {
 
   get keys(): KeyCheck {
     return this.#options.keys
+  }
+
+  get content(): ContentRights {
+    return this.#options.content
   }
 
   isTeam(): boolean {
@@ -79,24 +93,26 @@ export class TeamPrivacy implements Privacy {
   /** Faults: access/denied, also for a block that is not stored; net/limited. */
   async requireBlock(cid: CID, caller: Caller): Promise<void> {
     if (this.isUnlimited(caller) || (await this.isPublicBlock(cid))) return
-    const { rootsWith, versions, may } = this.#options
-    for (const root of rootsWith(cid))
-      if ((await versions.audienceOf(formatCid(root))) === 'keys') return this.keys.require(caller)
-    const key = await this.#signerOf(caller)
-    const sites = rootsWith(cid).flatMap(root => versions.usesOf(formatCid(root)))
-    if (sites.some(({ label }) => may(key, 'previews', label))) return
-    // A publisher could put any stored block into a site of its own. It also needs uploads that no site names yet.
-    for (const label of this.#possibleSites(key)) if (may(key, 'publish', label)) return
-    throw new Fault('access/denied', `${key} may not read this version`)
+    const { rootsWith, versions, hasRightTo } = this.#options
+    // The dashboard sends the proof of its edge together with the grant of its visitor, so only the grant counts.
+    const hasGrant = fieldValue(caller.fields, 'authorization') !== undefined
+    const signer = hasGrant ? await this.#signerOf(caller) : undefined
+    for (const root of rootsWith(cid).map(formatCid)) {
+      if ((await versions.audienceOf(root)) !== 'keys') continue
+      if (signer === undefined) await this.keys.require(caller)
+      for (const key of signer === undefined ? await this.keys.validKeysOf(caller) : [signer])
+        if (await hasRightTo(key, root)) return
+    }
+    if (signer === undefined) throw onlyForTeam()
+    if (!(await this.content.mayRead(signer, cid)))
+      throw new Fault('access/denied', `${signer} may not read this version`)
   }
 
-  /** Anybody can sign a grant, so a refusal must not cost a check for each name. */
-  *#possibleSites(key: string): Generator<string> {
-    const { roster, labels } = this.#options
-    const team = roster()!
-    for (const { account, label } of team.deployKeys()) if (account === key) yield label
-    const { sites = [] } = team.member(key) ?? team.key(key) ?? {}
-    yield* sites === 'all' ? labels() : sites
+  /** Returns the caller's key if that sees only its own previews of a site. Faults: access/denied, net/limited. */
+  async onlySignerFor(caller: Caller, label: string): Promise<string | undefined> {
+    if (this.isUnlimited(caller)) return undefined
+    const key = await this.#signerOf(caller)
+    return this.#options.may(key, 'previews', label) ? undefined : key
   }
 
   /** Adds the checks of `needsKey` and `isForTeam`. A route for the team without a name in its path is for edges. */
@@ -107,7 +123,7 @@ export class TeamPrivacy implements Privacy {
         if (definition.needsKey) await this.keys.require(request, request.params['domain'])
         if (definition.isForTeam && !this.isUnlimited(request)) {
           const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
-          if (!this.#options.may(key, 'previews', name))
+          if (!this.#options.may(key, 'previews', name) && !this.#options.may(key, 'publish-previews', name))
             throw new Fault('access/denied', `${key} may not see the versions of this site`)
         }
         return answer(request)
@@ -123,25 +139,25 @@ export class TeamPrivacy implements Privacy {
     tokens: readonly string[],
     { client, isFromTeam }: Pick<IngressRequest, 'client' | 'isFromTeam'>,
   ): ReturnType<Privacy['accessTo']> {
-    const sites = await this.#previewingSites(hostLabel)
-    if (typeof sites === 'string') return sites
+    const previews = await this.#previewsAt(hostLabel)
+    if (typeof previews === 'string') return previews
     if (isFromTeam) return 'inside'
     for (const token of tokens) {
       const link = this.#linkOf(token, hostLabel, client)
-      for (const label of sites) if (link && (await this.#isValid(link, label))) return 'linked'
+      for (const preview of previews) if (link && (await this.#isValid(link, preview))) return 'linked'
     }
     return 'needs link'
   }
 
-  /** Returns the sites whose links open a host, if it shows a preview. */
-  async #previewingSites(hostLabel: string): Promise<readonly string[] | 'open' | 'withheld' | 'unknown'> {
+  /** Returns the previews that a host shows, if it needs a link. */
+  async #previewsAt(hostLabel: string): Promise<readonly Preview[] | 'open' | 'withheld' | 'unknown'> {
     const { versions, findVersion } = this.#options
     if (splitVersionLabel(hostLabel) !== undefined) {
       const site = await findVersion(hostLabel)
       if (site === undefined) return 'unknown'
-      const uses = versions.usesOf(site.root)
-      const wasOpen = uses.some(({ label, kind }) => label === site.label && kind === 'open preview')
-      return site.isPreview && !wasOpen ? [site.label] : 'open'
+      const uses = versions.usesOf(site.root).filter(({ label }) => label === site.label)
+      if (!site.isPreview || uses.some(({ kind }) => kind === 'open preview')) return 'open'
+      return uses.filter(({ kind }) => kind === 'preview')
     }
     const root = canonicalCid(hostLabel)
     if (root === undefined || (await versions.isPublic(root))) return 'open'
@@ -150,7 +166,7 @@ export class TeamPrivacy implements Privacy {
     // No function runs under a CID, so its code would be served as files.
     if (previews.length === 0 || versions.isRestricted(root) || (await versions.needsProtection(root)))
       return 'withheld'
-    return previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews.map(({ label }) => label)
+    return previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews
   }
 
   #linkOf(token: string, hostLabel: string, client: string): LinkToken | false {
@@ -163,9 +179,9 @@ export class TeamPrivacy implements Privacy {
   }
 
   /** A link of a later generation would survive the next revocation, so only the present one counts. */
-  async #isValid({ signer, generation }: LinkToken, label: string): Promise<boolean> {
+  async #isValid({ signer, generation }: LinkToken, { label, by }: Preview): Promise<boolean> {
     await this.#options.access.caughtUp()
-    if (!this.#options.may(signer, 'previews', label)) return false
+    if (!this.#options.may(signer, signer === by ? 'publish-previews' : 'previews', label)) return false
     const holds = async (one: number) =>
       (await this.#options.access.watchGeneration(label, one, linkGenerationKey))()
     return (await holds(generation)) && !(await holds(generation - 1))
@@ -175,10 +191,7 @@ export class TeamPrivacy implements Privacy {
   async #signerOf({ fields, client, peer }: Caller): Promise<string> {
     const { access, now, countSignature } = this.#options
     const authorization = fieldValue(fields, 'authorization')
-    if (peer === undefined || authorization === undefined)
-      throw new Fault('access/denied', 'this private network gives that only to its team', {
-        hint: 'Open the site by its name. The commands of a member can read previews and protected versions.',
-      })
+    if (peer === undefined || authorization === undefined) throw onlyForTeam()
     const grant = decodeGrant(authorization, now())
     if (grant.root !== versionsRoot || grant.holder?.network !== access.network || grant.holder.key !== peer)
       throw new Fault('access/denied', 'the grant is for another purpose, network or holder')

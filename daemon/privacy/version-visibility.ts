@@ -2,7 +2,7 @@
 //
 // A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
 // or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
-// keys, zones and applications are not: any of its keys reads them.
+// keys, zones and applications are not: any key with a right to their site reads them.
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
@@ -22,7 +22,7 @@ import type { SiteFiles } from '../../services/site-files.ts'
 export interface VersionSources {
   /** Returns each name with the root that it points to. */
   readonly sites: () => Iterable<readonly [label: string, root: string | undefined]>
-  readonly notesOf: (label: string) => readonly VersionNote[]
+  readonly notesOf: (label: string) => readonly (VersionNote & { readonly by?: string })[]
   readonly wasLive: (label: string, root: string) => Promise<boolean>
   readonly zones: () => Iterable<string>
   /** Whether the rules of a site keep visitors out, or are unknown. */
@@ -38,6 +38,8 @@ export interface VersionUse {
   readonly label: string
   readonly kind: 'live' | 'kept' | 'preview' | 'open preview'
   readonly live: string | undefined
+  /** Signer of the note. */
+  readonly by?: string | undefined
 }
 
 const rootsMax = 20_000
@@ -78,7 +80,7 @@ export class VersionVisibility {
     return (await this.audienceOf(root)) === 'anybody'
   }
 
-  /** Returns who may read a version: anybody, all keys of the network, or those with a right to its site. */
+  /** Returns who may read a version: anybody, keys with any right to its site, or those that may see its versions. */
   async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
     const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
     if (!isZone && !(await this.#isUnprotected(root))) return 'site'
@@ -141,12 +143,12 @@ export class VersionVisibility {
     const { sites, notesOf, zones, convertedAt } = this.#sources
     const uses = new Map<string, VersionUse[]>()
     for (const [label, live] of sites()) {
-      const add = (root: string, kind: VersionUse['kind']): void =>
-        void uses.set(root, [...(uses.get(root) ?? []), { label, kind, live }])
+      const add = (root: string, kind: VersionUse['kind'], by?: string): void =>
+        void uses.set(root, [...(uses.get(root) ?? []), { label, kind, live, by }])
       if (live !== undefined) add(live, 'live')
-      for (const { isPreview, at, versions } of notesOf(label))
+      for (const { isPreview, at, versions, by } of notesOf(label))
         for (const { root } of versions)
-          add(root, !isPreview ? 'kept' : at < convertedAt() ? 'open preview' : 'preview')
+          add(root, !isPreview ? 'kept' : at < convertedAt() ? 'open preview' : 'preview', by)
     }
     return { uses, zones: new Set(zones()) }
   }

@@ -152,10 +152,33 @@ function register(request: Request, label: string | undefined): string {
 const registerSelector = selector('register(string,address,uint256,bytes32,bytes)')
 const storeLabelSelector = selector('storeLabel(string)')
 
+const multicallSelector = selector('multicall(bytes[])')
+const contenthashSelector = selector('setContenthash(bytes32,bytes)')
+const zonehashSelector = selector('setZonehash(bytes32,bytes)')
+
+/** Returns the two calls of a batch. */
+const pairIn = (values: string): string[] => [0, 1].map(i => `0x${bytesAt(tailAt(values, 0).slice(64), i)}`)
+
+/** Returns the hashes of content and zones that an admitted call gives to a name. */
+export function hashesIn(data: string): string[] {
+  const values = argumentsOf(data)
+  switch (data.slice(0, 10)) {
+    case contenthashSelector:
+    case zonehashSelector:
+      return [`0x${bytesAt(values, 1)}`]
+    case registerSelector:
+      return [`0x${bytesAt(values, 4)}`]
+    case multicallSelector:
+      return pairIn(values).flatMap(one => (one.startsWith(registerSelector) ? hashesIn(one) : []))
+    default:
+      return []
+  }
+}
+
 function registerAll(request: Request): string {
-  const list = tailAt(request.values, 0)
-  if (numberAt(list, 0) !== 2) throw denied('only a registration can be a batch of calls')
-  for (const data of [0, 1].map(i => `0x${bytesAt(list.slice(64), i)}`)) {
+  if (numberAt(tailAt(request.values, 0), 0) !== 2)
+    throw denied('only a registration can be a batch of calls')
+  for (const data of pairIn(request.values)) {
     if (![registerSelector, storeLabelSelector].includes(data.slice(0, 10)))
       throw denied('only a registration can be a batch of calls')
     register(request, textAt(argumentsOf(data), 0))
@@ -179,8 +202,8 @@ function claim(request: Request): string {
 }
 
 const rules = new Map<string, (request: Request) => string>([
-  [selector('setContenthash(bytes32,bytes)'), publish],
-  [selector('setZonehash(bytes32,bytes)'), setZone],
+  [contenthashSelector, publish],
+  [zonehashSelector, setZone],
   [selector('setContentDelegate(bytes32,address)'), manage],
   [selector('setZoneDelegate(bytes32,address)'), manage],
   [selector('setText(bytes32,string,string)'), manage],
@@ -188,7 +211,7 @@ const rules = new Map<string, (request: Request) => string>([
   [selector('commit(bytes32)'), request => register(request, undefined)],
   [registerSelector, request => register(request, textAt(request.values, 0))],
   [storeLabelSelector, request => register(request, textAt(request.values, 0))],
-  [selector('multicall(bytes[])'), registerAll],
+  [multicallSelector, registerAll],
   [selector('claim(string,bytes32)'), claim],
   [selector('release(bytes32)'), release],
 ])

@@ -49,7 +49,7 @@ const deployKeyActions: readonly Action[] = ['publish', 'publish-previews', 'pre
 /** Scopes that include another one. */
 const widerScopes: Partial<Record<KeyScope, readonly KeyScope[]>> = {
   'publish-previews': ['publish'],
-  previews: ['publish', 'publish-previews'],
+  previews: ['publish'],
 }
 
 /** `now` is the time in ms since the epoch. Only the expiry of a key depends on it. */
@@ -134,6 +134,12 @@ export function nameOf(roster: Roster | undefined, account: string): string {
   if (key !== undefined) return `the key ${key.name}`
   const deployKey = roster?.deployKeys().findLast(one => one.account === account)
   return deployKey === undefined ? account : `the deploy key of ${deployKey.label}`
+}
+
+/** Whether the account is a key whose scopes concern only previews. */
+export function isPreviewKey(roster: Roster, account: string): boolean {
+  const key = roster.member(account) === undefined ? roster.key(account) : undefined
+  return key?.scopes.every(scope => scope === 'previews' || scope === 'publish-previews') === true
 }
 
 export function stateOf({ isRevoked, untilAt }: TeamKey, now: number): 'valid' | 'expired' | 'revoked' {

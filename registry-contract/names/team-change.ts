@@ -11,7 +11,7 @@ export type TeamRole = (typeof teamRoles)[number]
 /** What a key for programs can be allowed to do. */
 export const keyScopeTexts = {
   publish: 'publish, roll back and make previews',
-  'publish-previews': 'make previews, without access to live secrets or data',
+  'publish-previews': 'make previews, without access to live secrets, data or other previews',
   previews: 'see previews',
   logs: 'read logs',
   statistics: 'read statistics',

@@ -197,14 +197,7 @@ export class ChangeLog {
 
   /** Returns the account that signed a change of the owner, or the certificate of a key. */
   accountOf(change: Change, signerOf: SignerOf): string | undefined {
-    const { by, id, signed, certificate } = change
-    if (accounts.has(change)) return accounts.get(change)
-    const account =
-      by === 'owner'
-        ? signerOf(changeText(this.id, id), signed.signature)
-        : certificate && signerOf(certificateText(this.id.network, by), certificate)
-    accounts.set(change, account)
-    return account
+    return accountOfChange(this.id, change, signerOf)
   }
 
   /** Returns the account that made a key, and after it those that adopted the key. */
@@ -312,4 +305,16 @@ export class ChangeLog {
       yield
     }
   }
+}
+
+/** As `ChangeLog.accountOf`, also for a log that does not exist yet. */
+export function accountOfChange(log: LogId, change: Change, signerOf: SignerOf): string | undefined {
+  const { by, id, signed, certificate } = change
+  if (accounts.has(change)) return accounts.get(change)
+  const account =
+    by === 'owner'
+      ? signerOf(changeText(log, id), signed.signature)
+      : certificate && signerOf(certificateText(log.network, by), certificate)
+  accounts.set(change, account)
+  return account
 }

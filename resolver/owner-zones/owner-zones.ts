@@ -108,6 +108,13 @@ export class OwnerZones {
     return roots
   }
 
+  /** Returns the sites whose zone is, or was until recently, the content with this root. */
+  sitesOf(root: string): string[] {
+    return [...this.#entries].flatMap(([label, { claim, saved, served }]) =>
+      [claim.root, saved?.root, served?.root].includes(root) ? (claim.site ?? label) : [],
+    )
+  }
+
   /** Versions that the next start must know, including those not loaded yet. */
   saved(): readonly SavedZone[] {
     return [...this.#saved.values()].filter(({ label }) => this.#entries.has(label))

@@ -1,6 +1,6 @@
 // Serves the routes of base/api/domains.ts.
 
-import { domainApi } from '../../base/api/domains.ts'
+import { domainApi, type SignedChange } from '../../base/api/domains.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -8,6 +8,9 @@ import { runInSlices } from '../../base/io/yield.ts'
 import { writeJsonInSteps } from '../../base/json-in-steps.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { idOfSigned, type LogId, readChangeInSteps } from '../../resolver/changes/change.ts'
+import { accountOfChange } from '../../resolver/changes/change-log.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Domains } from './domains.ts'
 import type { LogExchange } from './log-exchange.ts'
@@ -18,7 +21,32 @@ const hostsMax = 8
 /** Commands of 0.3.0 ask for no pages, and read no larger response. */
 const unpagedBytes = 16 * 1024 * 1024
 
-export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: string): Routes {
+/** Throws a Fault unless the account may point a domain to the zone file with this CID. */
+export type CheckZoneFile = (account: string, root: string) => Promise<void>
+
+interface RouteParts {
+  readonly domains: Domains
+  readonly exchange: LogExchange
+  readonly suffix: string
+  readonly network: string
+  /** Absent on an open network, where all content is public. */
+  readonly checkZoneFile: CheckZoneFile | undefined
+}
+
+/** Whoever may change a domain may read its zone file, so that must not be the content of another site. */
+async function checkZoneFiles(
+  check: CheckZoneFile,
+  log: LogId,
+  changes: readonly SignedChange[],
+): Promise<void> {
+  // A name in JSON can be disguised only by Unicode escapes.
+  for (const signed of changes.filter(({ body }) => /published|\\u/.test(body))) {
+    const change = await runInSlices(readChangeInSteps(signed))
+    if (change.published) await check(accountOfChange(log, change, signerOfText) ?? '', change.published)
+  }
+}
+
+export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile }: RouteParts): Routes {
   const { logs, resolver } = domains
   let running = 0
   const lookUp = async (domain: string) => {
@@ -51,6 +79,11 @@ export function domainRoutes(domains: Domains, exchange: LogExchange, suffix: st
     }),
     ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
       const claimant = { domain, owner }
+      if (checkZoneFile !== undefined) {
+        const known = new Set(logs.find(claimant)?.ids())
+        const fresh = changes.concat(proposed ?? []).filter(one => !known.has(idOfSigned(one)))
+        await checkZoneFiles(checkZoneFile, { ...claimant, network }, fresh)
+      }
       const log = await (proposed
         ? exchange.propose(claimant, changes, proposed)
         : logs.add(claimant, changes))

@@ -20,7 +20,7 @@ import type { BaseHost, Service } from '../host.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
 import { type Claimant, logKey } from './change-logs.ts'
-import { domainRoutes } from './domain-routes.ts'
+import { type CheckZoneFile, domainRoutes } from './domain-routes.ts'
 import type { Domains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
@@ -34,6 +34,7 @@ export interface DomainZonesOptions {
   readonly domains: Domains
   readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
   readonly sockets: DomainSockets
+  readonly checkZoneFile?: CheckZoneFile | undefined
 }
 
 const roundIntervalMs = 1000
@@ -102,7 +103,13 @@ export class DomainZones implements Service {
       blankOf: domain => this.#blankOf(domain),
     })
     this.routes = {
-      ...domainRoutes(domains, exchange, host.settings['edge.suffix']),
+      ...domainRoutes({
+        domains,
+        exchange,
+        suffix: host.settings['edge.suffix'],
+        network: host.networkId,
+        checkZoneFile: options.checkZoneFile,
+      }),
       ...this.protocols.routes(),
     }
   }

@@ -6,9 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
+import { domainApi } from '../../base/api/domains.ts'
+import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import type { TextAnswer } from '../../edge/dependencies.ts'
 import type { Field } from '../../edge/semantics/message.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
 import { secretPurpose } from '../../resolver/changes/change.ts'
 import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
@@ -17,6 +20,7 @@ import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { TestNetwork } from '../testing-host.ts'
+import type { CheckZoneFile } from './domain-routes.ts'
 import { DomainZones } from './domain-zones.ts'
 import { openDomains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
@@ -48,12 +52,13 @@ async function createNetwork(t: TestContext) {
   t.after(folder.remove)
   const network = new TestNetwork()
   network.claims = [{ domain: '0x1', name: claimant.domain, owner: claimant.owner, site: '0x2', token }]
-  const start = async (number: number, more = {}) => {
+  const start = async (number: number, more = {}, checkZoneFile?: CheckZoneFile) => {
     const settings = { 'edge.address': `192.0.2.${number}`, ...more }
     const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
     const domains = await openDomains(host, names, sockets)
-    const zones = await DomainZones.open({ host, names, domains, published, sockets })
+    const zones = await DomainZones.open({ host, names, domains, published, sockets, checkZoneFile })
     return {
+      log: () => domains.logs.get(claimant),
       async add(line: string, edit = (_: Draft) => {}): Promise<void> {
         const draft = new Draft(domains.logs.get(claimant))
         if (!draft.log.hasZone) draft.add('@', 'SOA', { ttlS: 60, data: soa })
@@ -208,4 +213,21 @@ test('a router sets its addresses by dyndns2, within the scope of its key', asyn
     new Set(two.entriesOf('home2', 'A')),
     new Set([{ ttlS: 30, data: '198.51.100.1' }, backup]),
   )
+})
+
+test('a change names a zone file only if its signer may use that content', async t => {
+  const { start } = await createNetwork(t)
+  const one = await start(1, {}, async (account, root) => {
+    throw new Fault('access/denied', `${account} lacks ${root}`)
+  })
+  const draft = new Draft(one.log())
+  draft.extras.published = 'foreign'
+  const { signed } = (await draft.sign({ author, note: 'test', date: one.host.date() }))!
+  for (const fields of [{ changes: [], proposed: signed }, { changes: [signed] }]) {
+    const body = JSON.stringify({ owner: claimant.owner, ...fields })
+    await assert.rejects(callRoute(one.routes, domainApi.change, { params: claimant, body }), {
+      message: `${claimant.owner} lacks foreign`,
+    })
+  }
+  assert.equal(one.log().settings.published, undefined)
 })

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { noBody } from '../../edge/semantics/body.ts'
-import { createOutbound, outboundRulesOf } from './outbound-fetch.ts'
+import { createOutbound, outboundHostOf, outboundRulesOf } from './outbound-fetch.ts'
 
 test('requests above the limit wait for a slot, and a full queue is reported', async ({ signal }) => {
   await using server = createServer((_, response) => response.writeHead(204).end()).listen(0, '127.0.0.1')
@@ -46,4 +46,15 @@ test('an isolated preview loses the private networks that the operator has allow
     [reaches('isolated', true), reaches('of a member', true), reaches('isolated', false)],
     [false, true, true],
   )
+})
+
+test('an isolated preview reaches itself at the host of any other version of its site', () => {
+  const hostOf = (host: string, isIsolated: boolean) =>
+    outboundHostOf({ label: 'shop', root: 'bafy12345678', isPreview: true }, host, {
+      suffix: 'inxt',
+      isIsolated: () => isIsolated,
+    })
+  assert.equal(hostOf('next--shop.ipfs.inxt', true), '12345678--shop.ipfs.inxt')
+  assert.equal(hostOf('next--shop.ipfs.inxt', false), 'next--shop.ipfs.inxt')
+  assert.equal(hostOf('shop.inxt', true), 'shop.inxt')
 })

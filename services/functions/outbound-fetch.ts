@@ -9,6 +9,7 @@ import { createOriginClients } from '../../edge/io/origin/origin-clients.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { endToEnd } from '../../edge/proxy/origin-messages.ts'
 import { isNamed } from '../../edge/semantics/message.ts'
+import { siteOfVersionHost, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Binding } from './binding-messages.ts'
 import type { FunctionSite } from './function-site.ts'
 import { visitField } from './runtime-fields.ts'
@@ -22,6 +23,16 @@ export function outboundRulesOf(
   { rules, isIsolated }: { rules: OriginRules; isIsolated?: (label: string, root: string) => boolean },
 ): OriginRules {
   return isPreview && isIsolated?.(label, root) ? { ...rules, guard: publicPartOf(rules.guard) } : rules
+}
+
+/** A preview needs no link for the hosts of its site. So for an isolated one, the host of any version means itself. */
+export function outboundHostOf(
+  { label, root, isPreview }: Pick<FunctionSite, 'label' | 'root' | 'isPreview'>,
+  host: string,
+  { suffix, isIsolated }: { suffix: string; isIsolated?: (label: string, root: string) => boolean },
+): string {
+  const isConfined = isPreview && siteOfVersionHost(host, suffix) === label && isIsolated?.(label, root)
+  return isConfined ? `${versionLabel(root, label) ?? label}.ipfs.${suffix}` : host
 }
 
 /** Sites share no client, and so no connections. Faults: access/denied, function/limited, net/unreachable. */

@@ -15,8 +15,8 @@ export interface Sources {
   lookUp(label: string, source: string): Promise<string | null>
   /** Fetches a version from IPFS, checks it (check-version.ts), and stores it. */
   fetch(label: string, source: string, root: string, signal: AbortSignal): Promise<void>
-  /** Whether another edge stores all of a root, and delivers its first block. */
-  isHeld(root: string): Promise<boolean>
+  /** Whether another edge stores all of a root and delivers its first block, and the site may use that copy. */
+  isHeld(root: string, label: string): Promise<boolean>
   /** Returns the version that most of the other edges serve. */
   agreedVersion(label: string, source: string): Promise<string | undefined>
 }
@@ -160,7 +160,7 @@ export class FollowedSite {
     const turn = Math.floor((place < 0 ? order.length : place) / firstFetchers)
     // The responsible edges fetch a version again if all of its copies were lost.
     if (root === this.root && turn > 0) return
-    if (await this.#sources.isHeld(root)) return this.#serve(root)
+    if (await this.#sources.isHeld(root, this.label)) return this.#serve(root)
     const turnAt = this.#skipsTurn ? 0 : this.#wantedAt + turn * settings['ipfs.intervalMs']
     if (clock.now() < turnAt) return this.#retryLater(turnAt - clock.now())
     this.#fetch(root).catch(err =>

@@ -140,14 +140,19 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     }
   }
 
-  async function wrongCommand({ line, ends }: Command, right: Right, caller: Caller): Promise<string[]> {
+  async function wrongCommand(
+    { line, ends, alsoFor }: Command,
+    right: Right,
+    caller: Caller,
+  ): Promise<string[]> {
     // All callers have one address, and so share its rate limits.
     const { code, stdout, stderr } = await until(`the edge takes inxt ${line}`, 60_000, async () => {
       const ended = await callers.run(caller, line)
       return /too many (requests|signature checks)/.test(ended.stderr) ? undefined : ended
     })
     const isRefused = code !== 0 && refusal.test(stderr)
-    const isRight = caller.has(right) ? (ends ? ends.test(stderr) : code === 0) : isRefused
+    const isAllowed = caller.has(right) || caller.name === `key-scope-${alsoFor}`
+    const isRight = isAllowed ? (ends ? ends.test(stderr) : code === 0) : isRefused
     return isRight
       ? []
       : [`inxt ${line} must be ${verdictOf(caller, right)} for ${caller.name}: ${stderr || stdout}`]
@@ -170,9 +175,16 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
 
   test('members, sites and zones need a valid key, and some routes an administrator', async () => {
     const ended = ['key-expired', 'key-revoked', 'key-of-a-removed-member', 'founder', 'stranger']
-    const some = [...ended, 'administrator', 'viewer-of-another-site', 'key-scope-purge']
+    const some = [
+      ...ended,
+      'administrator',
+      'viewer-of-another-site',
+      'key-scope-purge',
+      'key-scope-previews',
+    ]
     for (const caller of callers.all.filter(({ name }) => triesAll || some.includes(name))) {
       const isValid = !ended.includes(caller.name)
+      const isForPreviews = /^key-scope-.*previews$/.test(caller.name)
       for (const route of routes) {
         const root = administratorPaths[route.path]
         if (!root && !route.needsKey && route.path !== '/inxt/chain/rpc') continue
@@ -185,10 +197,13 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
         ...(triesAll ? ['sites', 'network history', 'domain dns export shop.test'] : []),
       ]) {
         const { code, stderr } = await callers.run(caller, line)
-        assert.ok(
-          isValid ? code === 0 : code !== 0 && refusal.test(stderr),
-          `${line} for ${caller.name}: ${stderr}`,
-        )
+        if (isForPreviews && line.startsWith('network'))
+          assert.match(stderr, /a key for previews may not read/)
+        else
+          assert.ok(
+            isValid ? code === 0 : code !== 0 && refusal.test(stderr),
+            `${line} for ${caller.name}: ${stderr}`,
+          )
       }
     }
   })

@@ -1,11 +1,15 @@
-// What a stranger can read from a private network. Each thing that must stay private contains a marker.
+// What a stranger, or a member of another site, can read from a private network.
+// Each thing that must stay private contains a marker.
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { globSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { publisherApi } from '../../base/api/publisher.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -14,12 +18,16 @@ import { openChainFor } from '../../cli/open-chain.ts'
 import { edgeSettings } from '../../cli/read-edge-settings.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
+import { contenthashOf } from '../../client/publish/point-name.ts'
 import type { Preview } from '../../client/publish/preview.ts'
+import { withLinkTokens } from '../../client/publish/preview-links.ts'
 import type { Publication } from '../../client/publish/publish.ts'
 import type { SitePreview } from '../../client/publish/version-history.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { blockOf } from '../../content/dag/block.ts'
+import { writeCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
+import { buildFixture } from '../../content/dag/testing-dags.ts'
 import { strangersStatus } from '../../daemon/health/public-status.ts'
 import { dashboardOfEdge } from '../../dashboard/server/edge-dashboard.ts'
 import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
@@ -32,10 +40,14 @@ import { selector } from '../../registry-contract/built-in/call-data.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { allSites, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { until } from '../harness/processes.ts'
+import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { allSites, trialRoot, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { noteText } from '../../registry-contract/signed/version-note.ts'
+import { runInxt } from '../harness/launcher.ts'
+import { outputOf, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
@@ -352,6 +364,91 @@ describe('a stranger at a private network', () => {
     const [branch] = preview.branchUrls as [string]
     assert.equal((await visit(branch)).status, 200)
     assert.equal((await visit(new URL(branch).origin + search)).status, 403)
+  })
+
+  test('a member of another site gets no protected content by its CID, and can publish the same files', async () => {
+    const invite = `network invite publisher --site shop --data ${network.edges[0]!.data}`
+    const { invitation } = await network.json<{ invitation: string }>('server', invite)
+    await network.json('gus', `network join ${invitation} --as gus`)
+    const own = await network.json<Publication>('gus', 'publish open shop')
+    assert.equal(own.uploadedBlocks, 0)
+    const closedRoot = roots['closed']!
+    for (const [line, refusal] of [
+      [`name set shop --content ${closedRoot} --force --yes`, /not a version of your sites/],
+      [`name set shop --zone ${closedRoot} --yes`, /not a version of your sites/],
+      [`promote shop ${preview.cid}`, /withholds those of other sites/],
+      [`diff ${own.root} ${roots['hosted']}`, /only to their team/],
+      ['history closed', /gus has no right to closed/],
+    ] as const)
+      assert.match((await network.run('gus', line)).stderr, refusal, line)
+
+    await using chain = await openChainFor({ data: network.edges[0]!.data })
+    await using channel = await PrivateEdges.open(chain)
+    const key = JSON.parse(await readFile(globSync(join(network.folder, 'gus/inxt/members/*'))[0]!, 'utf8'))
+    const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
+    const { root: linking, blocks } = await buildFixture({ 'index.html': folders.closed['plan.html'] })
+    const [root, plan] = [formatCid(linking), cidOf(folders.closed['plan.html'])]
+    const grant = (name: string, purpose: string) =>
+      signedGrant(wallet, { name, root: purpose, untilAt: Date.now() + 600_000, holder: channel.holder })
+    const authorization = await grant('shop', root)
+    const car = await buffer(writeCar([linking], [blocks.get(root)!]))
+    const versions = [{ root }]
+    for (const edge of network.edges.map(one => channel.encrypted(one))) {
+      const answer = await callEdge(edge, publisherApi.missing, { authorization, body: { cids: [plan] } })
+      assert.deepEqual(answer.missing, [plan])
+      await callEdge(edge, publisherApi.blocks, { authorization, body: car })
+      await assert.rejects(callEdge(edge, publisherApi.complete, { authorization }), /was not uploaded/)
+      const trial = { params: { root }, authorization: await grant('shop', trialRoot + root) }
+      await assert.rejects(callEdge(edge, publisherApi.tryVersion, trial), /not a version of your sites/)
+      const note = { at: Date.now(), isPreview: true, versions }
+      const signature = await wallet.sign(noteText(channel.holder.network, 'shop', note))
+      const keep = { params: { name: 'shop' }, body: { ...note, signature } }
+      await assert.rejects(callEdge(edge, publisherApi.keepVersions, keep), /not a version of your sites/)
+      const way = { connect: edge.connect, headers: { authorization: await grant(allSites, versionsRoot) } }
+      for (const cid of [...markedBlocks, closedRoot])
+        for (const format of ['raw', 'car'])
+          assert.equal((await ask(edge, `/ipfs/${cid}?format=${format}`, way)).status, 403, cid)
+    }
+    const names = new NameTransactions({ wallet, addresses: chain.addresses })
+    await assert.rejects(names.setContenthash('shop', contenthashOf(linking)), /not a version of your sites/)
+
+    await mkdir(join(network.folder, 'copy'))
+    await writeFile(join(network.folder, 'copy/index.html'), 'start page')
+    assert.equal((await network.json<Publication>('gus', 'publish copy shop')).uploadedBlocks, 2)
+    for (const edge of network.edges)
+      assert.equal((await visit(`http://shop.${network.suffix}/`, {}, edge)).text, 'start page')
+    assert.equal((await network.json<Publication>('gus', 'rollback shop')).root, own.root)
+  })
+
+  test('a key for previews sees its own previews, and neither those of others nor the members', async () => {
+    const line = 'key new ci --site open --scope publish-previews --yes'
+    const { token } = await network.json<{ token: string }>('ada', line)
+    const options = {
+      home: join(network.folder, 'ci'),
+      cwd: network.folder,
+      inside: ['env', `INXT_KEY=${token}`],
+    }
+    const run = (words: string) => runInxt(words.split(' '), options)
+    await mkdir(join(network.folder, 'proposed'))
+    await writeFile(join(network.folder, 'proposed/index.html'), 'proposed')
+    const own: Preview = JSON.parse(outputOf(await run('publish proposed open --preview --json'), 'preview'))
+    for (const edge of network.edges) assert.equal((await visit(own.url, {}, edge)).text, 'proposed')
+    const listed: SitePreview[] = JSON.parse(outputOf(await run('preview-link open --json'), 'links'))
+    assert.deepEqual(
+      listed.map(({ cid }) => cid),
+      [own.cid],
+    )
+    assert.match((await run(`diff open ${preview.cid}`)).stderr, /only to their team/)
+    assert.doesNotMatch(outputOf(await run('history open --json'), 'history'), /"ada"/)
+    for (const words of ['network members', 'network history'])
+      assert.match((await run(words)).stderr, /a key for previews may not read/, words)
+
+    await using chain = await openChainFor({ data: network.edges[0]!.data })
+    const key = { privateKey: readKeyToken(token)!.privateKey }
+    const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
+    const [link] = await withLinkTokens(chain, wallet, 'open', [`${new URL(preview.url).origin}/`])
+    assert.equal((await visit(link!)).status, 403)
+    outputOf(await run('key revoke ci --yes'), 'revocation')
   })
 
   test('links end by a command, and with the rights of their maker', async () => {

@@ -10,6 +10,8 @@ export interface Command {
   readonly line: string
   /** A caller with the right gets this error, because the test lacks what the command needs next. */
   readonly ends?: RegExp
+  /** A key with this scope lacks the right, and may run the command for what it has made itself. */
+  readonly alsoFor?: KeyScope
 }
 
 export type Protocol = keyof typeof protocolTexts
@@ -71,12 +73,12 @@ export const rights: readonly Right[] = [
     commands: ['publish site shop --preview'],
   },
   {
-    what: 'see previews',
+    what: 'see the previews of others',
     actions: ['previews'],
     roles: everybody,
-    scopes: ['previews', 'publish-previews', 'publish'],
+    scopes: ['previews', 'publish'],
     deployKey: 'yes',
-    commands: ['preview-link shop'],
+    commands: [{ line: 'preview-link shop', alsoFor: 'publish-previews' }],
   },
   {
     what: 'read logs and rules',
@@ -254,7 +256,7 @@ export const rights: readonly Right[] = [
 
 /** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
 export const otherCommands = {
-  'Every member and valid key can read this.': [
+  'Every member and valid key can read this. A zone file needs a right to its site or domain.': [
     'sites',
     'domain check',
     'domain dns list',
@@ -263,9 +265,11 @@ export const otherCommands = {
     'key dns list',
     'domain dns transfers',
     'key list',
+    'network delegation',
+  ],
+  'Every member and valid key can read this, except a key whose scopes concern only previews.': [
     'network members',
     'network history',
-    'network delegation',
   ],
   'Every publisher can add a name, and a key can add those that it is for.': ['name register'],
   'These publish, and also need the right to their subject.': [

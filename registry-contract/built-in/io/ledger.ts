@@ -12,6 +12,7 @@ import { fromHex, toHex } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { makeFolder, syncFolder, unwritten } from '../../../base/io/file.ts'
 import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
+import { hashesIn } from '../admit-call.ts'
 import { type ChainEdge, compareTerms, type SealedBlock, type Term, type Tip } from '../blocks.ts'
 import {
   type ChainRules,
@@ -42,7 +43,13 @@ export interface LedgerOptions extends ChainRules {
 export type Trial =
   | { readonly refusal: RpcRefusal }
   | { readonly hash: string; readonly block: number }
-  | { readonly hash: string; readonly edges: readonly ChainEdge[] }
+  | { readonly hash: string; readonly edges: readonly ChainEdge[]; readonly content?: NewContent }
+
+/** The hashes of content and zones that a transaction gives to a name, and its sender. */
+export interface NewContent {
+  readonly sender: string
+  readonly hashes: readonly string[]
+}
 
 export interface Adoption {
   readonly tip: Tip | undefined
@@ -138,7 +145,11 @@ export class Ledger {
     const mined = this.#database.transaction(hash)
     if (mined !== undefined) return { hash, block: mined.number }
     const executing = this.#execute(this.#database.terms().at(-1)!, [transaction])
-    return executing.then(({ edges }) => ({ hash, edges }), refusalOf)
+    const executed = await executing.catch(refusalOf)
+    if ('refusal' in executed) return executed
+    const { from, data } = this.#evm.callIn(transaction)
+    const hashes = hashesIn(data)
+    return { hash, edges: executed.edges, ...(hashes.length > 0 && { content: { sender: from, hashes } }) }
   }
 
   /** Adds a block of this edge. Faults as `attempt`, and those of the disk. */

@@ -29,7 +29,7 @@ import { loadProgram, type Program, ProgramTable, withValues } from '../load-pro
 import { runawayFactor } from '../memory-limit.ts'
 import { Bucket, type ObjectSpace } from '../objects/bucket.ts'
 import { bucketBinding } from '../objects/bucket-binding.ts'
-import { createOutbound, outboundRulesOf } from '../outbound-fetch.ts'
+import { createOutbound, outboundHostOf, outboundRulesOf } from '../outbound-fetch.ts'
 import { poolLimits, startLimitMs } from '../pool-limits.ts'
 import { PrivateVersions, privateRootOf } from '../private-versions.ts'
 import { ProcessPool } from '../process-pool.ts'
@@ -207,12 +207,12 @@ export class FunctionRunner {
     return this.#requests.answer(...request)
   }
 
-  #ownHost(label: string, hostname: string): string | undefined {
+  #ownHost(site: FunctionSite, hostname: string): string | undefined {
     const { settings, labelOf } = this.sources
-    const host = isDevnet(settings)
-      ? hostname.replace(/\.localhost$/, `.${settings['edge.suffix']}`)
-      : hostname
-    return labelOf?.(host) === label ? host : undefined
+    const suffix = settings['edge.suffix']
+    const host = isDevnet(settings) ? hostname.replace(/\.localhost$/, `.${suffix}`) : hostname
+    if (labelOf?.(host) !== site.label) return undefined
+    return outboundHostOf(site, host, { ...this.sources, suffix })
   }
 
   /** The signal is read only if the version must be loaded, because a request creates it on first use. */
@@ -398,7 +398,7 @@ export class FunctionRunner {
           assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
         ),
         internet: counted(
-          withOwnSite(internet, this.pipeline, hostname => this.#ownHost(label, hostname), isPreview),
+          withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), isPreview),
         ),
       },
       onLog: logLine,

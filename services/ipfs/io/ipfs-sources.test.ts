@@ -63,3 +63,15 @@ test('the live version is fetched again as its publisher confirmed it', async ()
   assert.equal(error, '')
   assert.match(stored, /PUBLIC=1/)
 })
+
+test('the copy of another edge counts only if the site may reuse it', async () => {
+  const { root, get } = await buildFixture({ 'index.html': 'salaries' })
+  const network = new TestNetwork()
+  const host = network.start(1)
+  const content = { holdersOf: async () => [{}], mayReuse: async (label: string) => label === 'office' }
+  Object.assign(host, { content, sites: { ...host.sites, getBlock: get } })
+  const sources = new IpfsSources(host, await PinNotes.open(host, () => undefined), () => assert.fail())
+  assert.equal(await sources.isHeld(formatCid(root), 'office'), true)
+  assert.equal(await sources.isHeld(formatCid(root), 'shop'), false)
+  await network.stop(1)
+})

@@ -72,11 +72,12 @@ export class IpfsSources implements Sources {
     }
   }
 
-  async isHeld(root: string): Promise<boolean> {
+  async isHeld(root: string, label: string): Promise<boolean> {
     const { content, sites } = this.#host
     const holders = (await content.holdersOf(root).catch(withoutFault)) ?? []
     const cid = parseCid(root)
-    return holders.length > 0 && (await sites.getBlock(cid, cid).catch(withoutFault)) !== undefined
+    if (holders.length === 0 || !(await content.mayReuse(label, root))) return false
+    return (await sites.getBlock(cid, cid).catch(withoutFault)) !== undefined
   }
 
   /** Only edges that the owner trusts with the secrets of the site may choose its version. */
