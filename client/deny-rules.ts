@@ -5,8 +5,9 @@ import { createKeyedMutex } from '../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../base/fault.ts'
 import { isUrl } from '../base/io/download-lists.ts'
 import { readOptionalText, writeWhole } from '../base/io/file.ts'
+import { isLost } from '../base/io/file-inventory.ts'
 import { runToEnd } from '../base/work-in-steps.ts'
-import { DenyList, ownDenyFile } from '../content/deny/deny-list.ts'
+import { appliedDenyFile, DenyList, ownDenyFile } from '../content/deny/deny-list.ts'
 
 export interface DenyRequest {
   /** The data folder of an edge on this machine. */
@@ -25,23 +26,30 @@ const serialise = createKeyedMutex()
 
 const ruleOf = (line: string): string => line.trim().split(/\s/, 1)[0]!
 
-async function readLines(file: string): Promise<string[]> {
+async function readLines(data: string): Promise<string[]> {
+  const file = join(data, ownDenyFile)
+  // A new file would hide the loss.
+  if (isLost(data, ownDenyFile))
+    throw new Fault('state/broken', `${file} was deleted`, {
+      meaning: 'The edge keeps the rules that it last read.',
+      hint: `Copy ${join(data, appliedDenyFile)} to its place, or run \`sudo inxt edge repair\`.`,
+    })
   return ((await readOptionalText(file)) ?? firstLine).trimEnd().split(/\r?\n/)
 }
 
 async function change({ data }: DenyRequest, edit: (lines: string[]) => string[]): Promise<void> {
   const file = join(data, ownDenyFile)
   await serialise(file, async () =>
-    writeWhole(file, `${edit(await readLines(file)).join('\n')}\n`, { file: 0o644 }),
+    writeWhole(file, `${edit(await readLines(data)).join('\n')}\n`, { file: 0o644 }),
   )
 }
 
-/** Lists the edge's own rules. `denyLists` is its setting `content.denyLists`. Faults: config/unreadable. */
+/** Lists the edge's own rules. `denyLists` is `content.denyLists`. Faults: config/unreadable, state/broken. */
 export async function listDenyRules({
   data,
   denyLists = '',
 }: DenyRequest & { readonly denyLists?: string }): Promise<DenyRules> {
-  const rules = (await readLines(join(data, ownDenyFile)))
+  const rules = (await readLines(data))
     .filter(line => /^\s*[^\s#]/.test(line))
     .map(line => ({ rule: ruleOf(line), reason: /\s#\s*(.*)/.exec(line)?.[1] ?? '' }))
   const lists = denyLists
@@ -51,7 +59,10 @@ export async function listDenyRules({
   return { rules, lists }
 }
 
-/** Refuses a site, a domain, a CID or `/ipns/DOMAIN/PATH` within seconds. Faults: input/invalid, config/unreadable. */
+/**
+ * Refuses a site, a domain, a CID or `/ipns/DOMAIN/PATH` within seconds. Faults: input/invalid, config/unreadable,
+ * state/broken.
+ */
 export async function addDenyRule(
   request: DenyRequest & { readonly rule: string; readonly reason?: string | undefined },
 ): Promise<void> {

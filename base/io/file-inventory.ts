@@ -4,6 +4,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { readMarks } from './damage-marks.ts'
 import { isSystemError, makeFolder, syncFolder, unreadable, unwritten } from './file.ts'
 
 export const inventoryFolder = 'damage/inventory'
@@ -15,6 +16,12 @@ const entryOf = (folder: string, file: string): string =>
   join(folder, inventoryFolder, file.replaceAll('/', '+') + extension)
 
 export const isInInventory = (folder: string, file: string): boolean => existsSync(entryOf(folder, file))
+
+/** Whether a file is missing, and the operator has not accepted its loss. Fault config/unreadable. */
+export function isLost(folder: string, file: string): boolean {
+  if (existsSync(join(folder, file))) return false
+  return isInInventory(folder, file) || [...readMarks(folder).values()].some(mark => mark.file === file)
+}
 
 /** Returns paths within the data folder. Fault config/unreadable. */
 export async function readInventory(folder: string): Promise<string[]> {

@@ -16,6 +16,8 @@ import type { Work } from '../../base/work-in-steps.ts'
 
 /** File in the data folder, read after all other lists. */
 export const ownDenyFile = 'own.deny'
+/** The version of that file that the edge last applied. */
+export const appliedDenyFile = 'deny-lists/own.deny'
 
 const rulesMax = 2_000_000
 const ruleLengthMax = 2048
