@@ -103,3 +103,31 @@ test('an indexer learns of added and removed sites, also after it failed and aft
   assert.deepEqual(await indexOf(second), hashesOf(roots))
   await network.stop(1)
 })
+
+test('a test restore announces nothing until it has replaced its original', async t => {
+  let requests = 0
+  const server = createServer((_, response) => {
+    requests++
+    response.writeHead(204).end()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const network = new TestNetwork()
+  let isTestRestore = true
+  const settings = { 'ipfs.indexers': `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  const publishedRoots = t.mock.fn(async () => [sourceRoot('a')])
+  const host = Object.assign(network.start(1, { settings }), {
+    content: { publishedRoots },
+    mayBeTrial: () => isTestRestore,
+  })
+  await announceToIndexers(host, () => ['/ip4/192.0.2.1/tcp/80/http'])
+  await network.pass(600_000, 60_000)
+  assert.equal(publishedRoots.mock.callCount(), 0)
+  assert.equal(requests, 0)
+  isTestRestore = false
+  await eventually('the indexer has the announcement', async () => {
+    await network.pass(60_000, 60_000)
+    return requests > 0
+  })
+  await network.stop(1)
+})
