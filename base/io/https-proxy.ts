@@ -1,4 +1,5 @@
-// Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`.
+// Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`. If the proxy
+// fails and the host is reachable without it, the connection is direct. Callers authenticate the host either way.
 //
 // undici's proxy agents keep their sockets to themselves, and know no networks in `NO_PROXY`. Edges are called by
 // address, so networks matter here.
@@ -8,12 +9,19 @@ import * as https from 'node:https'
 import { connect, isIP, type Socket } from 'node:net'
 import { unescape as percentDecode } from 'node:querystring'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
+import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../cache-bound.ts'
 import { isInNetworks, parseIpNetwork } from '../ip-address.ts'
 import { listenAddressText } from './listen.ts'
 import { http } from './node-http.ts'
+import { reportBypass } from './proxy-warning.ts'
 
 const loopback = ['localhost', '127.0.0.0/8', '::1']
 let isIgnored = false
+/** Head start of the proxy, and timeout of a direct attempt. Both fit into the 5 s that most calls have. */
+const attemptMs = 1500
+/** Hosts and ports that were recently reached only without the proxy. */
+const bypassed = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
 
 /** For an edge, its child processes, its set-up and its checks: other edges must see the server's own address. */
 export function ignoreProxy(): void {
@@ -23,7 +31,7 @@ export function ignoreProxy(): void {
 /** Returns the proxy as the environment spells it. Lower case wins, as in curl. */
 export function proxyFor(host: string, port: number, env = process.env): string | undefined {
   const proxy = (env['https_proxy'] || env['HTTPS_PROXY'])?.trim()
-  if (isIgnored || !proxy) return undefined
+  if (isIgnored || !proxy || bypassed.has(`${proxy} ${host} ${port}`)) return undefined
   const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/)
   return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port))
     ? undefined
@@ -43,7 +51,44 @@ function covers(entry: string, host: string, port: number): boolean {
 /** `signal` aborts only the attempt. Errors never contain the proxy's password. */
 export async function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const proxy = proxyFor(host, port)
-  if (proxy === undefined) return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
+  if (proxy === undefined) return connectDirectly(host, port, signal)
+  const decided = new AbortController()
+  const stop = AbortSignal.any([signal, decided.signal])
+  const tunnel = openTunnel(proxy, host, port, stop)
+  const direct = troubleOf(tunnel).then(async reason => {
+    stop.throwIfAborted()
+    const socket = await connectDirectly(host, port, AbortSignal.any([stop, AbortSignal.timeout(attemptMs)]))
+    return { socket, reason }
+  })
+  const attempts = [tunnel.then(socket => ({ socket, reason: undefined })), direct] as const
+  // Where only the proxy leads out, its error is the one that helps.
+  const { socket, reason } = await Promise.any(attempts).catch(({ errors }) => Promise.reject(errors[0]))
+  decided.abort()
+  for (const attempt of attempts)
+    attempt.then(
+      other => other.socket === socket || other.socket.destroy(),
+      () => {},
+    )
+  if (reason !== undefined) {
+    bypassed.set(`${proxy} ${host} ${port}`, true)
+    reportBypass(proxy, reason)
+  }
+  return socket
+}
+
+/** Resolves once the proxy has failed or used up its head start. Never settles if it connects before that. */
+function troubleOf(tunnel: Promise<Socket>): Promise<string> {
+  return new Promise(resolve => {
+    const timer = setTimeout(resolve, attemptMs, 'the proxy in HTTPS_PROXY does not respond')
+    void tunnel.catch((error: Error) => resolve(error.message)).finally(() => clearTimeout(timer))
+  })
+}
+
+function connectDirectly(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
+}
+
+async function openTunnel(proxy: string, host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const url = URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new Error('HTTPS_PROXY is not an http or https URL')

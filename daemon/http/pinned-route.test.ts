@@ -15,8 +15,9 @@ import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
-import { keyCertificate, keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import { dialEdge, edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
+import { keyCertificate, keyText, processKey, remoteKeyOf } from '../../base/io/pinned/key-certificate.ts'
+import { onProxyBypass } from '../../base/io/proxy-warning.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { Content } from '../../edge/dependencies.ts'
@@ -145,6 +146,24 @@ test('a front that ends TLS carries the API, but cannot read it', async t => {
   assert.ok(seen.join('').includes('/inxt/pinned') && !seen.join('').includes(secret))
 })
 
+/** Leads to this machine, but is not exempt from the proxy as loopback is. */
+const proxied = '0.0.0.0'
+
+function useProxy(t: TestContext, proxy: string) {
+  const env = { ...process.env, no_proxy: 'none', https_proxy: proxy }
+  t.mock.property(process, 'env', env)
+  const warnings: string[] = []
+  onProxyBypass(text => warnings.push(text))
+  return { env, warnings }
+}
+
+async function closedPort(t: TestContext): Promise<number> {
+  const server = createServer()
+  const port = await listen(t, server)
+  await once(server.close(), 'close')
+  return port
+}
+
 test('connections go through HTTPS_PROXY, whose password stays out of errors', async t => {
   const [edge, targets] = [await startEdge(t), [] as unknown[]]
   let refusal = 407
@@ -156,16 +175,50 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
     relayTo(edge.httpPort, [])(socket as Socket)
   })
   const port = await listen(t, proxy)
-  const env = { ...process.env, no_proxy: 'none', https_proxy: `ada:p%40ss@${address}:${port}` }
-  t.mock.property(process, 'env', env)
-  assert.equal(await keyAt({ address: distant, httpPort: 80 }, t.signal), edge.peerKey)
-  assert.equal(targets[0], `${distant}:443`)
+  const { env, warnings } = useProxy(t, `ada:p%40ss@${address}:${port}`)
+  assert.equal(await keyAt({ address: proxied, httpPort: 80 }, t.signal), edge.peerKey)
+  assert.equal(targets[0], `${proxied}:443`)
   env.https_proxy = `http://ada:wrong@${address}:${port}`
-  const request = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })
+  const url = `https://${proxied}:${await closedPort(t)}/`
+  const request = createHttpClient({ connectionsMax: 1 }).request(url, { bytesMax: 1 })
   await assert.rejects(request, ({ message }: Error) => /status 407/.test(message) && !/wrong/.test(message))
   refusal = 401
-  const again = createHttpClient({ connectionsMax: 1 }).request(`https://${distant}/`, { bytesMax: 1 })
+  const again = createHttpClient({ connectionsMax: 1 }).request(url, { bytesMax: 1 })
   await assert.rejects(again, /status 401: .*password/)
+  assert.deepEqual(warnings, [])
+})
+
+test('a useless HTTPS_PROXY is bypassed with one warning, and the key is still pinned', async t => {
+  const edge = await startEdge(t)
+  const answering = (status: number) =>
+    listen(
+      t,
+      createHttpServer().on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} \r\n\r\n`)),
+    )
+  const silent = createHttpServer().on('connect', ({ url }, socket) => {
+    socket.on('error', () => {}).resume()
+    // A dial fails only once its attempts at all ports have.
+    if (url !== `${proxied}:${edge.httpPort}`) socket.destroy()
+  })
+  const proxies: [scheme: string, port: number, reason: RegExp][] = [
+    ['socks5', await closedPort(t), /not an http or https URL/],
+    ['http', await closedPort(t), /did not connect/],
+    ['http', await answering(502), /cannot reach/],
+    ['http', await answering(403), /refused/],
+    ['http', await listen(t, silent), /does not respond/],
+  ]
+  const { env, warnings } = useProxy(t, '')
+  const place = { address: proxied, httpPort: edge.httpPort, httpsPort: 0 }
+  for (const [scheme, port, reason] of proxies) {
+    env.https_proxy = `${scheme}://ada:secret@${address}:${port}`
+    await assert.rejects(dialEdge({ ...place, peerKey: keyText(newKey()) }, t.signal), /expected key/)
+    const socket = await dialEdge({ ...place, peerKey: edge.peerKey }, t.signal)
+    assert.equal(remoteKeyOf(socket!), edge.peerKey)
+    socket!.destroy()
+    assert.equal(warnings.length, 1)
+    assert.match(warnings[0]!, reason)
+    assert.doesNotMatch(warnings.pop()!, /secret/)
+  }
 })
 
 test('the URL of an edge is valid for both kinds of addresses', () => {
