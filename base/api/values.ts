@@ -10,6 +10,10 @@ export const listedKeysMax = 1000
 export const keyBytesMax = 512
 /** Limit of a key with the prefix of its namespace. */
 export const storedKeyBytesMax = keyBytesMax + 128
+/** A KV namespace that no binding can name. */
+export const reservedNamespace = 'inxt.kv'
+/** Key of the namespaces that any version has used, one on each line. */
+export const namesKey = `${reservedNamespace}:namespaces`
 
 const keyText = v.pipe(
   v.string(),

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { namesKey } from '../../base/api/values.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import { openSqliteStore } from '../key-value/io/sqlite-store.ts'
 import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
-import { namesKey, openNamespaces } from './key-namespaces.ts'
+import { listForOwner } from '../key-value/value-routes.ts'
+import { openNamespaces } from './key-namespaces.ts'
 import { keysOf } from './site-key-values.ts'
 
 async function openStore(t: TestContext): Promise<KeyValues> {
@@ -102,4 +104,18 @@ test('a list skips another namespace without reading all its keys', async t => {
   const list = t.mock.method(store, 'list')
   assert.deepEqual(await contentOf(openNamespaces(store, ['S'])(), '', 2), [['z', 'z']])
   assert.equal(list.mock.callCount(), 2)
+})
+
+test("an owner's list shows the key of the namespaces only if the prefix asks for it", async t => {
+  const store = await openStore(t)
+  for (const key of ['a', 'y', 'z']) await put(openNamespaces(store, ['S'])(), key)
+  const page = async (prefix: string, after: string, countMax: number) => {
+    const { keys, next } = await listForOwner(store, { prefix, after, countMax })
+    return [keys.map(({ key }) => key), next]
+  }
+  assert.deepEqual(await page('', '', 10), [['a', 'y', 'z'], undefined])
+  assert.deepEqual(await page('', '', 2), [['a', 'y'], 'y'])
+  assert.deepEqual(await page('', 'a', 1), [['y'], 'y'])
+  assert.deepEqual(await page('i', '', 10), [[], undefined])
+  assert.deepEqual(await page('inxt.kv:', '', 10), [[namesKey], undefined])
 })

@@ -4,7 +4,7 @@
 //   env.KV, key a                a
 //   env.KV, key SESSIONS:a       SESSIONS;:a      ";" follows ":", so the key keeps its place in a list
 
-import { keyBytesMax, listedKeysMax } from '../../base/api/values.ts'
+import { keyBytesMax, listedKeysMax, namesKey, reservedNamespace } from '../../base/api/values.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
@@ -15,10 +15,6 @@ interface Layout {
   keyOf(stored: string): string | undefined
 }
 
-/** A namespace that no binding can name. */
-const reserved = 'inxt.kv'
-/** Key of the names that any version has used, one on each line. */
-export const namesKey = `${reserved}:namespaces`
 const namesBytesMax = 64 * 1024
 const prefixed = /^([^:;]+)(;*):/
 /** Reads of the store for one page, which is shorter if they do not fill it. */
@@ -53,7 +49,7 @@ export function openNamespaces(
       isUsed = true
       if (name !== undefined) return namedLayout(`${name}:`)
       const recorded = key === undefined || prefixed.test(key) ? await readNames(store, true) : []
-      return defaultLayout([reserved, ...declared, ...recorded])
+      return defaultLayout([reservedNamespace, ...declared, ...recorded])
     }
     const locate = async (key: string): Promise<string> => (await layoutFor(key)).storedKeyOf(key)
     return {

@@ -1,6 +1,6 @@
 // The routes by which the owner of a site reads and changes its stored values, without the Redis port.
 
-import { valuesApi } from '../../base/api/values.ts'
+import { namesKey, reservedNamespace, valuesApi } from '../../base/api/values.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -14,7 +14,7 @@ export function createValueRoutes(
   const keysFor = (label: string): KeyValues => keysOf(tenures.keyOf(label))
   return {
     ...serve(valuesApi.list, publishers, async ({ params, body }) => {
-      const { keys, next } = await keysFor(params.name).list(body)
+      const { keys, next } = await listForOwner(keysFor(params.name), body)
       return { keys: keys.map(({ key, expiresAt }) => ({ key, expiresAt })), next }
     }),
     ...serve(valuesApi.get, publishers, async ({ params, body: { key } }) => {
@@ -35,4 +35,17 @@ export function createValueRoutes(
       return {}
     }),
   }
+}
+
+/** Leaves out the edge's own key, which a script that copies or deletes all keys must not touch. */
+export async function listForOwner(
+  store: KeyValues,
+  range: Parameters<KeyValues['list']>[0],
+): ReturnType<KeyValues['list']> {
+  const page = await store.list(range)
+  if (range.prefix.startsWith(reservedNamespace)) return page
+  const keys = page.keys.filter(({ key }) => key !== namesKey)
+  if (keys.length === page.keys.length || page.next === undefined) return { keys, next: page.next }
+  const rest = await store.list({ ...range, after: page.next, countMax: 1 })
+  return { keys: [...keys, ...rest.keys], next: rest.next }
 }
