@@ -92,6 +92,7 @@ export function addPrivateNetworks(network: Command): void {
       '--found-anew',
       'create an empty network, even if the parent zone delegates to the edges of another',
     )
+    .option('--no-require-keys', 'admit commands of release 0.4.0; anybody can then read members and history')
   example(
     onOpenChain(settingUp(create)),
     'sudo inxt network create --domain cdn.example.org --email ops@example.org',

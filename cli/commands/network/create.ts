@@ -25,6 +25,7 @@ export interface CreateOptions extends SetupOptions {
   domain: string
   as?: string
   foundAnew?: boolean
+  requireKeys?: boolean
 }
 
 export async function networkCreate(options: CreateOptions): Promise<void> {
@@ -55,7 +56,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
   const changes: TeamChange[] = [
     { kind: 'founded', administrators: [] },
-    { kind: 'keysRequired' },
+    ...(options.requireKeys === false ? [] : [{ kind: 'keysRequired' } as const]),
     { kind: 'invited', key: first.key, role: 'administrator', sites: 'all' },
   ]
   const place = edgePlaceOf(settings, peerKeyOf(key))
