@@ -6,6 +6,7 @@ import { measureMachine } from '../base/io/measure-machine.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
 import { privateDefaults } from '../config/private-defaults.ts'
+import { earlierFormatOf } from '../daemon/io/folder-format.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
@@ -27,7 +28,10 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       hint: 'Specify a folder for its identity, content and state. `inxt serve` runs a single server without one.',
     })
   }
-  const given = await readSettings(options, settings => networkDefaults(settings, data))
+  const given = await readSettings(options, async (settings, names) => ({
+    ...(await networkDefaults(settings, data)),
+    ...(names.has('functions.storeBytesMax') && (await databaseDefault(settings, data))),
+  }))
   if (given.settings['chain.addresses'] === '') {
     throw new Fault(
       'config/invalid',
@@ -45,6 +49,12 @@ async function networkDefaults(settings: Settings, data: string): Promise<Partia
   // The commands that need this file report its faults.
   const addresses = await readAddresses(settings['chain.addresses']).catch(withoutFault)
   return addresses && isPrivateNetwork(addresses) ? privateDefaults(await measureMachine(data)) : {}
+}
+
+/** Applies the limit of stores to databases too, unless these could outgrow it under release 0.5.0 (format 2). */
+async function databaseDefault(settings: Settings, data: string): Promise<Partial<Settings>> {
+  const hadOwnLimit = (await earlierFormatOf(data)) >= 2
+  return hadOwnLimit ? {} : { 'functions.databaseBytesMax': settings['functions.storeBytesMax'] }
 }
 
 /** Chain and wallet as the running edge uses them. */

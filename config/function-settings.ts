@@ -96,7 +96,8 @@ export const functionSettings = {
     max: 4096 * mib,
     description: 'Maximum size of one SQL database. Its restore points do not count.',
     advice:
-      'Databases also count toward `functions.diskBytesMax`. A larger `functions.storeBytesMax` replaces the default.',
+      'Databases also count toward `functions.diskBytesMax`. If you set only `functions.storeBytesMax`, it ' +
+      'replaces this default; on an edge that has run release 0.5.0, only if it is larger.',
   },
   'functions.objectBytesMax': {
     default: gib,

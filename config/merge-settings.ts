@@ -60,6 +60,12 @@ export function renamedIn(layers: readonly Layer[]): RenamedSetting[] {
   )
 }
 
+export function namesIn(layers: readonly Layer[]): Set<string> {
+  return new Set(
+    layers.flatMap(({ values }) => [...flatten(values)].map(([path]) => newNameOf(path) ?? path)),
+  )
+}
+
 function definitionOf(name: string): SettingDefinition | undefined {
   return Object.hasOwn(settingDefinitions, name) ? settingDefinitions[name as SettingName] : undefined
 }

@@ -76,6 +76,7 @@ import { selectionRoutes } from './http/selection-routes.ts'
 import { markFolder } from './io/folder-format.ts'
 import { holdSockets, receiveSockets } from './io/held-sockets.ts'
 import { createLoadMeter } from './io/measure-load.ts'
+import { noteEarlierRelease } from './io/note-earlier-release.ts'
 import { openPortMapping } from './io/port-mapping.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { createNetwork } from './live-network.ts'
@@ -135,6 +136,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
   const closeUnusedSockets = receiveSockets(settings)
   try {
     await makeFolder(options.folder)
+    await noteEarlierRelease(options.folder, options.log)
     await markFolder(options.folder, options.log)
     const onReload = (apply: () => void): void => void reloaded.push(apply)
     const meter = createMeter()

@@ -5,7 +5,7 @@ import { readTextFile } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import type { Settings } from '../all-settings.ts'
-import { type Layer, type RenamedSetting, renamedIn, settingsFrom } from '../merge-settings.ts'
+import { type Layer, namesIn, type RenamedSetting, renamedIn, settingsFrom } from '../merge-settings.ts'
 import { presets } from '../presets.ts'
 
 export interface SettingsSources {
@@ -27,13 +27,14 @@ export interface GivenSettings {
  */
 export async function readSettings(
   { preset, config, set }: SettingsSources,
-  defaultsFor?: (given: Settings) => Promise<Partial<Settings>>,
+  defaultsFor?: (given: Settings, givenNames: ReadonlySet<string>) => Promise<Partial<Settings>>,
 ): Promise<GivenSettings> {
   const layers: Layer[] = []
   if (preset !== undefined) layers.push(presetLayer(preset))
   if (config !== undefined) layers.push(await readLayer(config))
   layers.push(assignmentLayer(set))
-  if (defaultsFor) layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers)) })
+  if (defaultsFor)
+    layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers), namesIn(layers)) })
   return { settings: settingsFrom(layers), renamed: renamedIn(layers) }
 }
 

@@ -59,6 +59,8 @@ const mirrored = [
 const rebuildable = [
   'chosen-addresses.json',
   'format.json',
+  // Without it, the defaults of release 0.5.0 apply
+  'earlier-release.json',
   'certificates',
   'gateway/certificates',
   // From the chain

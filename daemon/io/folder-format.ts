@@ -1,12 +1,14 @@
 // The format of a data folder: one mark for all files in it that have none of their own, such as blocks, the identity
 // and encrypted certificates. docs/compatibility.md lists the formats.
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readJson, writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { programVersion } from '../../base/io/version.ts'
 import packageJson from '../../package.json' with { type: 'json' }
+import { readEarlierRelease } from '../../services/io/earlier-release.ts'
 
 /** Raised whenever the previous release must not run on the data. `inxt edge upgrade` reads it from package.json. */
 export const folderFormat = packageJson.dataFormat
@@ -20,6 +22,14 @@ export async function formatOfFolder(folder: string): Promise<number> {
   throw new Fault('state/broken', `${file} does not specify a format`, {
     hint: 'Restart the edge, which writes it again.',
   })
+}
+
+/** Returns the format in which the first release after 0.5.0 found the folder, or will find it; 0 without a mark. */
+export async function earlierFormatOf(folder: string): Promise<number> {
+  const noted = readEarlierRelease(folder)
+  if (noted !== undefined) return noted.format
+  if (!existsSync(join(folder, 'format.json'))) return 0
+  return (await formatOfFolder(folder).catch(withoutFault)) ?? folderFormat
 }
 
 /**

@@ -112,6 +112,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
   readonly path: string
   readonly fields: readonly Field[]
   readonly body: OriginRequest['body']
+  readonly streamsUpload: boolean | undefined
   readonly upgrade: string | undefined
   readonly client: string
   readonly trace: OriginRequest['trace']
@@ -123,6 +124,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
     this.path = pathOf(received.target) ?? '*'
     this.fields = fields
     this.body = body
+    this.streamsUpload = received.proxied?.streamsUpload
     this.upgrade = upgradeOf(received)
     this.client = received.client
     this.trace = received.trace

@@ -94,6 +94,7 @@ const streamed: [why: string, site: TestSite, headers?: object, shortages?: numb
   ['it grows too large', { pull: countingFiles({ bytesMax: 100_000 }).pull }],
   ['the edge has no room', { pull: countingFiles({ totalBytesMax: 100_000 }).pull }, {}, 1],
   ['it is a stream of messages', {}, { 'content-type': 'application/connect+proto' }],
+  ['it has no length, and release 0.4.0 has served the version', { pull: { isEarlierVersion: () => true } }],
   ['the owner says so', { settings: { buffer: false } }],
 ]
 for (const [why, site, headers, shortages] of streamed)

@@ -90,7 +90,8 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     name: origin.name,
     request(request) {
       const { body, upgrade, fields } = request
-      return body === undefined || upgrade !== undefined || isStreamed(fields)
+      const isUnbuffered = request.streamsUpload && !hasField(fields, 'content-length')
+      return body === undefined || upgrade !== undefined || isUnbuffered || isStreamed(fields)
         ? send(request)
         : upload(request, body)
     },

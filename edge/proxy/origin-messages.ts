@@ -27,6 +27,8 @@ export interface OriginRequest {
   readonly path: string
   readonly fields: readonly Field[]
   readonly body: AsyncIterable<Uint8Array> | undefined
+  /** Whether a body without a length is sent on as it arrives. */
+  readonly streamsUpload?: boolean | undefined
   /** The requested protocol, such as 'websocket'. */
   readonly upgrade: string | undefined
   /** The IP address of the visitor. */

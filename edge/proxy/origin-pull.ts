@@ -27,6 +27,8 @@ import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 export interface OriginPullOptions extends SiteOriginsOptions {
   /** Returns a key that changes with the owner of a name, so that the next owner gets no cached response. */
   readonly tenureOf?: ((label: string) => string) | undefined
+  /** Whether release 0.4.0, which buffered no uploads, has served a version. */
+  readonly isEarlierVersion?: ((label: string, root: string) => boolean) | undefined
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
@@ -90,7 +92,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const { origin, paths } = target
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
-    const changes = changesFor(context, target, knowsPurges)
+    const changes = changesFor(context, target, knowsPurges, options)
     if (request.isFromEdge || target.keepsUrls)
       return chain({ ...context, request: withChanges(request, changes) })
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)
@@ -127,12 +129,17 @@ function changesFor(
   context: RequestContext,
   { path, alias }: OriginTarget,
   knowsPurges: PurgeKnowledge,
+  { isEarlierVersion }: OriginPullOptions,
 ): OriginChanges {
   const { method, fields, addedFields } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
+  if (method !== 'GET' && method !== 'HEAD') {
+    const { label, root } = required(context, 'site')
+    const streamsUpload = isEarlierVersion?.(label, root) ?? false
+    return { ...plain, proxied: { publicTarget, alias, bypassesCache: !!addedFields?.length, streamsUpload } }
+  }
   if (addedFields?.length) return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
-  if (method !== 'GET' && method !== 'HEAD') return plain
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
   const changes = rule === undefined ? plain : applyCacheRule(rule, plain)
   if (knowsPurges === true) return changes

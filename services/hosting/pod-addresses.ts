@@ -4,7 +4,7 @@ export const slotMax = 97
 
 /** A pod keeps its addresses until it ends. */
 export interface Addressed {
-  /** Absent for pods that release 0.4.0 started. */
+  /** Absent or false for a deployment that has run under release 0.4.0. */
   readonly hasPrivateSubnet?: boolean
 }
 

@@ -11,6 +11,7 @@ import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { realClock } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
+import { addEarlierVersion, readEarlierRelease } from '../../io/earlier-release.ts'
 import { TestNetwork } from '../../testing-host.ts'
 import type { Application, Service } from '../application.ts'
 import type { Running } from '../deployment.ts'
@@ -69,7 +70,10 @@ describe('an application in a pod', { skip }, () => {
 
   const openEngine = async (): Promise<void> => {
     const peers = { channel: { listen() {} } } as never
-    const host = Object.create(new TestNetwork().start(1, { peers }), { clock: { value: realClock } })
+    const host = Object.create(new TestNetwork().start(1, { peers }), {
+      clock: { value: realClock },
+      folder: { value: root },
+    })
     engine = await PodmanEngine.open(host, join(root, 'hosting'), { links: {} } as Outside)
   }
   const supervise = async ({ instance }: Running): Promise<void> => {
@@ -83,13 +87,17 @@ describe('an application in a pod', { skip }, () => {
     await runTool('tar', '-C', join(root, 'copies'), '-cf', join(root, copiesFile), '.')
   }
   /** Returns whether the update was in place. */
-  const deploy = async (services: readonly FullService[], mustReplace = false): Promise<boolean> => {
+  const deploy = async (
+    services: readonly FullService[],
+    mustReplace = false,
+    cid = '',
+  ): Promise<boolean> => {
     const application = {
       services,
       entrance: { port: 80, health: '' },
       serviceKeys: {},
     } as unknown as Application
-    const deployment = { name: 'app', tenure: 'app', root: '', application }
+    const deployment = { name: 'app', tenure: 'app', root: cid, application }
     const [before, pod] = [running, `app-${randomBytes(4).toString('hex')}`]
     const places = { pod, folder: root, stateFolder: root }
     const launch = { ...reports, ...places, deployment, services, before, mustReplace, async makeRoom() {} }
@@ -174,5 +182,23 @@ describe('an application in a pod', { skip }, () => {
     await supervise((running = adopted[0]!))
     assert.equal(await visit(), firstAnswer)
     await until(async () => !existsSync(join(root, 'hosting', 'pods', second)))
+  })
+
+  test('keeps the addresses of release 0.4.0 in a new pod, until the next deployment', async () => {
+    const deployAndResolve = async (cid: string): Promise<string> => {
+      await running!.instance.stop()
+      running = undefined
+      await deploy([db, web('1')], false, cid)
+      assert.match(await visit(), /^1\n/)
+      return (await engine.execute(running!, 'db', ['/bin/cat', '/etc/hosts'])).stdout
+    }
+    await addEarlierVersion(root, 'app', 'earlier')
+    assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)
+    // Release 0.5.0 adopted such pods without a record of them.
+    await rm(join(root, 'earlier-release.json'))
+    running = (await restartEdge())[0]
+    assert.deepEqual(readEarlierRelease(root)?.roots, ['earlier'])
+    assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)
+    assert.match(await deployAndResolve('later'), /172\.17\.255\.3 web/)
   })
 })

@@ -7,6 +7,7 @@ import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Host } from '../../host.ts'
+import { addEarlierVersion, earlierVersionsIn } from '../../io/earlier-release.ts'
 import { limitsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch, Reports, ServiceUsage } from '../engine.ts'
@@ -74,6 +75,7 @@ export class PodmanEngine implements Engine {
         leftovers.push(pod)
         continue
       }
+      if (!version.hasPrivateSubnet) await this.#keepAddresses(version.deployment)
       const instance = this.#instanceOf(pod, version, reportsOf(version.deployment))
       try {
         await instance.adopt()
@@ -110,7 +112,8 @@ export class PodmanEngine implements Engine {
     }
     await this.#removingLeftovers
 
-    const common = { deployment, copyIds, hasPrivateSubnet: true }
+    const hasPrivateSubnet = !earlierVersionsIn(this.#host.folder)(deployment.name, deployment.root)
+    const common = { deployment, copyIds, hasPrivateSubnet }
     const present = before && this.#instances.get(before.pod)
     if (present !== undefined) {
       const next = { ...common, services: withSlots(services, present.version.services) }
@@ -129,6 +132,8 @@ export class PodmanEngine implements Engine {
         pod,
         sharesLoopback: sharesLoopback(deployment),
         writtenBytesMax,
+        // A runtime of release 0.5.0 refuses the field.
+        ...(!hasPrivateSubnet && { hasPrivateSubnet }),
       })
       await addCopies(pod)
       await instance.open()
@@ -189,6 +194,13 @@ export class PodmanEngine implements Engine {
     throw new Fault('app/failed', 'the edge is shutting down')
   }
 
+  /** An application may trust only the source address of release 0.4.0, so a reboot must not change it. */
+  async #keepAddresses({ name, root }: Deployment): Promise<void> {
+    await addEarlierVersion(this.#host.folder, name, root).catch(err =>
+      this.#host.log.warn({ err, application: name }, 'a reboot will change the addresses of an application'),
+    )
+  }
+
   #instanceOf(pod: string, version: PodVersion, { onLine, onBug, onStopping }: Reports): PodInstance {
     const { settings, clock } = this.#host
     const options = {
@@ -239,7 +251,8 @@ async function updatesInPlace(
 ): Promise<boolean> {
   const [before, after] = [present.version.deployment, next.deployment]
   const isSamePod = before.tenure === after.tenure && sharesLoopback(before) === sharesLoopback(after)
-  if (!isSamePod || !present.version.hasPrivateSubnet || present.failure() !== '') return false
+  const isPrivate = present.version.hasPrivateSubnet && next.hasPrivateSubnet
+  if (!isSamePod || !isPrivate || present.failure() !== '') return false
   return mustReplace || (await present.changedBy(next)).length < next.services.length
 }
 

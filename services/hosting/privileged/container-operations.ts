@@ -119,6 +119,8 @@ export const containerOperations = defineOperations('containers', {
       sharesLoopback: v.boolean(),
       // The limit applies to all that the containers write outside their volumes.
       writtenBytesMax: v.optional(bytes),
+      // True by default. See pod-addresses.ts.
+      hasPrivateSubnet: v.optional(v.boolean()),
     }),
   },
   /** Programs that still run get their stop signal, and a short time. */

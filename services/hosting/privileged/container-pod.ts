@@ -122,13 +122,16 @@ export class Pod {
     return isRunning(holder) ? holder : undefined
   }
 
-  async create(sharesLoopback: boolean, writtenBytesMax: number | undefined): Promise<void> {
+  async create(
+    sharesLoopback: boolean,
+    writtenBytesMax: number | undefined,
+    addressed: Addressed,
+  ): Promise<void> {
     if ((await this.holder()) !== undefined) return
     if (existsSync(this.#folder)) await this.remove()
     await mkdir(this.#folder, { recursive: true })
     // Podman's runtime mounts the files for /etc as root of the application.
     await chmod(this.#folder, 0o711)
-    const addressed = { hasPrivateSubnet: true }
     await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] }, podAddresses(addressed))
     const hasDisk = await createLayers(this.#layers, writtenBytesMax)
     const network = ['--share', 'net', '--network', 'none', '--no-hosts', lowPortsOption]

@@ -1,0 +1,54 @@
+// What an earlier release left in a data folder, for the behaviour that an upgrade must not change
+// (docs/decisions/0087-new-defaults-spare-what-exists.md).
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { writeWhole } from '../../base/io/file.ts'
+
+const fileName = 'earlier-release.json'
+const schema = v.object({
+  version: v.literal(1),
+  /** Format of the folder at the first start of a release after 0.5.0; 0 for a new folder. */
+  format: v.number(),
+  /** Labels and CIDs of the versions that release 0.4.0 or an earlier one served. */
+  sites: v.array(v.string()),
+  roots: v.array(v.string()),
+})
+
+export type EarlierRelease = Omit<v.InferOutput<typeof schema>, 'version'>
+export type IsEarlierVersion = (label: string, root: string) => boolean
+
+/** Returns undefined for a missing or damaged file. The defaults of release 0.5.0 then apply. */
+export function readEarlierRelease(folder: string): EarlierRelease | undefined {
+  try {
+    return v.parse(schema, JSON.parse(readFileSync(join(folder, fileName), 'utf8')))
+  } catch {
+    return undefined
+  }
+}
+
+/** Faults: store/full, state/unwritten. */
+export function writeEarlierRelease(folder: string, { format, sites, roots }: EarlierRelease): Promise<void> {
+  const json = { version: 1, format, sites: [...new Set(sites)], roots: [...new Set(roots)] }
+  return writeWhole(join(folder, fileName), `${JSON.stringify(json)}\n`)
+}
+
+/** Reads the file at the first question, because most threads never ask. */
+export function earlierVersionsIn(folder: string): IsEarlierVersion {
+  let known: { sites: Set<string>; roots: Set<string> } | undefined
+  return (label, root) => {
+    if (known === undefined) {
+      const found = readEarlierRelease(folder)
+      known = { sites: new Set(found?.sites), roots: new Set(found?.roots) }
+    }
+    return known.sites.has(label) && known.roots.has(root)
+  }
+}
+
+/** Faults: store/full, state/unwritten. */
+export async function addEarlierVersion(folder: string, label: string, root: string): Promise<void> {
+  const { format = 2, sites = [], roots = [] } = readEarlierRelease(folder) ?? {}
+  if (sites.includes(label) && roots.includes(root)) return
+  await writeEarlierRelease(folder, { format, sites: [...sites, label], roots: [...roots, root] })
+}
