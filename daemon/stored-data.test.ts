@@ -1,5 +1,5 @@
-// An edge of today starts with the data folder and the settings of an older release, while the chain is unreachable.
-// The folders in test/stored/ are named after the commit whose program wrote them.
+// An edge of today starts with the data folder and the settings of release 0.1.0, while the chain is unreachable.
+// That release had no private networks; test/e2e/released-data.test.ts opens those of later ones.
 
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -17,7 +17,7 @@ import { queryDns } from '../resolver/io/dns-client.ts'
 import { types } from '../resolver/wire/codes.ts'
 import { type Edge, startEdge } from './edge.ts'
 
-const stored = join(import.meta.dirname, '..', 'test', 'stored', '97878b6')
+const stored = join(import.meta.dirname, '..', 'test', 'releases', '0.1.0')
 const root = 'bafybeifybqe3dchzhasi73rx3m6ntu32j73xleplea24lgnapxvpssplw4'
 const address = '127.0.44.2'
 const httpPort = 39_080
@@ -35,7 +35,7 @@ async function start(options: Parameters<typeof startEdge>[0]): Promise<Edge> {
   return edge!
 }
 
-describe('the data folder of commit 97878b6', () => {
+describe('the data folder of release 0.1.0', () => {
   let folder: string
   let edge: Edge
   before(async () => {

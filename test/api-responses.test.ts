@@ -1,6 +1,4 @@
-// How clients read the responses of edges: of the last release, of later ones, and of edges that send nonsense.
-//
-// released-responses.json has responses of a devnet of release 0.2.0, by method and path.
+// How clients read the responses of edges: of other releases, and of edges that send nonsense.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -13,20 +11,6 @@ import { paymentApi } from '../base/api/payments.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { type JsonRoute, readResponse } from '../base/api/response.ts'
 import { callEdge } from '../base/io/edge-client.ts'
-import { checkReport } from '../registry-contract/payments/usage-report.ts'
-import { apiTables } from './manual/api-tables.ts'
-import released from './released-responses.json' with { type: 'json' }
-
-const routes = (await apiTables()).flatMap(table => table.routes)
-
-test('responses of the last release pass their schemas, and lose no field', () => {
-  for (const [key, json] of Object.entries(released)) {
-    const route = routes.find(({ method, path }) => `${method} ${path}` === key) as JsonRoute
-    assert.deepEqual(readResponse(route, 'edge', 200, JSON.stringify(json)), json, key)
-  }
-  const { reports } = released['GET /inxt/usage-reports']
-  assert.deepEqual(reports.map(checkReport), reports)
-})
 
 test('fields and words of later versions are tolerated', () => {
   const text = '{"state":"hibernating","root":"","why":"","later":[1]}'

@@ -1,54 +1,8 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import type { Command } from 'commander'
 import { earlierSpellings } from '../cli/earlier-releases/spellings.ts'
 import { program } from '../cli/program.ts'
-import { signatureOf } from './record-commands.ts'
-
-class Reached {
-  readonly command: Command
-  constructor(command: Command) {
-    this.command = command
-  }
-}
-
-program.hook('preAction', (_, command) => {
-  throw new Reached(command)
-})
-
-/** Parses a command line, and stops before the command runs. */
-async function commandFor(words: readonly string[]): Promise<Command> {
-  const ending = await program.parseAsync(words, { from: 'user' }).catch(error => error)
-  assert.ok(ending instanceof Reached, `inxt ${words.join(' ')}: ${ending}`)
-  return ending.command
-}
-
-/** The arguments of commands that accept only certain words. */
-const choices: Readonly<Record<string, readonly string[]>> = {
-  completion: ['bash'],
-  'network invite': ['edge'],
-  'network role': ['ada', 'viewer'],
-}
-
-test('every command of release 0.3.0 has its arguments, options and defaults', async () => {
-  const text = readFileSync(new URL('./released-commands.txt', import.meta.url), 'utf8')
-  const rows = text.trim().split('\n').slice(1)
-  assert.ok(rows.length > 90, `${rows.length} commands`)
-  const lost: string[] = []
-  for (const row of rows) {
-    const [, name, signature] = /^(.*?): (.*)$/.exec(row)!
-    const terms = signature!.split(' ')
-    const required = terms.filter(term => term.endsWith('!'))
-    const values = required.flatMap(term => (term.startsWith('-') ? [term.replace('<>!', ''), '1'] : ['1']))
-    const command = await commandFor([...name!.split(' '), ...(choices[name!] ?? values)])
-    // What was required may have become optional.
-    const present = signatureOf(command).flatMap(term => [term, `${term}!`])
-    lost.push(...terms.filter(term => !present.includes(term)).map(term => `${name} ${term}`))
-  }
-  // The option remains, and the command chooses its default (client/team/usual-invitation.ts).
-  assert.deepEqual(lost, ['network invite --uses<>=20'])
-})
+import { commandFor } from './releases/parse-command.ts'
 
 test('an earlier spelling reaches the same command with the same words', async () => {
   const rows = [

@@ -14,7 +14,7 @@ export type Kind = 'unit' | 'e2e'
 
 const e2ePattern = /^test\/(e2e|conformance)\//
 /** End-to-end tests that need only Node.js. */
-const portable = ['three-uses', 'launcher'].map(e2eFile)
+const portable = ['three-uses', 'launcher', 'released-data'].map(e2eFile)
 /** Files that share one devnet (test/e2e/suite-devnet.ts). */
 const sharing = [
   'main-path',

@@ -5,6 +5,7 @@ import { callers, type RouteDefinition } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
 import type { Schema } from '../../base/schema.ts'
 import { apiTables } from './api-tables.ts'
+import { coreOf, type Part, partsOf } from './schema-parts.ts'
 
 export async function httpApiPage(): Promise<string> {
   const tables = await apiTables()
@@ -76,30 +77,6 @@ function table(head: string, schema: Schema | string | undefined): string {
   const rows = typeof schema === 'object' ? fieldRows(schema, '') : []
   return rows.length === 0 ? '' : [`| ${head} | type | notes |`, '|---|---|---|', ...rows].join('\n')
 }
-
-/** The members of valibot's schemas and actions that this page reads. */
-interface Part {
-  readonly kind: string
-  readonly type: string
-  readonly pipe?: readonly Part[]
-  readonly wrapped?: Part
-  readonly item?: Part
-  readonly value?: Part
-  readonly entries?: Readonly<Record<string, Part>>
-  readonly options?: readonly (string | Part)[]
-  readonly literal?: unknown
-  readonly default?: unknown
-  readonly requirement?: unknown
-}
-
-/** Lists a schema with all that it wraps or pipes, from the outside in. */
-function partsOf(schema: Part): Part[] {
-  if (schema.pipe !== undefined) return schema.pipe.flatMap(partsOf)
-  return schema.wrapped === undefined ? [schema] : [schema, ...partsOf(schema.wrapped)]
-}
-
-/** The last schema of a pipe states what the value means, such as the number in a parameter. */
-const coreOf = (schema: Part): Part => partsOf(schema).findLast(({ kind }) => kind === 'schema')!
 
 function fieldRows(schema: Part, prefix: string): string[] {
   const { entries = {}, item } = coreOf(schema)
