@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLog } from '../base/io/log.ts'
 import { mib } from '../config/setting-definition.ts'
+import { noteEarlierRelease } from '../daemon/earlier-releases/note-data-folder.ts'
 import { markFolder } from '../daemon/io/folder-format.ts'
-import { noteEarlierRelease } from '../daemon/io/note-earlier-release.ts'
 import { edgeSettings } from './read-edge-settings.ts'
 
 const folders = [

@@ -15,7 +15,7 @@ import { queueSlots } from '../../edge/proxy/slot-queue.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { OpenApplication, Service } from '../../services/host.ts'
-import { earlierVersionsIn } from '../../services/io/earlier-release.ts'
+import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */

@@ -35,10 +35,11 @@ export function argsOf(line: string): string[] {
   return line.match(/"[^"]*"|\S+/g)!.map(arg => arg.replaceAll('"', ''))
 }
 
+// The value expires after 63 years, because the process of a store has the real clock.
 const worker = `export default {
   async fetch(request, env) {
     if (new URL(request.url).search === '?fill') {
-      await env.KV.put('note', 'with metadata', { metadata: { by: 'ada' }, expirationTtl: 86400 })
+      await env.KV.put('note', 'with metadata', { metadata: { by: 'ada' }, expirationTtl: 2e9 })
       await env.SESSIONS.put('first', 'in a namespace')
       await env.FILES.put('report', 'an object', { customMetadata: { by: 'ada' } })
     }

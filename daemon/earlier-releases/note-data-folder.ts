@@ -6,9 +6,9 @@ import { fileLimits, readJson } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { parseRoots } from '../../content/io/pinned-roots-file.ts'
 import { applicationsFileIn, type Kept } from '../../services/hosting/io/applications-file.ts'
-import { readEarlierRelease, writeEarlierRelease } from '../../services/io/earlier-release.ts'
+import { readEarlierRelease, writeEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
 import { readSavedVersions } from '../content/follow-versions.ts'
-import { earlierFormatOf } from './folder-format.ts'
+import { earlierFormatOf } from '../io/folder-format.ts'
 
 /** Call it before the folder gets its new mark. */
 export async function noteEarlierRelease(folder: string, log: Pick<Log, 'warn'>): Promise<void> {

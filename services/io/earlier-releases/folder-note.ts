@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { writeWhole } from '../../base/io/file.ts'
+import { writeWhole } from '../../../base/io/file.ts'
 
 const fileName = 'earlier-release.json'
 const schema = v.object({
