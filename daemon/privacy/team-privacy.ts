@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import { domainApi } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { warmupCid } from '../../content/fetch/connection-warmup.ts'
@@ -21,7 +22,7 @@ import {
 import { decodeGrant, signerOf, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
 import type { ContentRights } from './content-rights.ts'
-import type { Caller, DomainKey, KeyCheck } from './key-check.ts'
+import { type Caller, type DomainKey, type KeyCheck, notForPreviewKeys } from './key-check.ts'
 import type { VersionUse, VersionVisibility } from './version-visibility.ts'
 
 export interface TeamPrivacyOptions {
@@ -121,6 +122,9 @@ export class TeamPrivacy implements Privacy {
       definition,
       answer: async request => {
         if (definition.needsKey) await this.keys.require(request, request.params['domain'])
+        // The log of a domain names the members who changed it.
+        if (definition.path === domainApi.read.path && (await this.keys.onlyPreviewKeysOf(request)))
+          throw notForPreviewKeys()
         if (definition.isForTeam && !this.isUnlimited(request)) {
           const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
           if (!this.#options.may(key, 'previews', name) && !this.#options.may(key, 'publish-previews', name))

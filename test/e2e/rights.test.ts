@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { domainApi } from '../../base/api/domains.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
@@ -27,6 +28,7 @@ const routes = (await apiTables()).flatMap(table => table.routes)
 const refusal = new RegExp(
   [
     'is a viewer|has no right to|was removed|is neither a member nor a key|is not an administrator',
+    'a key for previews may not read',
     'lacks the scope|is not for|expired on|was revoked|needs a member|a deploy key cannot',
   ].join('|'),
 )
@@ -189,7 +191,8 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
         const root = administratorPaths[route.path]
         if (!root && !route.needsKey && route.path !== '/inxt/chain/rpc') continue
         const found = (await tryWithKey(place, route, caller, root)) ?? 'allowed'
-        const isAllowed = root ? caller.name === 'administrator' : isValid
+        const isWithheld = isForPreviews && route.path === domainApi.read.path
+        const isAllowed = root ? caller.name === 'administrator' : isValid && !isWithheld
         assert.match(found, isAllowed ? /^allowed$/ : refusal, `${route.path} for ${caller.name}: ${found}`)
       }
       for (const line of [
@@ -197,8 +200,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
         ...(triesAll ? ['sites', 'network history', 'domain dns export shop.test'] : []),
       ]) {
         const { code, stderr } = await callers.run(caller, line)
-        if (isForPreviews && line.startsWith('network'))
-          assert.match(stderr, /a key for previews may not read/)
+        if (isForPreviews && line !== 'sites') assert.match(stderr, /a key for previews may not read/)
         else
           assert.ok(
             isValid ? code === 0 : code !== 0 && refusal.test(stderr),

@@ -256,18 +256,13 @@ export const rights: readonly Right[] = [
 
 /** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
 export const otherCommands = {
-  'Every member and valid key can read this. A zone file needs a right to its site or domain.': [
-    'sites',
-    'domain check',
+  'Every member and valid key can read this.': ['sites', 'domain check', 'key list', 'network delegation'],
+  'So can all but keys for previews. A zone file needs a right to its site or domain.': [
     'domain dns list',
     'domain dns export',
     'domain dns history',
     'key dns list',
     'domain dns transfers',
-    'key list',
-    'network delegation',
-  ],
-  'Every member and valid key can read this, except a key whose scopes concern only previews.': [
     'network members',
     'network history',
   ],
