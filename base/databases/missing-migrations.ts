@@ -4,7 +4,11 @@ import * as v from 'valibot'
 import { Fault } from '../fault.ts'
 import type { Infer } from '../schema.ts'
 
-export const missingMigrations = v.object({ database: v.string(), cause: v.string() })
+export const missingMigrations = v.object({
+  database: v.string(),
+  cause: v.string(),
+  isUndone: v.optional(v.boolean()),
+})
 export type MissingMigrations = Infer<typeof missingMigrations>
 
 export function lacking(database: string, names: readonly string[]): MissingMigrations {
@@ -18,7 +22,13 @@ export function lacking(database: string, names: readonly string[]): MissingMigr
 export function refuseMissingMigrations(site: string, missing: readonly MissingMigrations[]): void {
   if (missing.length === 0) return
   const commands = missing.map(({ database }) => `\`inxt db migrate ${site} --database ${database}\``)
-  throw new Fault('publish/broken', missing.map(({ cause }) => cause).join('\n'), {
+  const what = missing.map(({ cause }) => cause).join('\n')
+  if (missing.some(({ isUndone }) => isUndone))
+    throw new Fault('publish/broken', what, {
+      meaning: 'This version would repeat them, so the live version and its data stay as they are.',
+      hint: `Correct or remove their files. To repeat them unchanged, run ${commands.join(' and ')} in the project.`,
+    })
+  throw new Fault('publish/broken', what, {
     meaning: 'The new code expects these migrations, so the live version stays as it is.',
     hint:
       `Run ${commands.join(' and ')} in the project, and try again. ` +

@@ -55,6 +55,8 @@ export interface RestorePoint {
   readonly reason: (typeof pointReasons)[number]
   /** Names of the migrations, or the target of the restore. */
   readonly detail?: string | undefined
+  /** Digests of the migrations' names and SQL; absent up to release 0.5.0. */
+  readonly digests?: readonly string[] | undefined
   /** Size of the database; 0 if it did not exist. */
   readonly bytes: number
 }
@@ -129,6 +131,7 @@ export interface Outcome {
   readonly hasMorePages?: boolean | undefined
   /** Names of the applied migrations. */
   readonly detail?: string | undefined
+  readonly digests?: readonly string[] | undefined
 }
 
 export function migrationRuleOf({ migratesLive }: DatabaseOptions, isPreview: boolean): MigrationRule {

@@ -197,7 +197,7 @@ export async function dbRestore(typed: Typed, options: Options & { readonly to?:
     line(cellText(`${restored.database} is restored to ${restored.id}, ${pointText(restored)}.`))
     if (restored.reason === 'migration' && !options.preview) {
       line(`  If the live version needs that migration, roll the site back too: inxt rollback ${site}`)
-      line('  The next deployment applies it again, so correct or remove its file first.')
+      line('  Correct or remove its file before the next deployment.')
     }
     return line(`  To undo this: ${command} ${undo.id}`)
   }

@@ -13,6 +13,7 @@ import {
 } from '../../base/databases/missing-migrations.ts'
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
+import { findUndoneMigrations } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
@@ -62,14 +63,18 @@ export class MigrationRun {
   /** Applies nothing if a database would still lack migrations afterwards. */
   async apply(site: string, access: DatabaseAccess, databases: readonly DatabaseOptions[]): Promise<void> {
     const steps = databases.map(options => ({
+      options,
       database: new SiteDatabase(access, options.name),
       migrations: options.migrations!,
       rule: migrationRuleOf(options, this.#isPreview),
     }))
     const missing: MissingMigrations[] = []
-    for (const { database, migrations, rule } of steps) {
+    for (const { options, database, migrations, rule } of steps) {
       const { pending, isDue } = await database.plan(migrations, rule)
-      if (pending.length > 0 && !isDue) missing.push(lacking(database.name, pending))
+      if (pending.length === 0) continue
+      const undone = this.#isPreview ? undefined : await findUndoneMigrations(access, options, pending)
+      if (undone !== undefined) missing.push(undone)
+      else if (!isDue) missing.push(lacking(database.name, pending))
     }
     refuseMissingMigrations(site, missing)
     for (const { database, migrations, rule } of steps) {

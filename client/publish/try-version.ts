@@ -93,8 +93,10 @@ async function migrateWithoutTrial(
     const answer = await callEdge(edge, publisherApi.migrateVersion, call).catch(withoutFault)
     if (answer === undefined) continue
     for (const line of answer.appliedMigrations) await steps.note(line)
-    for (const { database, cause } of answer.missingMigrations)
-      await steps.note(`${cause}. Run \`inxt db migrate ${label} --database ${database}\``)
+    for (const { database, cause, isUndone } of answer.missingMigrations) {
+      const command = `\`inxt db migrate ${label} --database ${database}\``
+      await steps.note(isUndone ? `${cause}, so none was applied` : `${cause}. Run ${command}`)
+    }
     return
   }
   if (missingFeature(await edgeReports({ edges }), 'deployment-migrations') === undefined)

@@ -4,6 +4,7 @@ import type { DatabaseOptions } from '../../base/databases/database-options.ts'
 import { lacking, type MissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { type MigrationRule, type MigrationState, withoutSql } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
+import { findUndoneMigrations } from '../../base/databases/undone-migrations.ts'
 
 export interface MigrationTarget {
   readonly access: DatabaseAccess
@@ -18,7 +19,7 @@ export function planMigrations(
   return runOperation(access, name, 'plan', { ...withoutSql(migrations!), rule })
 }
 
-/** Returns the migrations that the rule leaves missing. Faults: those of `access`, and input/invalid if one fails. */
+/** Returns the migrations that the rule or a restore leaves missing. Faults: those of `access`, and input/invalid if one fails. */
 export async function applyMigrations(
   database: DatabaseOptions,
   rule: MigrationRule,
@@ -26,6 +27,14 @@ export async function applyMigrations(
 ): Promise<MissingMigrations | undefined> {
   const { name, migrations } = database
   const plan = await planMigrations(database, rule, target)
+  // The rule `always` is that of previews.
+  if (plan.isDue && rule !== 'always') {
+    const undone = await findUndoneMigrations(target.access, database, plan.pending)
+    if (undone !== undefined) {
+      target.onLog({ level: 'warn', text: undone.cause })
+      return undone
+    }
+  }
   const { pending, isDue } = plan.isDue
     ? await runOperation(target.access, name, 'migrate', { ...migrations!, rule })
     : plan

@@ -18,7 +18,13 @@ const access = createSiteDatabases(edge!.internalKeysOf, () => 0)('shop', false)
 
 const schema = { name: '1.sql', sql: 'CREATE TABLE orders (id); INSERT INTO orders VALUES (1)' }
 const mistake = { name: '2.sql', sql: 'DELETE FROM orders' }
-const filesByRoot = { good: [schema], bad: [schema, mistake], edited: [schema, mistake] }
+const filesByRoot = {
+  good: [schema],
+  bad: [schema, mistake],
+  edited: [schema, mistake],
+  continued: [schema, mistake, { name: '3.sql', sql: 'CREATE TABLE items (id)' }],
+  corrected: [schema, { ...mistake, sql: 'INSERT INTO orders VALUES (2)' }],
+}
 type Root = keyof typeof filesByRoot
 const label = 'shop'
 let databaseCount = 0
@@ -100,7 +106,7 @@ test('edges finish a deployment without a visitor, and a first query does not ov
   assert.equal(await visited.visit('bad'), 0)
 })
 
-test('the live version never repeats an undone migration, but a deployment does', async () => {
+test('the live version never repeats an undone migration, but a deployment after its restore point does', async () => {
   const shop = await Shop.withOneOrder()
   await shop.deploy('bad')
   await shop.undo()
@@ -109,6 +115,28 @@ test('the live version never repeats an undone migration, but a deployment does'
   assert.match(shop.log.at(-1)!, /lacks the migrations 2\.sql: inxt db migrate/)
   date += eightDaysMs
   assert.equal(await shop.visit('bad'), 1)
+  await shop.deploy('bad')
+  assert.equal(await shop.orderCount(), 0)
+})
+
+test('a deployment repeats an undone migration only if its SQL was corrected', async () => {
+  const shop = await Shop.withOneOrder()
+  await shop.deploy('bad')
+  await shop.undo()
+  for (const root of ['bad', 'continued'] as const) {
+    const refusal = await applyMigrations(shop.optionsOf(root), 'if-continued', shop.target)
+    assert.match(refusal!.cause, /has undone the migrations 2\.sql$/)
+    assert.equal(await shop.orderCount(), 1)
+  }
+  await shop.deploy('corrected')
+  assert.equal(await shop.orderCount(), 2)
+})
+
+test('a database that was deleted after a restore gets all migrations', async () => {
+  const shop = await Shop.withOneOrder()
+  await shop.deploy('bad')
+  await shop.undo()
+  await runOperation(access, shop.name, 'delete', {})
   await shop.deploy('bad')
   assert.equal(await shop.orderCount(), 0)
 })

@@ -6,6 +6,7 @@
 import type { DatabaseOptions } from '../../base/databases/database-options.ts'
 import type { RestorePoint } from '../../base/databases/operations.ts'
 import { runOperation } from '../../base/databases/requests.ts'
+import { listsName } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { FunctionVersion } from '../../edge/dependencies.ts'
 import type { RegisteredSites } from '../host.ts'
@@ -79,7 +80,9 @@ export class LiveMigrations {
       return false
     // The points are read last, so that a restore during the other lookups counts.
     const isUndone = (await this.#pointsOf(version, database)).some(point =>
-      point.reason === 'migration' ? listsAny(point, pending) : Date.parse(point.id) >= change.at,
+      point.reason === 'migration'
+        ? pending.some(name => listsName(point, name))
+        : Date.parse(point.id) >= change.at,
     )
     return !isUndone && this.#isLive(version)
   }
@@ -111,9 +114,4 @@ export class LiveMigrations {
   #isLive({ label, root }: FunctionVersion): boolean {
     return this.#sources.sites.rootOf(label) === root
   }
-}
-
-/** The list of a point may be truncated, but its first name is always complete. */
-function listsAny({ detail }: RestorePoint, migrations: readonly string[]): boolean {
-  return migrations.some(name => `, ${detail}, `.includes(`, ${name}, `))
 }

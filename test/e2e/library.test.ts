@@ -163,14 +163,21 @@ describe('the library', () => {
     assert.equal(await visit(new URL(bad.versionUrls[0]!).hostname), '2')
     await inxt.rollback({ ...request, version: bad.root })
     assert.equal(await visit(), '2')
+    const refusal = { code: 'publish/broken', message: /has undone the migrations 3\.sql/ }
     await inxt.promote({ ...request, version: bad.root, skipTrial: true })
-    assert.equal(await stored(), 6)
+    await assert.rejects(inxt.publish(at('ledger'), name, { network }), refusal)
+    assert.equal(await stored(), 2)
+    files.pop()
+    files.push({ name: '3.sql', sql: 'UPDATE t SET a = a + 3' })
+    await addMigration(4)
+    await inxt.publish(at('ledger'), name, { network })
+    assert.equal(await stored(), 20)
 
     await addMigration(5)
     const { cid } = await inxt.publishPreview(at('ledger'), name, { network })
-    assert.equal(await stored(), 6)
+    assert.equal(await stored(), 20)
     await team.json('ada', `name set ${name} --content ${cid}`)
-    await eventually('the edge has finished the deployment', async () => (await stored()) === 30)
+    await eventually('the edge has finished the deployment', async () => (await stored()) === 100)
   })
 
   test('a site follows the pins of a key until it stops', async () => {

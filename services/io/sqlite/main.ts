@@ -7,7 +7,7 @@
 
 import { readSync, writeSync } from 'node:fs'
 import type { Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
-import { applyMigrations, planMigrations } from './migrations.ts'
+import { applyMigrations, describeApplied, planMigrations } from './migrations.ts'
 import { OpenCopies, type OpenCopy } from './open-copies.ts'
 import { causeOf, errorText, SqlError } from './sql-error.ts'
 import { Transfers } from './transfers.ts'
@@ -98,9 +98,9 @@ function operate(order: Extract<Order, { database: string }>, bytes: Buffer): Re
   }
   const { pages, hasMorePages } = lastUsed.copy.takePages()
   const pageCount = pages.length > 0 ? lastUsed.copy.pageCount : 0
-  const detail = action === 'migrate' ? JSON.parse(json).pending.join(', ').slice(0, 200) : undefined
+  const applied = action === 'migrate' ? describeApplied(inputOf(bytes), JSON.parse(json)) : {}
   const encoded = Buffer.from(json)
-  return [{ answerBytes: encoded.length, pageCount, hasMorePages, detail }, encoded, ...pages]
+  return [{ answerBytes: encoded.length, pageCount, hasMorePages, ...applied }, encoded, ...pages]
 }
 
 function carryOut(order: Order, bytes: Buffer): Reply {

@@ -1,5 +1,6 @@
 // Applies migrations, and lists them in the table that Wrangler uses, so that an imported database knows its own.
 
+import { digestOf, digestsMax } from '../../../base/databases/migration-digest.ts'
 import type { MigrationState, Operations } from '../../../base/databases/operations.ts'
 import { errorText, SqlError } from './sql-error.ts'
 import { quotedName, turnsOffForeignKeys } from './sql-text.ts'
@@ -44,6 +45,12 @@ export function applyMigrations(copy: WorkingCopy, input: Input, addedPagesMax: 
     else copy.inTransaction(pagesMax - copy.pageCount, run)
   }
   return state
+}
+
+/** Returns what the restore point before these migrations says of them. */
+export function describeApplied({ files }: Input, { pending }: MigrationState) {
+  const applied = files.filter(({ name }) => pending.includes(name))
+  return { detail: pending.join(', ').slice(0, 200), digests: applied.slice(-digestsMax).map(digestOf) }
 }
 
 function runFiles(copy: WorkingCopy, table: string, files: Input['files']): void {

@@ -9,6 +9,7 @@ import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
 import { messageBytesMax, scriptBytesMaxOf } from '../../../base/databases/limits.ts'
+import { digestsMax } from '../../../base/databases/migration-digest.ts'
 import type { Order } from '../../../base/databases/operations.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
@@ -50,6 +51,7 @@ const outcome = v.object({
   cause: v.optional(v.picklist(['damage', 'size'])),
   hasMorePages: v.optional(v.boolean()),
   detail: v.optional(v.pipe(v.string(), v.maxLength(200))),
+  digests: v.optional(v.pipe(v.array(v.pipe(v.string(), v.maxLength(16))), v.maxLength(digestsMax))),
   answerBytes: wholeNumber,
   pageCount: wholeNumber,
 })

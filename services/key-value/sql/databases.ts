@@ -153,7 +153,7 @@ export class Databases {
       [input],
       action === 'query' || action === 'execute' ? queryMs : scriptMsMax,
     )
-    const { error, cause, answer, pageCount, detail } = reply
+    const { error, cause, answer, pageCount, detail, digests } = reply
     if (action === 'upload' || action === 'export') this.#transferAt = clock.now()
     if (error !== undefined && reply.hasMorePages) await sqlite.end()
     if (cause === 'damage' && clock.now() > this.#repairedAt + repairMs) {
@@ -170,7 +170,7 @@ export class Databases {
       if (isRead || pageCount > (order.pageCount === 0 ? exportGrowthMax : 1) * pagesMax + 1)
         throw forbiddenPages()
       const pages = pagesOf(sqlite, database, reply, scriptBytesMaxOf(pagesMax * pageBytes) / pageBytes)
-      const { version } = await this.#write({ database, action, before, detail }, pageCount, pages)
+      const { version } = await this.#write({ database, action, before, detail, digests }, pageCount, pages)
       this.#unsettled = database
       return { answer, version }
     } catch (error) {

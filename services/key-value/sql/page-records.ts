@@ -32,6 +32,7 @@ const pointSchema = v.object({
   at: wholeNumber,
   reason: v.picklist(pointReasons),
   detail: v.optional(v.string()),
+  digests: v.optional(v.pipe(v.array(v.string()), v.readonly())),
   pageCount: wholeNumber,
 })
 export type Point = Infer<typeof pointSchema>

@@ -12,6 +12,7 @@ export interface Transaction {
   readonly action: keyof Operations
   readonly before: Head
   readonly detail?: string | undefined
+  readonly digests?: readonly string[] | undefined
 }
 
 const reasons: Partial<Record<keyof Operations, Point['reason']>> = {
@@ -24,7 +25,7 @@ const reasons: Partial<Record<keyof Operations, Point['reason']>> = {
 
 /** Returns the point that is due before a write. Queries get one if the database has none of that day (UTC). */
 export function pointBefore(transaction: Transaction, history: History, date: number): Point | undefined {
-  const { database, action, before, detail } = transaction
+  const { database, action, before, detail, digests } = transaction
   const reason = reasons[action] ?? 'daily'
   const points = history.points()
   const last = points.findLast(point => point.database === database && point.pageCount > 0)
@@ -32,14 +33,16 @@ export function pointBefore(transaction: Transaction, history: History, date: nu
   if (reason === 'daily' && (hasToday || before.version === 0)) return undefined
   let at = Math.floor(date)
   while (points.some(point => point.at === at)) at++
-  return { database, serial: history.lastSerial() + 1, at, reason, detail, pageCount: before.pageCount }
+  const serial = history.lastSerial() + 1
+  return { database, serial, at, reason, detail, ...(digests && { digests }), pageCount: before.pageCount }
 }
 
-export const presented = ({ database, at, reason, detail, pageCount }: Point): RestorePoint => ({
+export const presented = ({ database, at, reason, detail, digests, pageCount }: Point): RestorePoint => ({
   id: new Date(at).toISOString(),
   database,
   reason,
   detail,
+  digests,
   bytes: pageCount * pageBytes,
 })
 

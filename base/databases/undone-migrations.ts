@@ -1,0 +1,55 @@
+// Finds the migrations that a restore has undone, so that no deployment repeats them (decision 0083).
+
+import { isFault } from '../fault.ts'
+import type { DatabaseOptions, Migrations } from './database-options.ts'
+import { digestOf } from './migration-digest.ts'
+import type { MissingMigrations } from './missing-migrations.ts'
+import type { RestorePoint } from './operations.ts'
+import { type DatabaseAccess, runOperation } from './requests.ts'
+
+type Migration = Migrations['files'][number]
+
+/** Whether the point precedes a migration of this name. Its list may be truncated, but never within the first name. */
+export function listsName({ detail }: RestorePoint, name: string): boolean {
+  return `, ${detail}, `.includes(`, ${name}, `)
+}
+
+/** Returns a refusal if a restore has undone one of the pending migrations, and its SQL is still the same. */
+export async function findUndoneMigrations(
+  access: DatabaseAccess,
+  { name: database, migrations }: DatabaseOptions,
+  pending: readonly string[],
+): Promise<MissingMigrations | undefined> {
+  const points = await pointsOf(access, database)
+  const lastRestore = points.findLastIndex(({ reason }) => reason === 'restore')
+  // A deleted database begins anew, with all migrations.
+  const lastDeletion = points.findLastIndex(({ reason }) => reason === 'deletion')
+  if (lastRestore <= lastDeletion) return undefined
+  const earlier = points.slice(0, lastRestore).filter(({ reason }) => reason === 'migration')
+  const names = migrations!.files
+    .filter(file => pending.includes(file.name) && earlier.some(point => hasApplied(point, file)))
+    .map(file => file.name)
+  if (names.length === 0) return undefined
+  const list = names.join(', ').slice(0, 1000)
+  const cause = `a restore of the database ${database} has undone the migrations ${list}`
+  return { database, cause, isUndone: true }
+}
+
+/** Points of release 0.5.0 have no digests. */
+function hasApplied(point: RestorePoint, file: Migration): boolean {
+  return point.digests?.includes(digestOf(file)) ?? listsName(point, file.name)
+}
+
+/** Returns the points of a database, oldest first. */
+async function pointsOf(access: DatabaseAccess, database: string): Promise<readonly RestorePoint[]> {
+  try {
+    const { points } = await runOperation(access, database, 'points', {})
+    return points.filter(point => point.database === database)
+  } catch (error) {
+    // Local databases have no restore points.
+    if (isFault(error, 'input/invalid')) return []
+    // Neither has a leader of release 0.4.0, which refuses the request with one of these codes.
+    if (isFault(error, 'bytes/malformed') || isFault(error, 'net/unreachable')) return []
+    throw error
+  }
+}
