@@ -23,6 +23,8 @@ class Edge {
   other: Edge | 'earlier release' | undefined
   checkedWithoutProof: string[] = []
   site = 'shop'
+  readBlocks = 0
+  questions = 0
   readonly rights: ContentRights = new ContentRights({
     isUnlimited: user => user === 'admin',
     may: (account, action, label) =>
@@ -38,10 +40,14 @@ class Edge {
       rootsWith: cid =>
         [...this.pins].flatMap(([root, all]) => (all.has(formatCid(cid)) ? parseCid(root) : [])),
       contains: (root, block) => this.pins.get(root)?.has(block) === true,
-      local: async cid => this.stored.get(formatCid(cid)),
+      local: async cid => {
+        this.readBlocks++
+        return this.stored.get(formatCid(cid))
+      },
       linksOf: this.links.linksOf,
     },
     askOtherEdges: async (user, root) => {
+      this.questions++
       if (this.other === 'earlier release') return 'unchecked'
       return (await this.other?.rights.mayUse(user, root)) ? 'confirmed' : 'unconfirmed'
     },
@@ -105,6 +111,30 @@ test('whoever has the bytes publishes them, and sends only what is neither its o
   assert.deepEqual(await edge.upload('guest', { staff }), { root: office, sent: 3 })
   await edge.rights.requireVersion('guest', office)
   await assert.rejects(edge.rights.requireVersion('ci', office), denied)
+})
+
+test('unchanged folders are checked without being read, also if the command does not ask about them', async () => {
+  const edge = new Edge()
+  const folders = { a: { inner: { 'a.html': 'a' } }, b: { 'b.html': 'b' } }
+  await edge.add(folders, 'shop')
+  const next = await buildFixture({ ...folders, 'index.html': 'new' })
+  const root = formatCid(next.root)
+  const upload = edge.rights.openUpload('guest', root)
+  for (const [key, { bytes }] of next.blocks) {
+    if (edge.stored.has(key)) continue
+    edge.stored.set(key, bytes)
+    upload.received(parseCid(key))
+  }
+  await edge.rights.completeUpload('guest', root)
+  assert.equal(edge.readBlocks, 1)
+})
+
+test('a rollback to a version that is no longer kept waits for no other edge', async () => {
+  const edge = new Edge()
+  const root = formatCid((await buildFixture({ staff })).root)
+  edge.history.add(`shop ${root}`)
+  await edge.rights.completeUpload('guest', root)
+  assert.deepEqual([await edge.rights.mayUse('guest', root), edge.questions], [true, 0])
 })
 
 test('a node that is pinned for an own version does not permit its links', async () => {

@@ -132,7 +132,12 @@ export class ContentRights {
     try {
       await this.#requireBlocks(parseCid(root), this.#reusableBlocks(user, id))
     } catch (error) {
-      if (!isFault(error, 'content/missing') || (await this.#confirm(user, root)) !== 'confirmed') throw error
+      if (!isFault(error, 'content/missing')) throw error
+      // The chain comes first, because a silent edge would delay a rollback.
+      const isOwn =
+        (await this.#isFormerVersion(user, root)) ||
+        (await this.#options.askOtherEdges(user, root)) === 'confirmed'
+      if (!isOwn) throw error
     }
     this.#confirmed.set(id, this.#sitesOf(user))
     this.#blocks.delete(id)
@@ -141,21 +146,17 @@ export class ContentRights {
   /** Call this before a site gets a version. Faults: access/denied, publish/refused, content/missing. */
   async requireVersion(user: ContentUser, root: string): Promise<void> {
     if (await this.mayUse(user, root)) return
-    const confirmation = await this.#confirm(user, root)
-    if (confirmation === 'confirmed') return
+    const confirmation = await this.#options.askOtherEdges(user, root)
+    if (confirmation === 'confirmed' || (await this.#isFormerVersion(user, root))) {
+      this.#confirmed.set(`${user} ${root}`, this.#sitesOf(user))
+      return
+    }
     if (confirmation === 'unchecked')
       return this.#options.checkWithoutProof(root, other => this.mayUse(user, other))
     throw new Fault('access/denied', `${root} is not a version of your sites, and you have not uploaded it`, {
       meaning: 'Content belongs to its site, so its CID gives no right to it. Nothing was changed.',
       hint: 'Upload the files with `inxt publish`. If you just did, an edge has restarted: run it again.',
     })
-  }
-
-  async #confirm(user: ContentUser, root: string): Promise<Confirmation> {
-    const answer = await this.#options.askOtherEdges(user, root)
-    if (answer !== 'confirmed' && !(await this.#isFormerVersion(user, root))) return answer
-    this.#confirmed.set(`${user} ${root}`, this.#sitesOf(user))
-    return 'confirmed'
   }
 
   #hasSite(user: ContentUser, label: string): boolean {
@@ -232,7 +233,17 @@ export class ContentRights {
       if (inline !== undefined) return inline
       if (!isKnown(formatCid(cid)) && !(await mayReuse(cid))) throw notUploaded(cid)
       if (cid.code !== dagPbCodec) return undefined
-      return (await store.local(cid)) ?? Promise.reject(notUploaded(cid))
+      const bytes = await store.local(cid)
+      if (bytes === undefined) throw notUploaded(cid)
+      // Finds the versions that have the unchanged folders, so that the walk checks their blocks by name alone.
+      for (const link of linksOf(cid, bytes)) {
+        if (link.cid.code !== dagPbCodec) continue
+        const node = formatCid(link.cid)
+        if (store.linksOf(node) === undefined || isKnown(node)) continue
+        await inSlice()
+        await mayReuse(link.cid)
+      }
+      return bytes
     }
     const visitStored = (blocks: readonly string[]) => blocks.filter(block => !isKnown(block))
     await walk({ root, visit, blocksMax, windowBlocks: 16, known: { linksOf: store.linksOf, visitStored } })
