@@ -306,6 +306,18 @@ test('members learn when each key was last accepted, and nobody else does', asyn
   await assert.rejects(ask(admin, keyUseRoot, 'eavesdropper'), /another network or holder/)
 })
 
+test('a key for previews learns only its own use in a network that requires keys', async () => {
+  const edge = createEdge()
+  const [other, previews] = [edge.newKey(['purge']), edge.newKey(['publish-previews'])]
+  await edge.access.require(other.account, 'purge', 'shop')
+  await edge.access.require(previews.account, 'publish-previews', 'shop')
+  const keysFor = (account: string) => edge.access.usesFor(account).map(({ key }) => key)
+  const both = [other.account, previews.account]
+  assert.deepEqual(keysFor(previews.account), both)
+  edge.change({ kind: 'keysRequired' })
+  assert.deepEqual([keysFor(previews.account), keysFor(other.account)], [[previews.account], both])
+})
+
 test('the uses of keys outlast a restart, and the oldest ones give way', () => {
   let now = 0
   const uses = new KeyUses(() => ++now)

@@ -17,7 +17,13 @@ import { poll } from '../../base/io/poll.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
-import { type Action, type Rights, refusalOf, stateOf } from '../../registry-contract/names/rights.ts'
+import {
+  type Action,
+  isPreviewKey,
+  type Rights,
+  refusalOf,
+  stateOf,
+} from '../../registry-contract/names/rights.ts'
 import {
   allScopes,
   generationKey,
@@ -148,7 +154,10 @@ export class SiteAccess {
         roster.member(account)?.isRemoved === false || (key !== undefined && stateOf(key, date()) === 'valid')
       )
     }
-    return uses?.last(isInside) ?? []
+    const all = uses?.last(isInside) ?? []
+    const roster = team().rosterOf()
+    const seesOnlyItself = roster?.requiresKeys === true && isPreviewKey(roster, account)
+    return seesOnlyItself ? all.filter(({ key }) => key === account) : all
   }
 
   /**

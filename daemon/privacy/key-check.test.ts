@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
+import { domainApi } from '../../base/api/domains.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { fromHex } from '../../base/bytes.ts'
 import {
   offerKey,
@@ -11,12 +13,14 @@ import {
   withdrawKeys,
 } from '../../base/io/key-proofs.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
+import type { Route } from '../../edge/dependencies.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import { type Caller, KeyCheck } from './key-check.ts'
+import { TeamPrivacy, type TeamPrivacyOptions } from './team-privacy.ts'
 
 const holder = keyText(processKey())
 const text = proofText(holder)
@@ -112,6 +116,28 @@ test('the key of a domain does not read the records of another one', async () =>
   await keys.require(callerWith(proof), 'a.test')
   await assert.rejects(keys.require(callerWith(proof), 'b.test'), { code: 'access/denied' })
   assert.match(await outcome(await proofOf('another text')), /needs a key/)
+})
+
+test('a key for previews gets neither the log of a domain nor the list of stored previews', async () => {
+  const { ada, change, keys } = setUp()
+  const { account, proof } = newKey()
+  change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes: ['publish-previews'] })
+  const privacy = new TeamPrivacy({ keys } as TeamPrivacyOptions)
+  const outcome = (definition: Route['definition'], ...proofs: string[]): Promise<string> => {
+    const { route } = privacy.guard({
+      route: { definition, answer: async () => ({ status: 200, text: '' }) },
+    })
+    const request = { ...callerWith(...proofs), params: {} } as Parameters<Route['answer']>[0]
+    return route!.answer(request).then(
+      () => 'reads',
+      error => error.message,
+    )
+  }
+  for (const route of [domainApi.read, peerApi.copies]) {
+    assert.match(await outcome(route, proof), /a key for previews may not read/)
+    assert.equal(await outcome(route, proof, ada.proof), 'reads')
+  }
+  assert.equal(await outcome(peerApi.storeCopies, proof), 'reads')
 })
 
 test('a process with many keys offers its first and its newest ones', async t => {

@@ -60,7 +60,7 @@ const hints = {
 }
 
 const previewKeyRefusal: Refusal = {
-  what: 'a key for previews may not read the members or the history of the team',
+  what: 'a key for previews may not read the members, history or other previews of the team',
   hint: 'Use the key of a member.',
 }
 

@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { domainApi } from '../../base/api/domains.ts'
+import { peerApi } from '../../base/api/peers.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { warmupCid } from '../../content/fetch/connection-warmup.ts'
@@ -49,6 +50,10 @@ export interface TeamPrivacyOptions {
 type Preview = Pick<VersionUse, 'label' | 'by'>
 
 const signaturesMax = 2000
+
+/** The log of a domain names the members who changed it, and the list of copies has the previews of all sites. */
+const isWithheldFromPreviewKeys = ({ method, path }: Route['definition']): boolean =>
+  [domainApi.read, peerApi.copies].some(route => route.method === method && route.path === path)
 
 const onlyForTeam = (): Fault =>
   new Fault('access/denied', 'this private network gives that only to its team', {
@@ -122,8 +127,7 @@ export class TeamPrivacy implements Privacy {
       definition,
       answer: async request => {
         if (definition.needsKey) await this.keys.require(request, request.params['domain'])
-        // The log of a domain names the members who changed it.
-        if (definition.path === domainApi.read.path && (await this.keys.onlyPreviewKeysOf(request)))
+        if (isWithheldFromPreviewKeys(definition) && (await this.keys.onlyPreviewKeysOf(request)))
           throw notForPreviewKeys()
         if (definition.isForTeam && !this.isUnlimited(request)) {
           const [key, name = ''] = [await this.#signerOf(request), request.params['name']]

@@ -7,7 +7,6 @@ import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { domainApi } from '../../base/api/domains.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
@@ -25,6 +24,7 @@ const triesAll = process.env['INXT_RIGHTS'] === 'all'
 const routes = (await apiTables()).flatMap(table => table.routes)
 
 /** A refusal names its cause. */
+const withheldFromPreviews = ['POST /inxt/domains/<domain>/read', 'GET /inxt/copies']
 const refusal = new RegExp(
   [
     'is a viewer|has no right to|was removed|is neither a member nor a key|is not an administrator',
@@ -191,7 +191,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
         const root = administratorPaths[route.path]
         if (!root && !route.needsKey && route.path !== '/inxt/chain/rpc') continue
         const found = (await tryWithKey(place, route, caller, root)) ?? 'allowed'
-        const isWithheld = isForPreviews && route.path === domainApi.read.path
+        const isWithheld = isForPreviews && withheldFromPreviews.includes(`${route.method} ${route.path}`)
         const isAllowed = root ? caller.name === 'administrator' : isValid && !isWithheld
         assert.match(found, isAllowed ? /^allowed$/ : refusal, `${route.path} for ${caller.name}: ${found}`)
       }
