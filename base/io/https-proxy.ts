@@ -22,6 +22,11 @@ let isIgnored = false
 const attemptMs = 1500
 /** Hosts and ports that were recently reached only without the proxy. */
 const bypassed = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
+/** The result of `troubleOf` for the first recent tunnel to each host. */
+const firstTroubles = new LRUCache<string, Promise<string | undefined>>({
+  ...entriesUpTo(10_000),
+  ttl: 60_000,
+})
 
 /** For an edge, its child processes, its set-up and its checks: other edges must see the server's own address. */
 export function ignoreProxy(): void {
@@ -55,7 +60,12 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   const decided = new AbortController()
   const stop = AbortSignal.any([signal, decided.signal])
   const tunnel = openTunnel(proxy, host, port, stop)
-  const direct = troubleOf(tunnel).then(async reason => {
+  const trouble = troubleOf(tunnel)
+  const route = `${proxy} ${host}`
+  if (!firstTroubles.has(route)) firstTroubles.set(route, trouble)
+  const direct = Promise.all([trouble, firstTroubles.get(route)]).then(async ([reason, firstReason]) => {
+    // A dial tries several ports at once, and most proxies permit only 443.
+    if (reason === undefined || firstReason === undefined) throw new Error('the proxy reaches the host')
     stop.throwIfAborted()
     const socket = await connectDirectly(host, port, AbortSignal.any([stop, AbortSignal.timeout(attemptMs)]))
     return { socket, reason }
@@ -76,11 +86,16 @@ export async function openTcp(host: string, port: number, signal: AbortSignal): 
   return socket
 }
 
-/** Resolves once the proxy has failed or used up its head start. Never settles if it connects before that. */
-function troubleOf(tunnel: Promise<Socket>): Promise<string> {
+/** Resolves with the reason once the proxy has failed or used up its head start, or undefined if it connects first. */
+function troubleOf(tunnel: Promise<Socket>): Promise<string | undefined> {
   return new Promise(resolve => {
     const timer = setTimeout(resolve, attemptMs, 'the proxy in HTTPS_PROXY does not respond')
-    void tunnel.catch((error: Error) => resolve(error.message)).finally(() => clearTimeout(timer))
+    void tunnel
+      .then(
+        () => resolve(undefined),
+        (error: Error) => resolve(error.message),
+      )
+      .finally(() => clearTimeout(timer))
   })
 }
 

@@ -14,6 +14,7 @@ import { fromHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { openTcp } from '../../base/io/https-proxy.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { dialEdge, edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
 import { keyCertificate, keyText, processKey, remoteKeyOf } from '../../base/io/pinned/key-certificate.ts'
@@ -219,6 +220,28 @@ test('a useless HTTPS_PROXY is bypassed with one warning, and the key is still p
     assert.match(warnings[0]!, reason)
     assert.doesNotMatch(warnings.pop()!, /secret/)
   }
+})
+
+test('a proxy that reaches a host is not bypassed for a port that it refuses', async t => {
+  const [allowed, refused] = [await startEdge(t), await startEdge(t)]
+  const hasRefused = Promise.withResolvers<void>()
+  const proxy = createHttpServer().on('connect', async ({ url }, socket) => {
+    if (url !== `${proxied}:${allowed.httpPort}`)
+      return socket.end('HTTP/1.1 403 \r\n\r\n', hasRefused.resolve)
+    await hasRefused.promise
+    socket.write('HTTP/1.1 200 \r\n\r\n')
+    return relayTo(allowed.httpPort, [])(socket as Socket)
+  })
+  const { warnings } = useProxy(t, `${address}:${await listen(t, proxy)}`)
+  const outcomes = [allowed, refused].map(({ httpPort }) =>
+    openTcp(proxied, httpPort, t.signal).then(
+      socket => socket.destroy() && 'connected',
+      ({ message }: Error) => message,
+    ),
+  )
+  assert.equal(await outcomes[0], 'connected')
+  assert.match(await outcomes[1]!, /refused/)
+  assert.deepEqual(warnings, [])
 })
 
 test('the URL of an edge is valid for both kinds of addresses', () => {
