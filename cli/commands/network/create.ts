@@ -54,11 +54,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const { hours, uses } = usualInvitation
   const first = newInvitation('publisher', hours, usualUsesOf('administrator'))
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
-  const changes: TeamChange[] = [
-    { kind: 'founded', administrators: [] },
-    ...(options.requireKeys === false ? [] : [{ kind: 'keysRequired' } as const]),
-    { kind: 'invited', key: first.key, role: 'administrator', sites: 'all' },
-  ]
+  const changes = foundingChanges(options, first.key)
   const place = edgePlaceOf(settings, peerKeyOf(key))
   const addresses = await server.terminal.step(`the network ${suffix} is created`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
@@ -108,6 +104,15 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
       )
     },
   })
+}
+
+/** `invitation` is the key of the invitation for the first administrator. */
+export function foundingChanges({ requireKeys }: CreateOptions, invitation: string): TeamChange[] {
+  return [
+    { kind: 'founded', administrators: [] },
+    ...(requireKeys === false ? [] : [{ kind: 'keysRequired' } as const]),
+    { kind: 'invited', key: invitation, role: 'administrator', sites: 'all' },
+  ]
 }
 
 function requireSuffix(typed: string): string {
