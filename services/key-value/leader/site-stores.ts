@@ -30,7 +30,6 @@ const wokenMax = 20
 const provenMax = 100
 /** Timeout for the members to explain a failed write. */
 const causeMs = 300
-/** Includes the remedy, because Redis clients and the log get no hint. */
 
 const salvaging = 'the file of stores is damaged, and its intact stores are being copied'
 
