@@ -5,7 +5,7 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { type Random, sample } from '../../base/random.ts'
-import { type Browser, lookUp, NoConnection } from '../harness/reader.ts'
+import { type Browser, lookUp, NoConnection, resolveAt } from '../harness/reader.ts'
 import { absent, Violation } from './model.ts'
 import { type Network, ttlS } from './network.ts'
 import { readVersion, type Site } from './team.ts'
@@ -76,8 +76,19 @@ export class Reader {
     this.counts.excused++
   }
 
+  /** Tells a fault of the edges from one of the resolver. */
+  async #describeAnswers(host: string): Promise<string> {
+    const answers = this.#network.edges.map(async edge => {
+      const { rcode, addresses } = await resolveAt(edge.address, host)
+      return rcode === undefined ? `${edge} is silent` : `${edge} answers rcode ${rcode} [${addresses}]`
+    })
+    return (await Promise.all(answers)).join(', ')
+  }
+
   async #read(host: string, site: Site, startedAt: number): Promise<string> {
-    const addresses = await lookUp(this.#network.world.resolver, host, 'A')
+    const addresses = await lookUp(this.#network.world.resolver, host, 'A').catch(async error => {
+      throw new Error(`${error.message}; asked directly, ${await this.#describeAnswers(host)}`)
+    })
     for (const address of addresses) {
       try {
         return await readVersion(site.kind, path => this.#browser.load(address, host, path))
