@@ -19,7 +19,10 @@ export function planMigrations(
   return runOperation(access, name, 'plan', { ...withoutSql(migrations!), rule })
 }
 
-/** Returns the migrations that the rule or a restore leaves missing. Faults: those of `access`, and input/invalid if one fails. */
+/**
+ * Returns the migrations that the rule or a restore leaves missing. Faults: those of `access`, and input/invalid if one
+ * fails.
+ */
 export async function applyMigrations(
   database: DatabaseOptions,
   rule: MigrationRule,
