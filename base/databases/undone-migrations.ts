@@ -20,15 +20,22 @@ export async function findUndoneMigrations(
   { name: database, migrations }: DatabaseOptions,
   pending: readonly string[],
 ): Promise<MissingMigrations | undefined> {
-  const points = await pointsOf(access, database)
+  const files = migrations!.files.filter(({ name }) => pending.includes(name))
+  return refusalOfUndone(database, await pointsOf(access, database), files)
+}
+
+/** `points` are those of the database, oldest first. */
+export function refusalOfUndone(
+  database: string,
+  points: readonly RestorePoint[],
+  pending: readonly Migration[],
+): MissingMigrations | undefined {
   const lastRestore = points.findLastIndex(({ reason }) => reason === 'restore')
   // A deleted database begins anew, with all migrations.
   const lastDeletion = points.findLastIndex(({ reason }) => reason === 'deletion')
   if (lastRestore <= lastDeletion) return undefined
   const earlier = points.slice(0, lastRestore).filter(({ reason }) => reason === 'migration')
-  const names = migrations!.files
-    .filter(file => pending.includes(file.name) && earlier.some(point => hasApplied(point, file)))
-    .map(file => file.name)
+  const names = pending.filter(file => earlier.some(point => hasApplied(point, file))).map(({ name }) => name)
   if (names.length === 0) return undefined
   const list = names.join(', ').slice(0, 1000)
   const cause = `a restore of the database ${database} has undone the migrations ${list}`

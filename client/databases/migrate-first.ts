@@ -81,7 +81,9 @@ export class MigrationRun {
       const { pending, isDue } = await database.migrate(migrations, rule)
       if (!isDue) continue
       this.#applied.push(`${pending.join(', ')} in ${database.name}`)
-      this.#onNote(`the database ${database.name} got the migrations ${pending.join(', ')}`)
+      this.#onNote(
+        `the ${this.#isPreview ? 'preview ' : ''}database ${database.name} got the migrations ${pending.join(', ')}`,
+      )
     }
   }
 
