@@ -18,7 +18,10 @@ export const doctorHint = (address: string): string => `Run \`sudo inxt doctor\`
 
 export function startHint(address: string, isDevnet: boolean): string {
   if (isDevnet) return '`inxt devnet` starts its edges again.'
-  return `Run \`sudo systemctl start inxt-edge\` on ${address}. If it runs, \`sudo inxt doctor\` there finds the cause.`
+  return (
+    `Run \`sudo systemctl start inxt-edge\` on ${address}. If it runs, \`sudo inxt doctor\` there finds the cause. ` +
+    'If it does not start, `journalctl -u inxt-edge` shows why.'
+  )
 }
 
 const statusesOf = (reports: readonly EdgeReport[]): EdgeStatus[] =>

@@ -63,6 +63,10 @@ test('only a file that the edge needs prevents its start', async t => {
     message: `redis.serversFile: ${missing}: there is no such file`,
   })
   await assert.rejects(open(t, { 'dns.tlsPort': 853, 'dns.keyFile': missing }), /dns.keyFile/)
+  await assert.rejects(
+    open(t, { 'redis.serversFile': missing, 'clients.map': missing }),
+    /redis.serversFile: .*\nclients.map: /,
+  )
   const { problems } = await open(t, {
     'dns.tlsPort': 853,
     'dns.certificateFile': empty,

@@ -6,7 +6,7 @@
 
 import { stat } from 'node:fs/promises'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
@@ -48,11 +48,17 @@ export class SettingFiles {
   #settings: Settings
   #problems: Problems | undefined
 
-  /** Throws the Fault of a file without which the edge cannot start. */
+  /** Throws a Fault that lists the files without which the edge cannot start. */
   static async open({ settings, log, stack }: Context): Promise<SettingFiles> {
     const files = new SettingFiles(settings, log)
+    const faults: Fault[] = []
     for (const setting of fileSettings)
-      await files.#check(setting, fileChecks[setting].isRequired?.(settings) ?? false)
+      await files.#check(setting, fileChecks[setting].isRequired?.(settings) ?? false).catch(error => {
+        if (!isFault(error)) throw error
+        faults.push(error)
+      })
+    if (faults.length === 1) throw faults[0]
+    if (faults.length > 1) throw new Fault('config/invalid', faults.map(({ message }) => message).join('\n'))
     const followed = (): string[] => followedSettings.flatMap(setting => filesOf(setting, files.#settings))
     stack.use(await watchFiles(followed, file => void files.#checkAgain(files.#affectedBy(file)), log))
     const faulty = (): FileSetting[] => [...files.#errors.keys()].filter(one => !fileChecks[one].isFollowed)
