@@ -15,6 +15,7 @@ function openWith(route: string): Promise<void> {
     content: { onDenyListChange: onChange, blocks: {} },
     payments: { onChange },
     otherVersions: {},
+    privacy: {},
     domains: {},
     routes: { health: { 'GET /inxt/condition': {} } },
     services: { routes: { [route]: {} } },
