@@ -151,9 +151,7 @@ export class Databases {
   /** Commands up to release 0.5.0 do not look for undone migrations. `inxt db migrate` sends the rule `always`. */
   async #refuseUndone(request: SqlRequest): Promise<SqlResult | undefined> {
     const { database, input } = request
-    const points = this.#history()
-      .points()
-      .filter(point => point.database === database)
+    const points = this.#options.store.history?.points().filter(point => point.database === database) ?? []
     if (!points.some(({ reason }) => reason === 'restore')) return undefined
     const { rule, files } = parseJson(migrateInput, textOf(input), 'input/invalid', 'the migrations')
     if (rule === 'always') return undefined
