@@ -49,6 +49,8 @@ export const faults: Steps = {
         soak.log('all servers lose power, and boot')
         end = soak.troubles.begin(away(...edges))
         await (await cutPower(edges))()
+        // No edge can serve before one has started, and the load of the machine decides how long that takes.
+        await Promise.any(edges.map(edge => edge.untilReady()))
       },
     )
     end()

@@ -80,6 +80,13 @@ export class Host {
     return JSON.parse((await this.run('curl -sm 10 http://127.0.0.1:9480/status')).stdout)
   }
 
+  async untilReady(): Promise<void> {
+    await until(`the edge of ${this} is ready`, 120_000, async () => {
+      const { stdout } = await this.run('curl -sm 10 http://127.0.0.1:9480/readyz')
+      return stdout.trim() === 'serving' || undefined
+    })
+  }
+
   /** Gives the machine an address that no machine has had. Call it while the power is off. */
   renumber(): void {
     this.address = this.#premises.bed.renumber(this.machine)
