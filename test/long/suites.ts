@@ -12,7 +12,7 @@ export interface Suite {
   /** Packages beside those of the system tests. */
   readonly debian?: readonly string[]
   readonly conda?: readonly string[]
-  /** Measured on two cores. Absent until somebody has measured it. */
+  /** Measured on two cores that other tests shared. Absent until somebody has measured it. */
   readonly usualS?: number
   /** The suite needs arguments, so it runs only when it is named. */
   readonly needsArguments?: true
@@ -59,6 +59,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   upgrade: {
     summary: 'networks of the previous release are upgraded under visitors; one of 0.3.0 becomes a team',
     command: 'test/upgrade/main.ts',
+    usualS: 713,
     covers: ['base', 'cli', 'client', 'config', 'daemon', 'overlay', 'registry-contract', 'services'],
   },
   'platforms-applications': {
@@ -104,6 +105,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   dashboard: {
     summary: 'owners, operators and colleagues use the dashboard in Chromium, on one server and on three',
     command: 'test/dashboard/main.ts',
+    usualS: 779,
     covers: ['dashboard', 'client', 'daemon/http'],
   },
   capacity: {

@@ -1,7 +1,7 @@
 // Signs texts, typed data and transactions with a key that signs digests.
 //
 // A Wallet of ethers would first compute a table for its own copy of the curve, and converts a transaction between
-// bytes and hexadecimal digits several times. That is a tenth of the CPU time of a command.
+// bytes and hexadecimal digits several times.
 
 import { RLP } from '@ethereumjs/rlp'
 import { keccak_256 } from '@noble/hashes/sha3.js'
