@@ -44,6 +44,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   chaos: {
     summary: 'edges of an open network die, freeze, lie and lose blocks, while visitors check every byte',
     command: 'test/chaos/main.ts',
+    usualS: 406,
     covers: ['base', 'content', 'daemon', 'edge', 'overlay'],
   },
   'chaos-operators': {
@@ -176,6 +177,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'file-stores': {
     summary: 'rclone and vdirsyncer get the same through an edge as through nginx',
     command: 'test/file-stores.ts',
+    usualS: 41,
     covers: ['edge'],
     debian: ['rclone', 'vdirsyncer', 'xandikos'],
     conda: ['minio-server'],
@@ -189,28 +191,33 @@ export const suites: Readonly<Record<string, Suite>> = {
   entrances: {
     summary: 'hosts, folders and outgoing mail of an application',
     command: 'test/entrances/main.ts',
+    usualS: 98,
     covers: hosting,
   },
   recipes: {
     summary: 'docs/publishing/recipes.md word for word, on two edges',
     command: 'test/recipes.ts',
+    usualS: 163,
     covers: ['cli', 'edge', 'docs/publishing/recipes.md'],
   },
   'sign-in': {
     summary: 'a tunnel as an origin, with middleware, an error page and single sign-on',
     command: 'test/sign-in.ts',
+    usualS: 64,
     covers: ['edge', 'services/functions'],
     conda: ['oauth2-proxy'],
   },
   'behind-proxy': {
     summary: "the team's tutorial through Squid, with a capture of all links",
     command: 'test/behind-proxy.ts',
+    usualS: 372,
     covers: ['base/io', 'client', 'docs/operating/tutorial.md'],
     debian: ['squid', 'tcpdump'],
   },
   'redis-libraries': {
     summary: '21 usual uses of Redis with their real libraries',
     command: 'test/redis-libraries/run.ts',
+    usualS: 43,
     covers: ['services/key-value'],
     debian: ['python3-redis', 'python3-django-redis', 'python3-rq', 'python3-kombu'],
   },
@@ -222,6 +229,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   fuzz: {
     summary: 'one minute of random inputs for the parsers of DNS',
     command: 'test/fuzz/main.ts',
+    usualS: 63,
     covers: ['resolver', 'local-resolver'],
   },
   templates: {
