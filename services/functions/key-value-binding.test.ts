@@ -49,3 +49,14 @@ test('lists and bulk reads decode the metadata that a header field has brought',
     assert.match(Buffer.from(answer.body as Uint8Array).toString(), /Zoë/)
   }
 })
+
+test('a bulk read returns a stored JSON null without its metadata, and other empty values with it', async t => {
+  const keys = { get: async (key: string) => ({ value: utf8(key), metadata: '1' }) } as unknown as KeyValues
+  const body = chunksOf(utf8('{"keys":["null","0"],"type":"json","withMetadata":true}'))
+  const request = { method: 'POST', url: '/bulk/get', fields: [], body, signal: t.signal }
+  const answer = await keyValueBinding(keys, Date.now)(request)
+  assert.deepEqual(JSON.parse(Buffer.from(answer.body as Uint8Array).toString()), {
+    null: null,
+    0: { value: 0, metadata: 1 },
+  })
+})

@@ -147,7 +147,8 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
       const text = Buffer.from(one.value).toString()
       const value = type === 'json' ? JSON.parse(text) : text
       const metadata = one.metadata === undefined ? null : JSON.parse(metadataText(one.metadata))
-      return [name, withMetadata ? { value, metadata } : value]
+      // As in miniflare, the JSON value `null` reads like a missing key.
+      return [name, withMetadata && value !== null ? { value, metadata } : value]
     }),
   )
   return json(Object.fromEntries(found))
