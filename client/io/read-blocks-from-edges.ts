@@ -73,7 +73,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
           'access/denied',
           `the edges give the block ${formatCid(cid)} only to their team, if they have it`,
           {
-            hint: 'Use the key of a member, or a key with the scope "previews" or "publish".',
+            hint: 'Use a key with a right to its site. An API token also needs the scope "previews" or "publish".',
           },
         )
       throw new Fault('content/missing', `no edge stores the block ${formatCid(cid)}`)

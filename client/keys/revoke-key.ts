@@ -6,7 +6,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { stateOf } from '../../registry-contract/names/rights.ts'
+import { isPreviewKey, stateOf } from '../../registry-contract/names/rights.ts'
 import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
@@ -87,6 +87,15 @@ export function keysNamed(keys: readonly TeamKey[], name: string, now: number): 
 async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome> {
   const { labels: readLabels, roster, callFor } = await requireKeyTeam(session)
   const keys = keysNamed(roster.keys(), name, Date.now())
+  // Edges hide other keys from a key for previews, so the name may well exist.
+  if (keys.length === 0 && isPreviewKey(roster, session.wallet.address.toLowerCase()))
+    throw new Fault(
+      'access/denied',
+      `a key for previews can revoke only itself: revoking ${name} needs a member`,
+      {
+        hint: 'Ask the member who made that key, or an administrator.',
+      },
+    )
   if (keys.length === 0)
     throw new Fault('input/invalid', `there is no key ${name}`, { hint: '`inxt key list` shows the names.' })
   const labels = (await readLabels()).filter(label =>
