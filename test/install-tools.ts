@@ -9,6 +9,7 @@ import { existsSync, globSync, lstatSync, mkdtempSync, rmSync, symlinkSync } fro
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { useTemporaryHome } from './temporary-home.ts'
 import { condaFolder, hasProgram, missingPackages } from './tools.ts'
 
 /** The scripts of a package start its server with one of these. */
@@ -48,6 +49,7 @@ function isInConda(name: string): boolean {
 
 function installFromConda(): void {
   console.log(`Installing packages of conda-forge for the tests: ${conda.join(' ')}`)
+  useTemporaryHome()
   const verb = existsSync(join(condaFolder, 'conda-meta')) ? 'install' : 'create'
   const words = [verb, '-qy', '-p', condaFolder, '--override-channels', '-c', 'conda-forge', ...conda]
   const { error, status } = spawnSync('micromamba', words, { stdio: ['ignore', 'ignore', 'inherit'] })
