@@ -7,6 +7,7 @@ export type Title =
   | 'INXT change of DNS records'
   | 'INXT command'
   | 'INXT hand-over of data'
+  | 'INXT health'
   | 'INXT kept versions'
   | 'INXT key for changes of DNS records'
   | 'INXT logs'

@@ -99,6 +99,8 @@ import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
 import { SettingFiles } from './setting-files/setting-files.ts'
 import { createStatus } from './status.ts'
+import { healthRoutes } from './targets/health-routes.ts'
+import { Targets } from './targets/targets.ts'
 import { openCountries } from './usage/io/country-database.ts'
 import { openUsageStore, trafficDetailsFile } from './usage/io/usage-store.ts'
 import { openZones } from './zones/open-owner-zones.ts'
@@ -318,6 +320,7 @@ async function joinNetwork(context: ServiceContext) {
     clients,
     access,
     statements,
+    targets: new Targets(),
     activity:
       chain.builtIn &&
       (await Activity.open({ statements, network, access, log: context.log, now: Date.now })),
@@ -576,6 +579,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       selection: selectionRoutes(context, core, admission, dns.respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes(naming.privacy.keys),
+      targets: healthRoutes(core),
       activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,

@@ -26,6 +26,7 @@ export const features = {
   'large-values': { release: '0.5.0', phrase: 'values above 1 MiB' },
   'deployment-migrations': { release: '0.6.0', phrase: 'protection against repeated migrations' },
   'content-rights': { release: '0.6.0', phrase: 'rights to content' },
+  'health-checks': { release: '0.6.0', phrase: 'the states and options of health checks' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -40,6 +40,8 @@ export const valuesRoot = 'storedvalues'
 export const keyUseRoot = 'lastkeyuses'
 /** The signer may read the history of the sites whose logs it may read. The name is `allSites`. */
 export const activityRoot = 'siteactivity'
+/** The signer may read the health of the origins, records and services of its sites. The name is `allSites`. */
+export const healthRoot = 'targethealth'
 /** The signer may read the previews and protected versions of a team. The name is `allSites`. */
 export const versionsRoot = 'readversions'
 /** The signer may read and change where a private network sends notifications. The name is `allSites`. */
@@ -64,6 +66,7 @@ const titlesOfWords = new Map<string, Title>([
   [valuesRoot, 'INXT stored values'],
   [keyUseRoot, 'INXT use of keys'],
   [activityRoot, 'INXT history'],
+  [healthRoot, 'INXT health'],
   [versionsRoot, 'INXT read versions'],
   [notificationsRoot, 'INXT notifications'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
@@ -88,7 +91,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
-  return new RegExp(`^INXT (${kinds}|notifications|replace TLS keys|statements of use)\n`).test(text)
+  return new RegExp(`^INXT (${kinds}|health|notifications|replace TLS keys|statements of use)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -113,7 +116,15 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   const { name, root, untilAt, holder, signature } = grant
   const isForAll =
     name === allSites &&
-    [statisticsRoot, keyUseRoot, activityRoot, versionsRoot, notificationsRoot, tlsKeysRoot].includes(root!)
+    [
+      statisticsRoot,
+      keyUseRoot,
+      activityRoot,
+      healthRoot,
+      versionsRoot,
+      notificationsRoot,
+      tlsKeysRoot,
+    ].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')
   if (typeof signature !== 'string' || !signaturePattern.test(signature))

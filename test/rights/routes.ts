@@ -7,7 +7,8 @@ const paths = (text: string): string[] => text.trim().split(/\s+/)
 
 export const keyedPaths = paths(`
   /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
-  /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes`)
+  /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes
+  /inxt/domains/<domain>/health`)
 
 /** Paths with the purpose of their grant. */
 export const administratorPaths: Readonly<Record<string, string>> = {
@@ -17,7 +18,7 @@ export const administratorPaths: Readonly<Record<string, string>> = {
 
 export const otherPaths = {
   'the answer depends on the key': paths(`
-    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses`),
+    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/health`),
   'only for edges': paths(`
     /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
     /inxt/chain/repair`),
