@@ -39,7 +39,8 @@ export const usageUnits = {
 
 /**
  * Retention of traffic details, which are stored separately. Their units are `hour 13`, `hour-errors 13`, `status 404`,
- * `result hit`, `path /about`, and `missing /old` for a path with status 404.
+ * `result hit`, `path /about`, and `missing /old` for a path with status 404. For smoke tests, `worked HOST/about`
+ * counts successful GETs without a query, and `shared HOST/about` marks a page with several visitors.
  */
 export const detailDaysMax = 31
 

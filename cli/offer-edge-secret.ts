@@ -2,9 +2,12 @@
 
 import { resolve } from 'node:path'
 import { edgeApi } from '../base/api/edge.ts'
+import { smokeTestApi } from '../base/api/smoke-test.ts'
 import { edgeSecretFile, offerSecret } from '../base/io/local-secret.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { isThisMachine } from '../resolver/recursive/io/allowed-clients.ts'
+
+const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path]
 
 export function offerEdgeSecret(data: string, settings: Settings): void {
   const listening = settings['edge.listen'].split(',')
@@ -20,5 +23,5 @@ export function offerEdgeSecretAt(
   { address, httpPort }: { readonly address: string; readonly httpPort: number },
 ): void {
   if (address === '0.0.0.0' || isThisMachine(address))
-    offerSecret({ address, httpPort, files: [resolve(data, edgeSecretFile)], path: edgeApi.status.path })
+    offerSecret({ address, httpPort, files: [resolve(data, edgeSecretFile)], paths })
 }

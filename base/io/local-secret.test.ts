@@ -16,7 +16,7 @@ test('a secret goes only to its server and route, and no other file is ever sent
   assert.equal((await stat(files[3]!)).mode & 0o777, 0o600)
 
   const server = { address: '127.0.0.1', httpPort: 1 }
-  offerSecret({ ...server, files, path: '/status' })
+  offerSecret({ ...server, files, paths: ['/status'] })
   const sent = (await secretHeaders(server, '/status'))[secretField]!
   assert.ok(secret.isIn(sent))
   assert.doesNotMatch(sent, /root/)

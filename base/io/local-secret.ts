@@ -36,8 +36,8 @@ export interface SecretOffer {
   readonly httpPort: number
   /** Files that may hold the secret. Each request reads them again, because the server may have restarted. */
   readonly files: readonly string[]
-  /** The only route that gets the secret; by default, all do. */
-  readonly path?: string
+  /** The only routes that get the secret; by default, all do. */
+  readonly paths?: readonly string[]
 }
 
 type Server = Pick<SecretOffer, 'address' | 'httpPort'>
@@ -52,7 +52,7 @@ export function offerSecret(offer: SecretOffer): void {
 
 export async function secretHeaders(server: Server, path: string): Promise<Record<string, string>> {
   const offer = offers.get(keyOf(server))
-  if (offer === undefined || (offer.path ?? path) !== path) return {}
+  if (offer === undefined || offer.paths?.includes(path) === false) return {}
   const texts = await Promise.all(
     offer.files.map(file => readOptionalText(file, fileLimits.secret).catch(withoutFault)),
   )

@@ -6,7 +6,7 @@ import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { originHint, requestStartPage, type StartPage } from '../publish/start-page.ts'
+import { originHint, type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { frontFaultText } from './front-fault.ts'
 import { readersFail, unknown } from './verdict.ts'
@@ -19,7 +19,7 @@ export interface Visit {
   /** The common name and organisation of the certificate's issuer. */
   readonly issuer?: string
   /** Absent if the handshake failed. */
-  readonly page?: StartPage & { readonly isLate: boolean }
+  readonly page?: PageAnswer & { readonly isLate: boolean }
   /** Whether a cache in front of the edge keeps an earlier version. */
   readonly isStale?: boolean
 }
@@ -41,7 +41,7 @@ export async function visitHost(
   const request = async (stream?: TLSSocket) => {
     const startedAt = performance.now()
     const limits = { stream, totalMs, connectMs }
-    const page = await requestStartPage({ ...edge, address, peerKey: undefined }, host, '/', '', limits)
+    const page = await requestPage({ ...edge, address, peerKey: undefined }, host, '/', '', limits)
     return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }

@@ -10,8 +10,8 @@ import { planPublication } from '../publish/dry-run.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
-import { originHint, requestStartPage, startPageMs } from '../publish/start-page.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'
+import { originHint, pageMs, requestPage } from '../smoke-test/request-page.ts'
 import { liveEdges } from '../status.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
@@ -75,10 +75,9 @@ async function warnOfFailure(
   const edge = edges.find(({ address }) => address === holders[0])
   if (edge === undefined || url === undefined) return
   const { hostname } = new URL(url)
-  const plain = await requestStartPage(edge, hostname)
+  const plain = await requestPage(edge, hostname)
   // The edge redirects to HTTPS without contacting the origin.
-  const page =
-    plain.status === 308 ? (await visitHost(hostname, edge, edge.address, startPageMs)).page : plain
+  const page = plain.status === 308 ? (await visitHost(hostname, edge, edge.address, pageMs)).page : plain
   if (page === undefined)
     return onWarning?.(
       `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,

@@ -5,14 +5,14 @@ import type { CheckResult } from '../check-result.ts'
 import { type FrontFault, findFrontFault } from '../checks/front-fault.ts'
 import { checkFunctionRuntime } from '../checks/function-runtime.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
 import { edgeReports } from '../status.ts'
 import type { Publication, PublishRequest } from './publish.ts'
-import { requestStartPage, type StartPage } from './start-page.ts'
 
 export interface RequestedPages {
-  readonly startPage?: StartPage
+  readonly startPage?: PageAnswer
   /** Response to an unauthenticated request for one of the guarded files. */
-  readonly guardedPage?: StartPage & { readonly path: string }
+  readonly guardedPage?: PageAnswer & { readonly path: string }
   /** Warning that the version has functions, and no edge runs them. */
   readonly noRuntime?: CheckResult
 }
@@ -29,7 +29,7 @@ export async function requestPages(
   const edge = network.edges.find(({ address }) => address === holder)
   if (edge === undefined || url === undefined) return {}
   const { hostname, search } = new URL(url)
-  const request = (path: string) => requestStartPage(edge, hostname, path, search.slice(1))
+  const request = (path: string) => requestPage(edge, hostname, path, search.slice(1))
   const startPage = await request('/')
   const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
   const pages = { startPage, ...(noRuntime && { noRuntime }) }

@@ -8,9 +8,9 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { missingFeature } from '../edge-features.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { requestPage } from '../smoke-test/request-page.ts'
 import { edgeReports } from '../status.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
-import { requestStartPage } from './start-page.ts'
 import type { Delivery } from './store-copies.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
@@ -67,10 +67,10 @@ export async function goLiveIfWorking<Live>(
   const [edge] = edges
   if (isTried || edge === undefined) return goLive()
   const host = `${name.label}.${session.account.chain.addresses.suffix}`
-  const before = await requestStartPage(edge, host)
+  const before = await requestPage(edge, host)
   const live = await goLive()
   if (!works(before)) return live
-  const { status, about } = await requestStartPage(edge, host)
+  const { status, about } = await requestPage(edge, host)
   if (status === null || works({ status })) return live
   throw new Fault('publish/broken', failureText({ status, cause: about }), {
     meaning: 'This version is live now, because no edge could test it first. The last one worked.',

@@ -1,4 +1,4 @@
-// The local secret of an edge, which opens the details of its status in a private network.
+// The local secret of an edge, which opens the details of its status in a private network, and the list of its sites.
 
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { publisherApi } from '../../base/api/publisher.ts'
 import type { GrantAction } from '../../base/api/route.ts'
+import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import type { ClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -116,6 +117,8 @@ async function requiredRoot(
   { root }: Grant,
 ): Promise<string | undefined> {
   if (isTrial(route)) return root === trialRoot + params['root'] ? root : undefined
+  if (route.path === smokeTestApi.visitsOfSite.path && action === 'publish' && root.startsWith(trialRoot))
+    return root
   if (action === 'publish' || action === 'publish-previews') return formatCid(parseCid(root))
   const required =
     action === 'command'

@@ -23,6 +23,7 @@ import { encodeGrant, grantText } from '../../registry-contract/signed/upload-gr
 import { accessFor } from '../chain/testing-access.ts'
 import { ContentRights, type ContentRightsOptions } from '../privacy/content-rights.ts'
 import { createRoutes } from './edge-api.ts'
+import type { VisitsOptions } from './visits-routes.ts'
 
 const owner = Wallet.createRandom()
 const delegate = Wallet.createRandom()
@@ -100,6 +101,7 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     isStranger: async () => false,
     seesDetails: () => true,
+    visits: {} as VisitsOptions,
     status: () => {
       edge.at += statusMs
       return { names: ++edge.statusReads } as EdgeStatus

@@ -17,12 +17,14 @@ import { createKeyUseRoute, type KeyUseRouteOptions } from './key-use-route.ts'
 import { createLogRoute, type LogRouteOptions } from './log-route.ts'
 import { createUploadRoutes, type UploadsOptions } from './upload-routes.ts'
 import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
+import { createVisitsRoutes, type VisitsOptions } from './visits-routes.ts'
 
 export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions {
   readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
   /** Other clients get the `publicStatus`. */
   readonly seesDetails: SeesDetails
+  readonly visits: Omit<VisitsOptions, keyof UsageRouteOptions | 'now'>
   readonly isStranger: KeyCheck['isStranger']
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
@@ -62,6 +64,7 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...listedBlocksRoute(options.blocks),
     ...createUploadRoutes(options, granted),
     ...createUsageRoute(options, granted),
+    ...createVisitsRoutes({ ...options, ...options.visits }, granted),
     ...createLogRoute(options, granted),
     ...createKeyUseRoute(options),
   }

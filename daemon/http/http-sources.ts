@@ -30,6 +30,7 @@ import type { UploadsOptions } from './upload-routes.ts'
 
 export interface HttpSources {
   readonly network: Network
+  readonly isPrivateNetwork: boolean
   readonly access: SiteAccess
   readonly content: ContentPart
   readonly privacy: TeamPrivacy
@@ -38,7 +39,7 @@ export interface HttpSources {
   readonly reachability: Pick<Reachability, 'connect'>
   readonly changeBlocks: ChangeBlocks
   readonly status: () => EdgeStatus
-  readonly seesDetails: SeesDetails
+  readonly hasLocalSecret: SeesDetails
   readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
   readonly readers: HttpWorkers
   /** Content that is served under a host for each CID. Undefined turns that off. */

@@ -11,6 +11,7 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { expandWildcards, listenOnAll } from '../../base/io/wildcard-listeners.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { Sites } from '../../edge/dependencies.ts'
@@ -48,9 +49,24 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const { network, content, certificates, subdomains, services, privacy, readers } = sources
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
+  const stored = contentFor(context, content)
+  const isStored = (root: string): boolean => content.pinnedSites.isComplete(parseCid(root))
   const ownRoutes = createRoutes({
+    visits: {
+      suffix: settings['edge.suffix'],
+      isPrivateNetwork: sources.isPrivateNetwork,
+      hasLocalSecret: sources.hasLocalSecret,
+      sites,
+      storedSites: () =>
+        [...network.follower.registry.names()].flatMap(name => {
+          const root = network.rootOf(name)
+          return root !== undefined && isStored(root) ? name.label : []
+        }),
+      isStored,
+      files: stored,
+    },
     status: sources.status,
-    seesDetails: sources.seesDetails,
+    seesDetails: request => !sources.isPrivateNetwork || sources.hasLocalSecret(request),
     isStranger: caller => privacy.keys.isStranger(caller),
     onStoreFull() {
       if (content.store.usage().bytesMax >= settings['store.bytesMax']) meter.count('store.full')
@@ -83,7 +99,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     now: realClock.now,
     file: join(context.folder, 'registry.bin'),
   })
-  const stored = contentFor(context, content)
   // Load balancers and health checks may use the address where the edge listens.
   const ownHosts = [
     ...addressesOf(settings),

@@ -1,10 +1,11 @@
 // Sums the responses of a reader thread by host. The main thread stores the sums (traffic-usage.ts).
 
 import { probePath } from '../../base/api/edge.ts'
+import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
+import { fieldValue, hasField, type IngressResponse } from '../../edge/semantics/message.ts'
 
 export interface Payer {
   readonly site: string
@@ -23,10 +24,18 @@ const noSums = () => ({
   failures: 0,
 })
 
-/** Numbers of requests. Paths have no query, and `missing` has those with status 404. */
+export interface PageVisits {
+  requests: number
+  /** Undefined once there are several. */
+  onlyClient: string | undefined
+}
+
+/** Numbers of requests. Paths have no query. Each request is in one of `worked`, `missing` (status 404) and `path`. */
 export interface RequestDetails
   extends Readonly<Record<'results' | 'path' | 'missing' | 'clients', Map<string, number>>> {
   readonly statuses: Map<number, number>
+  /** Successful GETs without a query or Authorization. */
+  readonly worked: Map<string, PageVisits>
 }
 
 export interface TrafficReport extends Payer {
@@ -49,12 +58,14 @@ interface HostCounts {
   readonly details: RequestDetails
   sums: TrafficReport['sums']
   epoch: number
+  smokeTests: number
 }
 
 /** Strangers choose hosts, paths and addresses, so more than these are reported early. */
 const hostsMax = 5000
 const detailsMax = 50_000
-const pathLengthMax = 200
+/** Anybody can send the User-Agent of a smoke test, so only this many between two reports of a host are left out. */
+const smokeTestsMax = 200
 
 export class TrafficCounter {
   readonly #options: TrafficCounterOptions
@@ -65,13 +76,15 @@ export class TrafficCounter {
     this.#options = options
   }
 
-  readonly count: OnResponse = (host, response, bytes, client, path) => {
+  readonly count: OnResponse = (host, response, bytes, client, path, request) => {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
     const { status, fields, source } = response
     const { sums, details } = counts
-    sums.requests++
     sums.bytes += bytes
+    const isSmokeTest = request !== undefined && fieldValue(request.fields, 'user-agent') === smokeTestAgent
+    if (isSmokeTest && counts.smokeTests++ < smokeTestsMax) return
+    sums.requests++
     if (status >= 400) sums.errors++
     const isComputed = source?.()?.from === 'function'
     if (isComputed) sums.functions++
@@ -83,7 +96,9 @@ export class TrafficCounter {
     details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
     this.#add(details.results, cacheResultOf(response))
     this.#add(details.clients, client)
-    this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
+    const hasWorked = !isSmokeTest && isPage(response) && isRepeatable(path, request)
+    if (hasWorked) this.#addVisit(details.worked, path, client)
+    else this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
     // One large message would hold up both threads.
     if (sizeOf(details) >= detailsMax / 10) this.#finish(counts)
     else if (this.#detailCount > detailsMax || this.#hosts.size > hostsMax)
@@ -108,6 +123,17 @@ export class TrafficCounter {
     counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + 1)
   }
 
+  #addVisit(pages: RequestDetails['worked'], path: string, client: string): void {
+    const visits = pages.get(path)
+    if (visits === undefined) {
+      this.#detailCount++
+      pages.set(detachedString(path), { requests: 1, onlyClient: client })
+    } else {
+      visits.requests++
+      if (visits.onlyClient !== client) visits.onlyClient = undefined
+    }
+  }
+
   #countsOf(host: string): HostCounts | undefined {
     const known = this.#hosts.get(host)
     const epoch = this.#options.epoch()
@@ -123,10 +149,11 @@ export class TrafficCounter {
       statuses: new Map(),
       results: new Map(),
       path: new Map(),
+      worked: new Map(),
       missing: new Map(),
       clients: new Map(),
     }
-    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
+    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details, smokeTests: 0 }
     this.#hosts.set(counts.host, counts)
     return counts
   }
@@ -138,5 +165,17 @@ export class TrafficCounter {
   }
 }
 
-const sizeOf = ({ results, path, missing, clients }: RequestDetails): number =>
-  results.size + path.size + missing.size + clients.size
+/** A stream of events never ends, so a smoke test would wait for it in vain. */
+function isPage({ status, sizeBytes, fields }: IngressResponse): boolean {
+  if (status !== 200) return status === 304
+  return sizeBytes !== undefined || !fieldValue(fields, 'content-type')?.startsWith('text/event-stream')
+}
+
+/** Whether a smoke test could send the same request. */
+function isRepeatable(path: string, request: Parameters<OnResponse>[5]): boolean {
+  if (request?.method !== 'GET' || request.target.length !== path.length) return false
+  return path.length <= pathLengthMax && !hasField(request.fields, 'authorization')
+}
+
+const sizeOf = ({ results, path, worked, missing, clients }: RequestDetails): number =>
+  results.size + path.size + worked.size + missing.size + clients.size

@@ -20,7 +20,7 @@ function counting() {
   const counter = new TrafficCounter({
     payerOf: site => ({ site, tenure: site }),
     epoch: () => 0,
-    send: report => details.add(report.site, report.details!),
+    send: report => details.add(report.site, report.details!, report.host),
   })
   return {
     clock,

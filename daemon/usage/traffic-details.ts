@@ -4,6 +4,8 @@
 // twenty names. A scan thus adds few rows, a page that becomes popular in the evening is still named, and an address
 // that is used once, such as one with a token, never reaches the disk.
 
+import { crc32 } from 'node:zlib'
+import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
 import type { UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import type { RequestDetails } from './traffic-counter.ts'
@@ -19,6 +21,8 @@ const hourMs = 3_600_000
 interface PathCount {
   requests: number
   isNamed: boolean
+  /** Of a page that worked: a short hash of its only visitor's address, or that it has had several. */
+  visitor?: number | 'several'
 }
 
 interface Paths {
@@ -31,6 +35,8 @@ interface SiteCounts {
   readonly results: Map<string, number>
   readonly path: Paths
   readonly missing: Paths
+  /** The keys begin with the host. */
+  readonly worked: Paths
 }
 
 export class TrafficDetails {
@@ -46,7 +52,7 @@ export class TrafficDetails {
     usage.onCollectInSteps(() => this.#report())
   }
 
-  add(site: string, details: RequestDetails): void {
+  add(site: string, details: RequestDetails, host: string): void {
     const counts = this.#countsOf(site)
     const { statuses, results } = counts
     // This fixes the owner for whom the requests count, in case the name is sold before the next report.
@@ -55,27 +61,36 @@ export class TrafficDetails {
     for (const [result, count] of details.results) results.set(result, (results.get(result) ?? 0) + count)
     for (const kind of ['path', 'missing'] as const)
       for (const [path, count] of details[kind]) this.#countPath(counts[kind], path, count)
+    for (const [path, { requests, onlyClient }] of details.worked) {
+      this.#countPath(counts.path, path, requests)
+      const page = isSafeToRequest(path) ? this.#countPath(counts.worked, host + path, requests) : undefined
+      if (page === undefined) continue
+      const visitor = onlyClient === undefined ? 'several' : crc32(onlyClient) % 4096
+      page.visitor = (page.visitor ?? visitor) === visitor ? visitor : 'several'
+    }
   }
 
   #countsOf(site: string): SiteCounts {
     let counts = this.#sites.get(site)
     if (counts === undefined) {
       const paths = (): Paths => ({ counts: new Map(), named: 0 })
-      counts = { statuses: new Map(), results: new Map(), path: paths(), missing: paths() }
+      counts = { statuses: new Map(), results: new Map(), path: paths(), missing: paths(), worked: paths() }
       this.#sites.set(site, counts)
     }
     return counts
   }
 
-  #countPath(paths: Paths, path: string, requests: number): void {
-    const count = paths.counts.get(path)
+  #countPath(paths: Paths, path: string, requests: number): PathCount | undefined {
+    let count = paths.counts.get(path)
     if (count !== undefined) count.requests += requests
     else {
       if (paths.counts.size - paths.named >= unnamedMax) this.#forgetRare(paths)
-      if (this.#paths >= pathsMax) return
+      if (this.#paths >= pathsMax) return undefined
       this.#paths++
-      paths.counts.set(path, { requests, isNamed: false })
+      count = { requests, isNamed: false }
+      paths.counts.set(path, count)
     }
+    return count
   }
 
   #forgetRare(paths: Paths): void {
@@ -95,7 +110,7 @@ export class TrafficDetails {
       if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
       if (isNewDay) {
         this.#sites.delete(site)
-        this.#paths -= counts.path.counts.size + counts.missing.counts.size
+        this.#paths -= counts.path.counts.size + counts.missing.counts.size + counts.worked.counts.size
       }
       yield
     }
@@ -113,23 +128,27 @@ export class TrafficDetails {
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)
     counts.statuses.clear()
     counts.results.clear()
-    for (const kind of ['path', 'missing'] as const) {
+    for (const kind of ['path', 'missing', 'worked'] as const) {
       const paths = counts[kind]
       for (const [, count] of unnamedOf(paths)) {
-        if (count.requests < requestsMin * 2 ** Math.floor(paths.named / namesPerDoubling)) break
+        if (count.requests < requestsMin * 2 ** Math.floor(paths.named / namesPerDoubling)) continue
         count.isNamed = true
         paths.named++
       }
       for (const [path, count] of paths.counts) {
         if (!count.isNamed || count.requests === 0) continue
         add(`${kind} ${path}`, count.requests)
+        if (count.visitor === 'several') add(`shared ${path}`, 1)
         count.requests = 0
       }
     }
   }
 }
 
-/** The most frequent path is first. */
+/** The most frequent path is first, but pages with several visitors precede those of a single one. */
 function unnamedOf({ counts }: Paths): [string, PathCount][] {
-  return [...counts].filter(([, { isNamed }]) => !isNamed).sort(([, a], [, b]) => b.requests - a.requests)
+  const isShared = ({ visitor }: PathCount): number => Number(visitor === 'several')
+  return [...counts]
+    .filter(([, { isNamed }]) => !isNamed)
+    .sort(([, a], [, b]) => isShared(b) - isShared(a) || b.requests - a.requests)
 }

@@ -45,8 +45,8 @@ async function counting(t: TestContext) {
     isServed: site => network.names.has(site),
     countries: { add: (site, client) => void visits.push(`${site} ${client}`) },
     details: {
-      add(_, { path, missing }) {
-        for (const one of [...path.keys(), ...missing.keys()]) paths.add(one)
+      add(_, { path, missing, worked }) {
+        for (const one of [...path.keys(), ...missing.keys(), ...worked.keys()]) paths.add(one)
       },
     },
     onAnswers() {},

@@ -48,7 +48,7 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     if (requests > 0) addAnswers(report)
     // The buyer of a name must not see the last paths of the seller. Nothing is billed by these.
     if (details === undefined || formerTenure !== undefined) return
-    sinks.details.add(site, details)
+    sinks.details.add(site, details, parseAuthority(host).host)
     for (const [client, count] of details.clients) sinks.countries.add(site, client, count)
   }
 }

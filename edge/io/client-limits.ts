@@ -8,7 +8,13 @@ import { FairShare, type Share } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { RequestLog } from '../request-log.ts'
-import { type Field, fieldValue, type Handler, type IngressResponse } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  type Handler,
+  type IngressRequest,
+  type IngressResponse,
+} from '../semantics/message.ts'
 import { FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
 
@@ -21,6 +27,7 @@ export type OnResponse = (
   bytes: number,
   client: string,
   path: string,
+  request?: Pick<IngressRequest, 'method' | 'target' | 'fields'>,
 ) => void
 
 /** What clients have used of the limits. The threads of one server count it together. */

@@ -112,7 +112,14 @@ export class Exchange {
     const { target } = this.#request
     const queryAt = target.indexOf('?')
     const path = queryAt < 0 ? target : target.slice(0, queryAt)
-    this.#context.onResponse?.(this.#host, this.#final, this.#sentBytes(), this.#client.network, path)
+    this.#context.onResponse?.(
+      this.#host,
+      this.#final,
+      this.#sentBytes(),
+      this.#client.network,
+      path,
+      this.#request,
+    )
     if (path !== probePath && this.#isLogged()) this.#log(this.#final)
   }
 

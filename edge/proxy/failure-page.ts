@@ -34,6 +34,6 @@ export function withFailurePage(pull: OriginPull, versions: SiteVersions, conten
 
 /** Our commands read the cause from the edge's page. */
 function isForVisitor({ request }: RequestContext): boolean {
-  const isCommand = /^inxt(-probe)?$/.test(fieldValue(request.fields, 'user-agent') ?? '')
+  const isCommand = /^inxt(-probe|-smoke-test)?$/.test(fieldValue(request.fields, 'user-agent') ?? '')
   return !request.isFromEdge && !isCommand
 }

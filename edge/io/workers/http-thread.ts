@@ -86,9 +86,9 @@ export class HttpThread {
       requestLog,
       budgets:
         shared && openSharedLimits(shared, await (this.#counts ??= openCounts(link, 'http')), options.limits),
-      onResponse: (host, response, bytes, client, path) => {
+      onResponse: (host, response, bytes, client, path, request) => {
         this.#remote.release(response)
-        onResponse?.(host, response, bytes, client, path)
+        onResponse?.(host, response, bytes, client, path, request)
       },
       ...(certificates && {
         secure: {

@@ -1,24 +1,30 @@
 // Requests a page of a site from one edge, as a visitor would.
 
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
-import { requestEdge } from '../../base/io/edge-client.ts'
-import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
+import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { createHttpClient, DeadlineError, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
 
-export interface StartPage {
+export interface PageAnswer {
   /** Null if the edge did not answer. */
   readonly status: number | null
   /** Page title, redirect target, cause of an error, or media type. */
   readonly about: string
   /** Set if status 503 comes from a maintenance rule, and so is not a failure. */
   readonly isMaintenance?: true
+  /** Whether the time limit has passed without an answer. */
+  readonly isLate?: boolean
+  readonly location?: string
 }
 
 /** The rest of a larger page is not read. */
 const bytesMax = 256 * 1024
 /** An edge needs up to `origin.connectMs` to report a silent origin. */
-export const startPageMs = 15_000
+export const pageMs = 15_000
+const connectMs = 10_000
+/** A cache forwards a request with If-Match (RFC 9111 §4.3.2), so no stored copy hides a broken origin. */
+const fields = { accept: 'text/html,*/*', 'user-agent': smokeTestAgent, 'if-match': '*' }
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&ndash;': '–',
@@ -30,17 +36,17 @@ const entities: Record<string, string> = {
 }
 
 /** `cookie` has the token of a preview. Never throws. */
-export async function requestStartPage(
-  edge: NetworkEdge,
+export async function requestPage(
+  edge: EdgeEndpoint,
   host: string,
   path = '/',
   cookie = '',
   options: Pick<HttpRequestOptions, 'stream' | 'connectMs' | 'totalMs'> = {},
-): Promise<StartPage> {
+): Promise<PageAnswer> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
-    const sent = { host, accept: 'text/html,*/*', 'user-agent': 'inxt', ...(cookie !== '' && { cookie }) }
-    const request = { headers: sent, bytesMax, totalMs: startPageMs, ...options }
+    const sent = { host, ...fields, ...(cookie !== '' && { cookie }) }
+    const request = { headers: sent, bytesMax, connectMs, totalMs: pageMs, ...options }
     let response = await requestEdge(edge, path, request, client)
     // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
     if (response.status === 421 && edge.peerKey !== undefined) {
@@ -57,16 +63,25 @@ export async function requestStartPage(
     const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined
     const about =
       headers.location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headers['content-type']
-    return { status, about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity) }
+    const location = status >= 300 && status < 400 ? headers.location : undefined
+    return {
+      status,
+      about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
+      ...(location !== undefined && { location }),
+    }
   } catch (error) {
-    return { status: null, about: (error as Error).message }
+    return {
+      status: null,
+      about: (error as Error).message,
+      ...(error instanceof DeadlineError && { isLate: true }),
+    }
   } finally {
     client.close()
   }
 }
 
 /** Returns the remedy if the page says that the edge has refused the address, port or certificate of an origin. */
-export function originHint({ status, about }: StartPage): string | undefined {
+export function originHint({ status, about }: PageAnswer): string | undefined {
   if (status !== 502) return undefined
   if (about.includes(protocolPhrases.privateAddress))
     return 'For a private address, the operator adds its network to origin.privateNetworks on each edge.'

@@ -1,0 +1,52 @@
+// Which paths a smoke test may request, and the file in which the owner of a site names them.
+
+export const smokeTestAgent = 'inxt-smoke-test'
+
+/** In the root of a version, with one path on each line. */
+export const smokeTestFile = '_smoke-test'
+export const namedPathsMax = 20
+export const pathLengthMax = 200
+export const smokeTestFileBytesMax = 16 * 1024
+
+/** An absolute path of RFC 3986 without a query. */
+const pathPattern = /^\/(?!\/)[\w\-.~!$&'()*+,;=:@%/]*$/
+
+export const isPlainPath = (path: string): boolean => path.length <= pathLengthMax && pathPattern.test(path)
+
+/** Returns the paths of a `_smoke-test` file, and what is wrong with its other lines. */
+export function parseNamedPaths(text: string): { paths: string[]; errors: string[] } {
+  const lines = text
+    .split('\n')
+    .map(line => line.trim())
+    .filter(line => line !== '' && !line.startsWith('#'))
+  const paths = [...new Set(lines.filter(isPlainPath))]
+  const errors = lines
+    .filter(line => !isPlainPath(line))
+    .map(
+      line =>
+        `${JSON.stringify(line.slice(0, 80))} must be a URL-encoded path without a query, such as /about`,
+    )
+  if (paths.length > namedPathsMax) errors.push(`it has ${paths.length} paths; the limit is ${namedPathsMax}`)
+  return { paths: paths.slice(0, namedPathsMax), errors }
+}
+
+/** Applications often change something on a GET of these, although RFC 9110 §9.2.1 forbids it. */
+const actions =
+  /^(wp-)?((log|sign)[-_]?(out|off)|delete|destroy|remove|drop|clear|flush|purge|reset|restart|shutdown|(un)?subscribe|confirm|verify|(de)?activate|approve|cancel|toggle|vote|cron|webhooks?|callback|trigger|run|send|seed|migrate|install)(\.\w+)?$/
+/** What scanners ask for. A site that answers every path with its start page has none of these. */
+const probes = /^(\.|xmlrpc\.php|wp-(login|admin|config)|phpmyadmin|phpinfo|cgi-bin)|\.(env|bak|sql|ini|old)$/
+/** A long run of letters and digits, or a UUID. */
+const token = /(?=[a-z]*\d)[a-z\d]{20}|[\da-f]{8}(-[\da-f]{4}){3}/
+
+/** Whether a path that visitors chose may be requested again without the owner's word. */
+export function isSafeToRequest(path: string): boolean {
+  if (!isPlainPath(path) || /%(2[5ef]|[0-13-7][\da-f])/i.test(path)) return false
+  const segments = path.toLowerCase().split('/')
+  return !segments.some(one => actions.test(one) || probes.test(one) || token.test(one))
+}
+
+/** Whether the path names a part of a page, such as a script or an image. */
+export const isAsset = (path: string): boolean =>
+  /\.(m?js|css|map|wasm|webmanifest|png|jpe?g|gif|svg|webp|avif|ico|woff2?|[ot]tf|eot|mp[34]|webm)$/i.test(
+    path,
+  )

@@ -1,0 +1,77 @@
+// Chooses the pages of a smoke test: those that the owner has named, or the start page and the most requested ones.
+
+import { byImportance, type SiteVisits, smokeTestApi, type VisitedPage } from '../../base/api/smoke-test.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isAsset, isSafeToRequest } from '../../base/smoke-test-paths.ts'
+
+export interface Page {
+  readonly host: string
+  readonly path: string
+}
+
+export interface VisitsRequest {
+  /** With a grant that names a holder, these must be the edges of its channel. */
+  readonly edges: readonly EdgeEndpoint[]
+  readonly label: string
+  readonly suffix: string
+  /** A grant for the statistics, the stored values or a trial of the site. Without one, no edge is asked. */
+  readonly authorization: string | undefined
+  readonly signal?: AbortSignal
+}
+
+const edgesAsked = 8
+const timeoutMs = 5000
+const pagesMax = 10
+
+/** Sums what the edges have counted. Silent ones, and those up to release 0.5.0, add nothing. Throws no Fault. */
+export async function readVisits(request: VisitsRequest): Promise<SiteVisits> {
+  const { edges, label, suffix, authorization, signal } = request
+  const host = `${label}.${suffix}`
+  if (authorization === undefined) return { host, named: [], visited: [] }
+  const call = { params: { name: label }, authorization, timeoutMs, ...(signal && { signal }) }
+  const answers = await Promise.all(
+    edges
+      .slice(0, edgesAsked)
+      .map(edge => callEdge(edge, smokeTestApi.visitsOfSite, call).catch(withoutFault)),
+  )
+  const pages = new Map<string, VisitedPage>()
+  for (const page of answers.flatMap(answer => answer?.visited ?? [])) {
+    if (!isSafeToRequest(page.path)) continue
+    const known = pages.get(page.host + page.path)
+    pages.set(page.host + page.path, {
+      ...page,
+      requests: page.requests + (known?.requests ?? 0),
+      hasSeveralVisitors: page.hasSeveralVisitors || known?.hasSeveralVisitors === true,
+    })
+  }
+  const named = answers.find(answer => answer?.named.length)?.named ?? []
+  return { host, named, visited: [...pages.values()].sort(byImportance) }
+}
+
+/** A site with a domain of its own may only redirect at its host under the suffix, so the busiest host counts too. */
+export function choosePages({ host, named, visited }: SiteVisits): Page[] {
+  const busiest = visited[0]?.host ?? host
+  if (named.length > 0) return named.map(path => ({ host: busiest, path }))
+  const pagesFirst = visited.toSorted((a, b) => Number(isAsset(a.path)) - Number(isAsset(b.path)))
+  const all = [{ host, path: '/' }, { host: busiest, path: '/' }, ...pagesFirst]
+  const distinct = new Map(all.map(({ host, path }) => [host + path, { host, path }]))
+  return [...distinct.values()].slice(0, pagesMax)
+}
+
+/** Returns the pages of one site. Throws no Fault. */
+export async function pagesOfSite(request: VisitsRequest): Promise<Page[]> {
+  return choosePages(await readVisits(request))
+}
+
+/**
+ * Returns the pages of an edge's busiest sites, with the first page of every site before the second of any. It needs
+ * `offerEdgeSecret`. Undefined means that the edge does not tell, as up to release 0.5.0.
+ */
+export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefined> {
+  const answer = await callEdge(edge, smokeTestApi.visitsOfEdge, { timeoutMs: 60_000 }).catch(withoutFault)
+  return answer?.sites
+    .flatMap(site => choosePages(site).map((page, rank) => ({ page, rank })))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ page }) => page)
+}

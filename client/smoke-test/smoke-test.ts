@@ -1,0 +1,195 @@
+// The smoke test of every change: finds out what visitors get, and after the change what has broken.
+//
+//   const pages = await pagesOfSite({ edges, label, suffix, authorization })   // or pagesOfEdge(edge)
+//   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo })
+
+import { Fault, isFault } from '../../base/fault.ts'
+import { type Clock, realClock } from '../../base/io/clock.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import type { Page } from './choose-pages.ts'
+import { originHint, type PageAnswer } from './request-page.ts'
+import { visitPage } from './visit-page.ts'
+
+export interface SmokeTarget {
+  /** The first edge is asked, and the others confirm a failure. All must have a change when it is judged. */
+  readonly edges: readonly EdgeEndpoint[]
+  /** The most important page is first. */
+  readonly pages: readonly Page[]
+  /** Visits the HTTPS port with the site's server name, as browsers do. */
+  readonly overHttps?: boolean
+  /** Counts a failed connection or handshake as a broken page. Otherwise it is the edge's fault, not the change's. */
+  readonly testsEdge?: boolean
+  /** No page is begun after this time, in each round. The default is 20 s. */
+  readonly budgetMs?: number
+  /** Replaces the request, for a version that is not live yet. */
+  readonly visit?: (edge: EdgeEndpoint, page: Page) => Promise<PageAnswer>
+  readonly clock?: Pick<Clock, 'now' | 'after'>
+}
+
+export type PageResult = Page & PageAnswer
+
+export interface Comparison {
+  /** Pages that worked before, and fail every time now. */
+  readonly broken: readonly PageResult[]
+  /** Pages that worked before, and have status 404 or 410 now. */
+  readonly missing: readonly PageResult[]
+  /** Pages that worked before, and for which no edge could be asked. */
+  readonly untested: readonly Page[]
+}
+
+const concurrentMax = 4
+const defaultBudgetMs = 20_000
+/** Pauses before a failure is tried again. A process may be starting, or an edge backing off from an origin. */
+const pausesMs = [250, 750, 2000]
+const namedMax = 10
+
+/** A block, a password and a maintenance page are what the owner wants. */
+export const works = ({ status, isMaintenance }: PageAnswer): boolean =>
+  status !== null && (status < 500 || isMaintenance === true)
+
+const isMissing = ({ status }: PageAnswer): boolean => status === 404 || status === 410
+
+/** Returns what visitors get now. A page must work twice, so that a flaky one raises no alarm later. Never throws. */
+export function visitPages(target: SmokeTarget): Promise<PageResult[]> {
+  let turn = 0
+  return withinBudget(target, target.pages, async page => {
+    const firstTurn = turn
+    let first = await visitAt(target, firstTurn, page)
+    if (first.status === null && !first.isLate && target.edges.length > 1)
+      first = await visitAt(target, (turn = firstTurn + 1), page)
+    return works(first) ? visitAt(target, turn, page) : first
+  })
+}
+
+/** Visits the pages that worked `before` again. Never throws. */
+export async function comparePages(target: SmokeTarget, before: readonly PageResult[]): Promise<Comparison> {
+  const worked = before.filter(page => works(page) && !page.isMaintenance && !isMissing(page))
+  const results = await withinBudget(target, worked, page => confirmed(target, page))
+  const isUntested = ({ status, isLate }: PageResult) => status === null && !isLate && !target.testsEdge
+  return {
+    broken: results.filter(page => !works(page) && !isUntested(page)),
+    missing: results.filter(isMissing),
+    untested: [...results.filter(isUntested), ...worked.slice(results.length)],
+  }
+}
+
+/** Returns the first answer that works, or else the most telling failure. */
+async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
+  const { clock = realClock } = target
+  let result = await visitAt(target, 0, page)
+  for (const [i, pauseMs] of pausesMs.entries()) {
+    if (works(result) || (result.isLate && i > 0)) break
+    await new Promise<void>(resolve => clock.after(pauseMs, resolve))
+    const next = await visitAt(target, i + 1, page)
+    if (next.status !== null || (result.status === null && !result.isLate)) result = next
+  }
+  return result
+}
+
+async function visitAt(target: SmokeTarget, turn: number, { host, path }: Page): Promise<PageResult> {
+  const { edges, overHttps, visit = (edge, page) => visitPage(edge, page, overHttps) } = target
+  const edge = edges[turn % edges.length]
+  const answer = edge ? await visit(edge, { host, path }) : { status: null, about: 'no edge answers' }
+  return { ...answer, host, path }
+}
+
+/** The results are those of the first pages, in their order. */
+async function withinBudget(
+  { clock = realClock, budgetMs = defaultBudgetMs }: SmokeTarget,
+  pages: readonly Page[],
+  visit: (page: Page) => Promise<PageResult>,
+): Promise<PageResult[]> {
+  const endAt = clock.now() + budgetMs
+  const results: PageResult[] = []
+  const waiting = pages.entries()
+  const work = async (): Promise<void> => {
+    for (const [i, page] of waiting) {
+      if (clock.now() > endAt) return
+      results[i] = await visit(page)
+    }
+  }
+  await Promise.all(Array.from({ length: concurrentMax }, work))
+  return results
+}
+
+export interface Change<Result> {
+  /** The subject of a sentence, such as "the rule". */
+  readonly what: string
+  /** Resolves when the edges of the target have the change. */
+  readonly change: () => Promise<Result>
+  /** Resolves when the edges have the earlier state again. A Fault says why that is impossible. */
+  readonly undo: (result: Result) => Promise<unknown>
+  /** The command with which the user undoes the change if `undo` fails. */
+  readonly undoCommand?: string
+  readonly skipTrial?: boolean | undefined
+  /** Results of an earlier `visitPages`. */
+  readonly before?: readonly PageResult[]
+  readonly onWarning?: ((text: string) => void) | undefined
+  /** Called if nothing has broken. */
+  readonly onPassed?: (comparison: Comparison) => void
+}
+
+/** Makes a change, and undoes it if it breaks a page. Faults: publish/broken, and those of `change`. */
+export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<Result>): Promise<Result> {
+  if (steps.skipTrial) return steps.change()
+  const before = steps.before ?? (await visitPages(target))
+  const result = await steps.change()
+  const comparison = await comparePages(target, before)
+  const { broken, untested } = comparison
+  if (broken.length === 0) {
+    if (untested.length > 0) steps.onWarning?.(untestedText(untested))
+    steps.onPassed?.(comparison)
+    return result
+  }
+  const subject = steps.what.replace(/^./, letter => letter.toUpperCase())
+  try {
+    await steps.undo(result)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    throw brokenFault(steps.what, broken, {
+      meaning: `${subject} could not be undone: ${error.message}`,
+      hint: steps.undoCommand ? `To undo it, run: ${steps.undoCommand}` : error.hint,
+    })
+  }
+  throw brokenFault(steps.what, broken, {
+    meaning: `${subject} was undone. ${await stateText(target, broken)}`,
+    hint: `${broken.map(originHint).find(Boolean) ?? 'Correct it, and try again.'} To keep it anyway, use --skip-trial.`,
+  })
+}
+
+/** Returns a sentence that says whether pages that were broken work at this moment. */
+export async function stateText(target: SmokeTarget, pages: readonly Page[]): Promise<string> {
+  const results = await withinBudget(target, pages.slice(0, namedMax), page => confirmed(target, page))
+  const failing = results.filter(page => !works(page))
+  if (failing.length === 0) return 'The live site works.'
+  if (failing.every(({ status, isLate }) => status === null && !isLate))
+    return 'No edge answers, so it is not known whether the live site works.'
+  return `The live site is broken now: ${failing.map(failureText).join(', ')}.`
+}
+
+/** The one error of a failed smoke test. `what` is the change, such as "the rule". */
+export function brokenFault(
+  what: string,
+  broken: readonly PageResult[],
+  advice: { readonly meaning: string; readonly hint: string | undefined },
+): Fault {
+  const lines = broken
+    .slice(0, namedMax)
+    .map(page => `${failureText(page)}${page.about && `: ${printableText(page.about.slice(0, 500))}`}`)
+  if (broken.length > namedMax) lines.push(`and ${broken.length - namedMax} more`)
+  const count = broken.length === 1 ? 'a page' : `${broken.length} pages`
+  return new Fault(
+    'publish/broken',
+    [`${what} breaks ${count} that worked before:`, ...lines].join('\n'),
+    advice,
+  )
+}
+
+export function untestedText(pages: readonly Page[]): string {
+  const count = pages.length === 1 ? 'one page' : `${pages.length} pages`
+  return `The smoke test got no answer for ${count}, such as ${pages[0]!.host}${pages[0]!.path}. Open the site to check it.`
+}
+
+const failureText = ({ host, path, status }: PageResult): string =>
+  `${host}${path} ${status === null ? 'does not answer' : `answers ${status}`}`

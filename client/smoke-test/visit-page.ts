@@ -1,0 +1,41 @@
+// Finds out what a visitor gets for one page at one edge, after the site's own redirects.
+
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { openTcp, startTls } from '../../base/io/https-proxy.ts'
+import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import type { Page } from './choose-pages.ts'
+import { type PageAnswer, pageMs, requestPage } from './request-page.ts'
+
+const redirectsMax = 3
+
+/** `overHttps` uses the edge's HTTPS port, if it has one, in place of the connection for commands. Never throws. */
+export async function visitPage(edge: EdgeEndpoint, page: Page, overHttps = false): Promise<PageAnswer> {
+  const { host } = page
+  let { path } = page
+  let isSecure = overHttps
+  for (let redirects = 0; ; redirects++) {
+    const answer =
+      isSecure && edge.httpsPort
+        ? await requestOverHttps(edge, host, path)
+        : await requestPage(edge, host, path)
+    const next = answer.location && URL.parse(answer.location, `http://${host}${path}`)
+    if (!next || next.hostname !== host || next.search !== '' || redirects === redirectsMax) return answer
+    if (next.pathname !== path && !isSafeToRequest(next.pathname)) return answer
+    // A redirect to the site's own HTTPS address says nothing about the page.
+    isSecure ||= next.protocol === 'https:'
+    path = next.pathname
+  }
+}
+
+async function requestOverHttps(edge: EdgeEndpoint, host: string, path: string): Promise<PageAnswer> {
+  const { address, httpPort, httpsPort = 443 } = edge
+  const signal = AbortSignal.timeout(pageMs)
+  try {
+    // Nothing secret is sent, and a private network may have an authority that this machine does not know.
+    const options = { servername: host, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }
+    const stream = await startTls(await openTcp(address, httpsPort, signal), options, signal)
+    return await requestPage({ address, httpPort }, host, path, '', { stream })
+  } catch (error) {
+    return { status: null, about: `HTTPS fails: ${(error as Error).message}` }
+  }
+}

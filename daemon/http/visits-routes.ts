@@ -1,0 +1,132 @@
+// Tells a smoke test which pages of a site have worked for visitors, and which paths its owner has named.
+
+import type { GrantAction } from '../../base/api/route.ts'
+import {
+  byImportance,
+  type SiteVisits,
+  smokeTestApi,
+  testedSitesMax,
+  type VisitedPage,
+  visitedPagesMax,
+} from '../../base/api/smoke-test.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { inSlice } from '../../base/io/yield.ts'
+import {
+  isSafeToRequest,
+  parseNamedPaths,
+  smokeTestFile,
+  smokeTestFileBytesMax,
+} from '../../base/smoke-test-paths.ts'
+import type { UsageReader } from '../../base/usage.ts'
+import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
+import { collect } from '../../edge/semantics/body.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
+import { serve } from '../../edge/serve-route.ts'
+import {
+  decodeGrant,
+  statisticsRoot,
+  trialRoot,
+  valuesRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
+import type { SeesDetails } from '../health/status-secret.ts'
+import type { GrantCheck } from './check-grant.ts'
+import type { UsageRouteOptions } from './usage-route.ts'
+
+export interface VisitsOptions extends UsageRouteOptions {
+  readonly suffix: string
+  readonly isPrivateNetwork: boolean
+  readonly sites: Pick<Sites, 'find' | 'labelOfDomain'>
+  /** Returns the labels of the sites that this edge stores. */
+  readonly storedSites: () => readonly string[]
+  /** Reading any other version would fetch it from other edges. */
+  readonly isStored: (root: string) => boolean
+  readonly files: Pick<Content, 'resolve' | 'read'>
+  readonly hasLocalSecret: SeesDetails
+  readonly now: () => number
+}
+
+const dayMs = 86_400_000
+const readMs = 2000
+
+export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck): Routes {
+  const { sites, collectUsage } = options
+  return {
+    ...serve(smokeTestApi.visitsOfSite, anyChanger(options, granted), async ({ params }) => {
+      await collectUsage?.()
+      return visitsOf(options, params.name)
+    }),
+    ...serve(smokeTestApi.visitsOfEdge, async request => {
+      if (!options.hasLocalSecret(request))
+        throw new Fault('access/denied', 'only a command on the server of this edge may list its sites')
+      await collectUsage?.()
+      const labels = new Set([...busiestSites(options), ...options.storedSites()])
+      const served = [...labels].filter(label => typeof sites.find(label) === 'object')
+      const found: SiteVisits[] = []
+      for (const label of served.slice(0, testedSitesMax)) {
+        await inSlice()
+        found.push(await visitsOf(options, label))
+      }
+      return { sites: found }
+    }),
+  }
+}
+
+/** Whoever may change a site has to know what the change could break, and needs no further signature for it. */
+function anyChanger({ now, isPrivateNetwork }: VisitsOptions, granted: GrantCheck): GrantCheck {
+  return {
+    caller: 'publisher',
+    check(request) {
+      const { root } = decodeGrant(fieldValue(request.fields, 'authorization'), now())
+      const as = (action: GrantAction) =>
+        granted.check({ ...request, route: { ...smokeTestApi.visitsOfSite, action } })
+      if (root === valuesRoot) return as('values')
+      // Edges pass the grant of an upload on, and in an open network they belong to strangers.
+      const isOfPublisher = root.startsWith(trialRoot) || (isPrivateNetwork && root !== statisticsRoot)
+      return as(isOfPublisher ? 'publish' : 'statistics')
+    },
+  }
+}
+
+function lastDay(reader: UsageReader, now: number, label?: string) {
+  const days = [now - dayMs, now].map(at => new Date(at).toISOString().slice(0, 10))
+  return days.flatMap(day => reader.read(day, label)).filter(({ service }) => service === 'traffic')
+}
+
+function busiestSites({ usage, now }: VisitsOptions): string[] {
+  return lastDay(usage, now())
+    .filter(({ unit }) => unit === 'requests')
+    .sort((a, b) => b.amount - a.amount)
+    .map(({ site }) => site)
+}
+
+async function visitsOf(options: VisitsOptions, label: string): Promise<SiteVisits> {
+  const ownHost = `${label}.${options.suffix}`
+  const pages = new Map<string, VisitedPage>()
+  for (const { unit, amount } of lastDay(options.trafficDetails, options.now(), label)) {
+    const [, kind, host, path] = /^(worked|shared) ([a-z0-9_.-]{1,253})(\/.*)$/.exec(unit) ?? []
+    if (host === undefined || path === undefined || !isSafeToRequest(path)) continue
+    // Previews, and domains that have left the site, count for it too.
+    if (host !== ownHost && options.sites.labelOfDomain?.(host) !== label) continue
+    const page = pages.get(host + path) ?? { host, path, requests: 0, hasSeveralVisitors: false }
+    const counted = kind === 'worked' ? { requests: page.requests + amount } : { hasSeveralVisitors: true }
+    pages.set(host + path, { ...page, ...counted })
+  }
+  const visited = [...pages.values()].sort(byImportance).slice(0, visitedPagesMax)
+  return { host: ownHost, named: await namedPaths(options, label), visited }
+}
+
+async function namedPaths({ sites, files, isStored }: VisitsOptions, label: string): Promise<string[]> {
+  const site = sites.find(label)
+  if (typeof site === 'string' || !isStored(site.root)) return []
+  const signal = AbortSignal.timeout(readMs)
+  try {
+    const file = await files.resolve(site.root, smokeTestFile, signal)
+    if (file.kind !== 'file' || file.sizeBytes === 0 || file.sizeBytes > smokeTestFileBytesMax) return []
+    const end = file.sizeBytes
+    const bytes = await collect(files.read(site.root, file.cid, { start: 0, end }, signal), end)
+    return parseNamedPaths(Buffer.from(bytes).toString()).paths
+  } catch (error) {
+    if (!isFault(error) && !signal.aborted) throw error
+    return []
+  }
+}
