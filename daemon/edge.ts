@@ -219,6 +219,7 @@ async function start(
   const naming = await openNaming(context, core, early)
   const reports = reportStatus(context, core, naming, checkSuffix)
   lifecycle.status = reports.status
+  lifecycle.targets = () => core.targets.list()
   const notify = core.chain.builtIn && (await openNotify(context, core))
   const sites = await openSites(context, core, early, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
@@ -439,7 +440,7 @@ async function openNaming(
 
 function reportStatus(
   context: ServiceContext,
-  { network, content, reputation, health, access, chain }: Core,
+  { network, content, reputation, health, access, chain, targets }: Core,
   naming: Naming,
   checkSuffix: CheckSuffix | undefined,
 ) {
@@ -460,6 +461,7 @@ function reportStatus(
     signatures: () => [...zoneEnds(naming.ownerZones.status()), ...naming.domainZones.signatureEnds()],
     domains: naming.domains,
     checkSuffix,
+    targets: () => targets.list(),
   })
   const status = createStatus(context, network, content, {
     rulesHeight: () => Math.min(access.height, chain.teamHeight()),

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parse } from 'yaml'
 import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
+import { testTarget } from '../../base/api/testing-targets.ts'
 import { createMetrics } from './prometheus-metrics.ts'
 
 interface Rules {
@@ -25,6 +26,7 @@ const status = {
     certificates: [{ name: 'shop.example', endsAt: 5000 }],
     signatures: [{ name: 'shop.example', endsAt: 7000 }],
   },
+  problems: [{ kind: 'origin', what: '', hint: '', subjects: ['shop'] }],
   closedPorts: [],
   counts: {},
 } as unknown as EdgeStatus
@@ -42,6 +44,25 @@ test('the ends of certificates and signatures are metrics', async () => {
   assert.ok(text.includes('inxt_signature_expiry_timestamp_seconds{zone="shop.example"} 7\n'))
 })
 
+test('the metrics count all targets, and list a bounded number', async () => {
+  const healthy = Array.from({ length: 2000 }, (_, i) => testTarget(`site${i}`, { state: 'healthy' }))
+  let targets = [testTarget('shop', { name: 'a"\n', target: 'b' }), ...healthy]
+  const metrics = createMetrics({ phase: 'serving', status: () => status, targets: () => targets })
+  const lines = (await metrics.read()).split('\n')
+  const labels = String.raw`kind="origin",site="shop",name="a\"\\n",target="b"`
+  for (const line of [
+    `inxt_target_state{${labels},state="failing"} 1`,
+    `inxt_target_affects_visitors{${labels}} 1`,
+    `inxt_target_changed_timestamp_seconds{${labels}} 1000`,
+    'inxt_targets{kind="origin",state="healthy"} 2000',
+    'inxt_targets{kind="record",state="failing"} 0',
+  ])
+    assert.ok(lines.includes(line), line)
+  assert.equal(lines.filter(line => line.startsWith('inxt_target_state{')).length, 500)
+  targets = []
+  assert.doesNotMatch(await metrics.read(), /^inxt_target_/m)
+})
+
 test('every alert uses existing metrics', async () => {
   const { groups } = parse(readFileSync(file, 'utf8')) as Rules
   const text = await createMetrics({ phase: 'serving', status: () => status }).read()
@@ -50,7 +71,7 @@ test('every alert uses existing metrics', async () => {
   assert.ok(rules.length > 0)
   for (const { alert, expr } of rules)
     for (const [name] of expr
-      .replace(/\{.*?\}|(min|max) by \(\w+\)|time\(\)| or /g, '')
+      .replace(/\{.*?\}|(min|max) by \([\w, ]+\)|time\(\)| or /g, '')
       .matchAll(/[a-z_]{2,}/g))
       assert.ok(known.has(name), `${alert}: ${name}`)
 })

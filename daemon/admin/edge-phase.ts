@@ -1,11 +1,13 @@
 // What the admin interface knows of its edge: the phase, and the status once there is one.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import type { TargetHealth } from '../../base/api/health.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
   /** Set once all parts are running. */
   status: (() => EdgeStatus) | undefined
+  targets?: () => readonly TargetHealth[]
   /** Brings the counters of the other threads up to date. Resolves to whether those threads answer. */
   collect?: (waitMs?: number) => Promise<boolean>
 }

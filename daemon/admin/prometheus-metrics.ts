@@ -6,6 +6,7 @@ import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { type EdgeStatus, isFailing, problemKinds } from '../../base/api/edge.ts'
 import { renamedMetrics } from '../earlier-releases/renamed-metrics.ts'
 import type { Lifecycle } from './edge-phase.ts'
+import { createTargetMetrics } from './target-metrics.ts'
 
 type Sample = readonly [labels: Record<string, string>, value: number]
 type GaugeRow = readonly [
@@ -152,6 +153,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
     gauge: new Gauge({ name, help, labelNames, registers }),
     value,
   }))
+  const setTargets = createTargetMetrics(registry)
   const events = new Counter({
     name: 'inxt_events_total',
     help: 'Counted events, such as dns.udp.error; the names are those of `counts` in the status',
@@ -172,6 +174,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
         if (typeof found === 'number') gauge.set(found)
         else for (const [labels, number] of found) gauge.set(labels, number)
       }
+      setTargets(lifecycle.targets?.() ?? [])
       events.reset()
       for (const [event, count] of Object.entries(status?.counts ?? {}))
         if (!isOldName(event)) events.inc({ event }, count)

@@ -40,6 +40,11 @@ export class FailingSites {
     if (errors > 0) suspect.lastAt = now
   }
 
+  /** Drops the errors of a site, when their cause has ended. */
+  forget(site: string): void {
+    this.#suspects.delete(site)
+  }
+
   /** Judges the answers since the last verdict about each site. */
   list(now: number): string[] {
     const failing: string[] = []

@@ -118,6 +118,24 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'all applications run again',
     isWarning: true,
   },
+  origin: {
+    effect: 'visitors get another origin, stale copies or errors',
+    hint: 'Check that the origin runs, and that the edges can reach it.',
+    end: 'all origins are healthy again',
+    isWarning: true,
+  },
+  record: {
+    effect: 'DNS leaves a failing address out if there is another',
+    hint: 'Check the server at that address.',
+    end: 'the addresses of all records are healthy again',
+    isWarning: true,
+  },
+  service: {
+    effect: 'clients get another instance, if there is one',
+    hint: 'Check that the service runs, and that the edges can reach it.',
+    end: 'all services are healthy again',
+    isWarning: true,
+  },
   probes: {
     effect: 'DNS lists this edge only for sites that have no other',
     hint: 'Check any proxy in front of the edge, the certificates, and the load. The edge recovers automatically.',
@@ -181,6 +199,8 @@ const subjectsMax = 50
 export class Problems {
   readonly #log: Log
   readonly #present = new Map<ProblemKind, EdgeProblem>()
+  /** Sites whose origin or application is down. Only cached copies make them work at some edges. */
+  downSites: ReadonlySet<string> = new Set()
 
   constructor(log: Log) {
     this.#log = log
@@ -206,7 +226,8 @@ export class Problems {
   /** Makes one problem of all findings. Those that make readers fail come first, and the first gives the hint. */
   setAll(kind: ProblemKind, findings: readonly Finding[]): void {
     const rank = ({ isFailing, isUrgent }: Finding): number => (isFailing ? 0 : isUrgent ? 1 : 2)
-    const sorted = findings.toSorted((a, b) => rank(a) - rank(b) || (a.subject < b.subject ? -1 : 1))
+    const own = findings.filter(({ subject }) => kind !== 'pages' || !this.downSites.has(subject))
+    const sorted = own.toSorted((a, b) => rank(a) - rank(b) || (a.subject < b.subject ? -1 : 1))
     const [first] = sorted
     if (first === undefined) {
       this.set(kind, undefined)
@@ -216,7 +237,7 @@ export class Problems {
     if (sorted.length > causesMax) causes.push(`and ${sorted.length - causesMax} more`)
     const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
     this.set(kind, causes.join(separator), first.hint, first.isFailing)
-    const subjects = sorted.slice(0, subjectsMax).map(({ subject }) => subject)
+    const subjects = [...new Set(sorted.map(({ subject }) => subject))].slice(0, subjectsMax)
     this.#present.set(kind, { ...this.#present.get(kind)!, subjects })
   }
 

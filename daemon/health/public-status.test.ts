@@ -13,6 +13,9 @@ test('other machines learn the kind and the weight of each problem, but no name 
     'credential',
     'delegation',
     'errors',
+    'origin',
+    'record',
+    'service',
     'stale',
     'file',
   ] as const)

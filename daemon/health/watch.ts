@@ -4,10 +4,12 @@
 
 import { statfs } from 'node:fs/promises'
 import type { EdgeStatus, RegisteredEdge } from '../../base/api/edge.ts'
+import type { TargetHealth } from '../../base/api/health.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
+import { causesErrors, subjectOfTarget, targetHint, targetText } from '../../base/text/target-text.ts'
 import { withAddresses } from '../../services/domains/claimed-domains.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
@@ -34,12 +36,14 @@ export interface WatchSources {
   readonly credentials: () => readonly Finding[]
   readonly domains: Pick<Domains, 'wrongDelegations'>
   readonly checkSuffix: CheckSuffix | undefined
+  readonly targets: () => readonly TargetHealth[]
 }
 
 const lookMs = 10_000
 /** Interval of the checks whose cost grows with the number of sites. */
 const slowLookMs = 30_000
 const limitLookMs = 5000
+const targetLookMs = 5000
 const renewalLookMs = 3000
 const suffixMs = { right: 300_000, wrong: 60_000 }
 /** Downtime below which an edge is assumed to be restarting. */
@@ -88,6 +92,7 @@ export class Watch {
     every(endsMs, async () => this.#checkEnds())
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
+    every(targetLookMs, async () => this.#checkTargets())
     every(slowLookMs, async () => this.#checkSites())
     every(slowLookMs, () => this.#checkDomains(wrongDomains()))
     every(slowLookMs, () => this.#checkSuffix())
@@ -134,6 +139,25 @@ export class Watch {
       'edge',
       gone.map(({ address }) => ({ subject: address, cause: `the edge ${address} does not serve` })),
     )
+  }
+
+  /** The hosting service reports applications itself, with their failed updates. */
+  #checkTargets(): void {
+    const { problems, targets } = this.#sources
+    const failing = targets().filter(({ state }) => state === 'failing')
+    const findingOf = (one: TargetHealth): Finding => ({
+      subject: subjectOfTarget(one),
+      cause: targetText(one),
+      hint: targetHint(one),
+      isUrgent: one.affectsVisitors,
+    })
+    for (const kind of ['origin', 'record', 'service'] as const)
+      problems.setAll(kind, failing.filter(one => one.kind === kind).map(findingOf))
+    const down = new Set(failing.filter(causesErrors).flatMap(({ site }) => site ?? []))
+    const recovered = [...problems.downSites].filter(site => !down.has(site))
+    problems.downSites = down
+    for (const site of recovered) this.#sites.forget(site)
+    if (recovered.length > 0) this.#checkSites()
   }
 
   #checkSites(): void {

@@ -1,19 +1,9 @@
-// Decides when a problem is worth a message, and when it is over. Time is an argument.
+// Decides when a fact is worth a message, and when it is over. Time is an argument.
 //
 // Every edge follows all incidents, so any of them can send the next message without waiting again. What the webhook
 // has been told is shared between the edges (notices.ts).
 
-import type { EdgeProblem } from '../../base/api/edge.ts'
-
-export interface Fact {
-  readonly kind: string
-  /** Address of the edge; undefined for a network-wide fault. */
-  readonly edge?: string | undefined
-  readonly what: string
-  readonly hint: string
-  /** Affected sites, hosts or domains. */
-  readonly subjects: readonly string[]
-}
+import { type Ending, type Fact, keyOf, slowKinds } from './facts.ts'
 
 /** The last notification sent about an incident. */
 export interface Told extends Fact {
@@ -32,141 +22,194 @@ export interface News {
 }
 
 export interface View {
-  /** Reports of all edges that answered, this edge's first. */
-  readonly reports: readonly { readonly address: string; readonly problems: readonly EdgeProblem[] }[]
-  /** Edges that are unreachable or have just started, whose problems may therefore persist. */
-  readonly unknown: readonly string[]
+  readonly facts: readonly Fact[]
+  /** Judges a fact that is absent. It may persist at an edge that is unreachable or has just started. */
+  readonly endingOf: (fact: Fact) => Ending | 'over' | 'unknown'
   /** Neither another edge nor the webhook answers, so the fault is probably the connection of this edge. */
   readonly isCutOff: boolean
+  /** Whether an edge has failed to deliver the pending message. */
+  readonly isHeldUp: boolean
+}
+
+/** How soon one class of incidents is reported. */
+export interface Pace {
+  /** Duration after which a fact is reported. The durations of a flapping one add up. */
+  readonly lastingMs: number
+  /** A fact of this age joins a message that is sent anyway, because it probably has the same cause. */
+  readonly joiningMs: number
+  /** An end that is due within this time joins such a message too. */
+  readonly endJoiningMs: number
+  readonly betweenMessagesMs: number
+  /** An incident that begins within this time after its last end has recurred. */
+  readonly returnMs: number
+  readonly openMax: number
+  /** Returns how long a fact must be absent. It grows with each recurrence, so that flapping is one incident. */
+  quietMs(fact: Fact, returns: number, ending: Ending | undefined): number
 }
 
 interface Track {
   fact: Fact
+  ending: Ending | undefined
   badMs: number
-  /** Time since the problem was last seen; 0 while it is present. */
+  /** Time since the fact was last seen; 0 while it is present. */
   quietMs: number
   /** How long the problem has had subjects not yet reported to the webhook. */
   grownMs: number
   /** Whether a notification is due even if the problem is resolved first. */
   isOwed: boolean
+  /** Time since the fact was last seen or the webhook last failed. */
+  idleMs: number
   wasCutOff: boolean
 }
 
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
-/** Longer than a restart or a reboot takes. The durations of a flapping problem add up. */
-const lastingMs = 2 * minuteMs
-/** A problem of this age joins a message that is sent anyway, because it probably has the same cause. */
-const joiningMs = 30_000
-const quietMs = 2 * minuteMs
-/** An edge that restarts needs look-ups or readers to find these again. */
-const slowKinds = ['certificate', 'signature', 'credential', 'delegation', 'errors']
-const slowQuietMs = 5 * minuteMs
-const networkKinds = ['changes', 'split', ...slowKinds]
-const betweenMessagesMs = minuteMs
 const betweenUpdatesMs = 15 * minuteMs
+/** Time for which the durations of a fact that was not reported add up. */
+const rememberedMs = 2 * minuteMs
 export const toldSubjectsMax = 100
 
-export const keyOf = ({ kind, edge }: Pick<Fact, 'kind' | 'edge'>): string => `${kind} ${edge ?? ''}`
-
-function factsOf({ reports }: View): Map<string, Fact> {
-  const facts = new Map<string, Fact>()
-  const add = (fact: Fact): void => {
-    const first = facts.get(keyOf(fact)) ?? fact
-    facts.set(keyOf(fact), { ...first, subjects: [...new Set([...first.subjects, ...fact.subjects])] })
-  }
-  for (const [i, { address, problems }] of reports.entries())
-    for (const { kind, what, hint, subjects = [] } of problems) {
-      if (kind === 'edge')
-        for (const edge of i === 0 ? subjects : [])
-          add({ kind, edge, what: 'it does not serve readers', hint, subjects: [] })
-      else if (kind !== 'webhook')
-        add({ kind, edge: networkKinds.includes(kind) ? undefined : address, what, hint, subjects })
-    }
-  return facts
+export const problemPace: Pace = {
+  // Longer than a restart or a reboot takes.
+  lastingMs: 2 * minuteMs,
+  joiningMs: 30_000,
+  endJoiningMs: minuteMs,
+  betweenMessagesMs: minuteMs,
+  returnMs: hourMs,
+  openMax: Number.POSITIVE_INFINITY,
+  quietMs: ({ kind }, returns) =>
+    Math.min(hourMs, (slowKinds.includes(kind) ? 5 : 2) * minuteMs * 4 ** returns),
 }
 
-/** Grows with each recurrence, so that a flapping fault becomes one incident. */
-function quietMsOf(kind: string, returns = 0): number {
-  return Math.min(hourMs, (slowKinds.includes(kind) ? slowQuietMs : quietMs) * 4 ** returns)
+/** A target flaps from its third failure in a row. */
+const flappingReturns = 2
+/** Publications and restarts can hide a target for a moment. */
+const targetQuietMs = { healthy: 15_000, removed: 25_000, 'not-checked': 2 * minuteMs }
+
+/** The check has confirmed a change already. It waits one round, for the targets that change with it. */
+export const targetPace: Pace = {
+  lastingMs: 5000,
+  joiningMs: 0,
+  endJoiningMs: 10_000,
+  betweenMessagesMs: 0,
+  returnMs: 15 * minuteMs,
+  openMax: 500,
+  quietMs(_, returns, ending) {
+    const outcome = ending?.outcome ?? 'not-checked'
+    if (returns < flappingReturns || outcome === 'removed') return targetQuietMs[outcome]
+    return Math.min(hourMs, 5 * minuteMs * 4 ** (returns - flappingReturns))
+  },
 }
 
 const hasNewSubjects = ({ subjects }: Fact, told: Told): boolean =>
   told.subjects.length < toldSubjectsMax && subjects.some(one => !told.subjects.includes(one))
 
+function withFlappingHint(fact: Fact, returns: number): Fact {
+  if (fact.target === undefined || returns < flappingReturns) return fact
+  const minutes = targetPace.quietMs(fact, returns, undefined) / minuteMs
+  return {
+    ...fact,
+    hint: `${fact.hint} It keeps failing, so its end is reported after ${minutes} healthy minutes.`,
+  }
+}
+
 export class Incidents {
+  readonly #pace: Pace
   readonly #tracks = new Map<string, Track>()
+  /** Times of the reported ends, by incident. */
+  #ends = new Map<string, number>()
+
+  constructor(pace: Pace) {
+    this.#pace = pace
+  }
 
   /** `passedMs` is the time since the last call. */
   observe(view: View, told: ReadonlyMap<string, Told>, passedMs: number): void {
-    const facts = factsOf(view)
+    this.#forgetEnded(told)
+    const facts = new Map(view.facts.map(fact => [keyOf(fact), fact]))
     for (const [key, fact] of [...facts, ...[...told].filter(([, { isOpen }]) => isOpen)])
       if (!this.#tracks.has(key))
         this.#tracks.set(key, {
           fact,
+          ending: undefined,
           badMs: -passedMs,
           quietMs: 0,
           grownMs: 0,
           isOwed: false,
+          idleMs: 0,
           wasCutOff: false,
         })
     for (const [key, track] of this.#tracks) {
       const [fact, last] = [facts.get(key), told.get(key)]
-      const { kind, edge } = track.fact
-      if (fact !== undefined) {
-        track.fact = fact
-        track.badMs += passedMs
-        track.quietMs = 0
-        track.grownMs = last?.isOpen && hasNewSubjects(fact, last) ? track.grownMs + passedMs : 0
-        track.isOwed ||= track.badMs >= lastingMs
-      } else {
-        const isUnknown = kind !== 'edge' && edge !== undefined && view.unknown.includes(edge)
-        track.quietMs = isUnknown ? 1 : track.quietMs + passedMs
-      }
+      if (fact === undefined) observeAbsent(track, view, passedMs)
+      else this.#observePresent(track, fact, last, passedMs)
       track.wasCutOff ||= view.isCutOff
       if (last?.isOpen || track.wasCutOff) track.isOwed = false
       if (fact !== undefined || last?.isOpen) continue
-      if (!track.isOwed && track.quietMs >= quietMs) this.#tracks.delete(key)
+      // The sender has not seen this failure of a target, or it would have reported it by now.
+      if (track.fact.target !== undefined && track.idleMs > 2 * rememberedMs) track.isOwed = false
+      if (!track.isOwed && track.quietMs >= rememberedMs) this.#tracks.delete(key)
     }
   }
 
-  /** Call when any edge has reported the incident as resolved. */
-  forget(key: string): void {
-    this.#tracks.delete(key)
+  #observePresent(track: Track, fact: Fact, last: Told | undefined, passedMs: number): void {
+    track.fact = fact
+    track.badMs += passedMs
+    track.quietMs = track.idleMs = 0
+    track.grownMs = last?.isOpen && hasNewSubjects(fact, last) ? track.grownMs + passedMs : 0
+    track.isOwed ||= fact.target !== undefined || track.badMs >= this.#pace.lastingMs
+  }
+
+  #forgetEnded(told: ReadonlyMap<string, Told>): void {
+    const ends = new Map([...told].flatMap(([key, { isOpen, at }]) => (isOpen ? [] : [[key, at] as const])))
+    for (const [key, at] of ends) if (this.#ends.get(key) !== at) this.#tracks.delete(key)
+    this.#ends = ends
   }
 
   /** Returns undefined if no message is due. Dates of `told` may be in the future, after a clock was wrong. */
   news(told: ReadonlyMap<string, Told>, date: number): News | undefined {
+    const pace = this.#pace
     const ageOf = ({ at }: Told): number => Math.abs(date - at)
-    if ([...told.values()].some(one => ageOf(one) < betweenMessagesMs)) return undefined
+    if ([...told.values()].some(one => ageOf(one) < pace.betweenMessagesMs)) return undefined
     const news = { began: [] as Fact[], ended: [] as Fact[], told: [] as Told[] }
+    let room = pace.openMax - [...told.values()].filter(({ isOpen }) => isOpen).length
     let isDue = false
     for (const [key, track] of [...this.#tracks].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      const { fact } = track
+      const { fact, ending } = track
       const last = told.get(key)
-      const endMs = quietMsOf(fact.kind, last?.isOpen ? last.returns : 0)
       if (last?.isOpen && track.quietMs > 0) {
-        if (track.quietMs < endMs - quietMs / 2) continue
+        const endMs = pace.quietMs(fact, last.returns, ending)
+        if (track.quietMs < endMs - pace.endJoiningMs) continue
         isDue ||= track.quietMs >= endMs
-        news.ended.push(last)
+        news.ended.push({ ...last, ...ending })
         news.told.push({ ...last, isOpen: false, at: date })
       } else if (last?.isOpen) {
-        if (track.grownMs < lastingMs || ageOf(last) < betweenUpdatesMs || !hasNewSubjects(fact, last))
+        if (track.grownMs < pace.lastingMs || ageOf(last) < betweenUpdatesMs || !hasNewSubjects(fact, last))
           continue
         isDue = true
         news.began.push(fact)
         const subjects = [...new Set([...last.subjects, ...fact.subjects])]
         news.told.push({ ...last, ...fact, subjects, at: date })
       } else {
-        const isOver = track.isOwed && track.quietMs >= endMs
-        if (!isOver && (track.quietMs > 0 || track.badMs < joiningMs)) continue
-        isDue ||= isOver || track.badMs >= lastingMs
-        news.began.push(fact)
-        if (isOver) news.ended.push(fact)
-        const returns = last !== undefined && ageOf(last) < hourMs ? last.returns + 1 : 0
+        const returns = last !== undefined && ageOf(last) < pace.returnMs ? last.returns + 1 : 0
+        const isOver = track.isOwed && track.quietMs >= pace.quietMs(fact, fact.target ? returns : 0, ending)
+        if (!isOver && (track.quietMs > 0 || track.badMs < pace.joiningMs)) continue
+        if (room-- <= 0) continue
+        isDue ||= isOver || track.badMs >= pace.lastingMs
+        news.began.push(isOver ? fact : withFlappingHint(fact, returns))
+        if (isOver) news.ended.push({ ...fact, ...ending })
         news.told.push({ ...fact, isOpen: !isOver, at: date, returns })
       }
     }
     return isDue ? news : undefined
   }
+}
+
+function observeAbsent(track: Track, view: View, passedMs: number): void {
+  const found = view.endingOf(track.fact)
+  const ending = typeof found === 'string' ? undefined : found
+  if (ending?.outcome !== track.ending?.outcome) track.quietMs = 0
+  track.ending = ending
+  track.quietMs = found === 'unknown' ? 1 : track.quietMs + passedMs
+  track.idleMs = view.isHeldUp ? 0 : track.idleMs + passedMs
 }

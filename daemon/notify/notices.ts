@@ -8,7 +8,8 @@ import { webhookFormats } from '../../base/api/notifications.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { SharedStatements } from '../../services/statement-exchange.ts'
 import type { StatementKind } from '../../services/statement-table.ts'
-import { keyOf, type Told, toldSubjectsMax } from './incidents.ts'
+import { keyOf } from './facts.ts'
+import { type Told, targetPace, toldSubjectsMax } from './incidents.ts'
 
 const version = wholeNumber
 const notice = v.variant('type', [
@@ -39,11 +40,20 @@ const notice = v.variant('type', [
 export type Notice = Infer<typeof notice>
 type Of<Type> = Extract<Notice, { type: Type }>
 export type Webhook = NonNullable<Of<'webhook'>['target']>
+type Row = Of<'told'>['told']
 type Unversioned<N> = N extends Notice ? Omit<N, 'version'> : never
 
 /** No name can have this label. */
 const label = '*'
+/**
+ * Label of the incidents of targets. Release 0.5.0 stores and passes on these rows, but does not read them, so it
+ * cannot end them. Each row is one of a fixed number of slots, with the number in `edge`, so none is ever deleted.
+ */
+const targetsLabel = '*targets'
+const slotCount = targetPace.openMax + 100
 const textMax = 1000
+/** Each takes a request to every edge. The next comparison of the tables brings the others. */
+const spreadMax = 32
 const subjectOf = (one: Unversioned<Notice>): string => (one.type === 'told' ? keyOf(one.told) : one.type)
 
 export const noticeKind: StatementKind<Notice> = {
@@ -82,14 +92,37 @@ export class Notices {
 
   /** Counter that every change raises, so an edge that missed one has a lower value than the others. */
   get knowledge(): number {
-    return this.#table.of(label).reduce((sum, one) => sum + one.version, 0)
+    return this.#sumOfVersions(label)
+  }
+
+  /** Like `knowledge`, for the incidents of targets. */
+  get targetKnowledge(): number {
+    return this.#sumOfVersions(targetsLabel)
+  }
+
+  #sumOfVersions(of: string): number {
+    return this.#table.of(of).reduce((sum, one) => sum + one.version, 0)
   }
 
   /** Returns the notifications sent. Empty for a new webhook, which is thus notified of all current problems. */
   told(): Map<string, Told> {
+    return new Map(this.#rows(label).map(one => [keyOf(one), one]))
+  }
+
+  /** Like `told`, for the incidents of targets. */
+  toldTargets(): Map<string, Told> {
+    return new Map([...this.#slots().values()].map(one => [keyOf(one), one]))
+  }
+
+  /** Returns the rows for the present webhook, oldest first. */
+  #rows(of: string): Row[] {
     const to = this.webhook?.version
-    const rows = this.#table.of(label).flatMap(one => (one.type === 'told' && one.to === to ? one.told : []))
-    return new Map(rows.map(one => [keyOf(one), one]))
+    const all = this.#table.of(of).sort((a, b) => a.version - b.version)
+    return all.flatMap(one => (one.type === 'told' && one.to === to ? one.told : []))
+  }
+
+  #slots(): Map<number, Told> {
+    return new Map(this.#rows(targetsLabel).map(row => [Number(row.edge), fromSlot(row)]))
   }
 
   /**
@@ -102,23 +135,63 @@ export class Notices {
   }
 
   /** Resolves when the other edges were given the notices, and this one has stored them. Faults of the disk. */
-  async put(changes: readonly Unversioned<Notice>[]): Promise<void> {
+  async put(changes: readonly Unversioned<Notice>[], under = label): Promise<void> {
     const all = changes.map(one => {
-      const known = this.#table.get(label, subjectOf(one))
+      const known = this.#table.get(under, subjectOf(one))
       return { ...one, version: Math.max(this.#date(), (known?.version ?? 0) + 1) }
     })
-    for (const one of all) this.#table.add(label, one)
-    await Promise.all([this.#table.saved(), ...all.map(one => this.#table.spread(label, one))])
+    for (const one of all) this.#table.add(under, one)
+    const spreading = all.slice(0, spreadMax).map(one => this.#table.spread(under, one))
+    await Promise.all([this.#table.saved(), ...spreading])
   }
 
   /** As `put`. */
-  putTold(to: number, all: readonly Told[]): Promise<void> {
-    const bounded = (told: Told) => ({
+  async putTold(to: number, all: readonly Told[]): Promise<void> {
+    const bounded = (told: Row): Row => ({
       ...told,
       what: told.what.slice(0, textMax),
       hint: '',
       subjects: told.subjects.slice(0, toldSubjectsMax),
     })
-    return this.put(all.map(told => ({ type: 'told', to, told: bounded(told) })))
+    const put = (rows: readonly Row[], under: string) =>
+      this.put(
+        rows.map(told => ({ type: 'told', to, told: bounded(told) })),
+        under,
+      )
+    const slots = this.#slots()
+    const ofTargets = all.filter(({ target }) => target !== undefined)
+    const inSlots = ofTargets.map(told => {
+      const slot = slotFor(told, slots)
+      slots.set(slot, told)
+      return toSlot(told, slot)
+    })
+    await Promise.all([
+      put(
+        all.filter(({ target }) => target === undefined),
+        label,
+      ),
+      put(inSlots, targetsLabel),
+    ])
   }
+}
+
+/**
+ * Returns the slot that the incident has, a free one, or that of the oldest ended incident. The search begins at a slot
+ * that follows from the target, so that the senders of a partitioned network rarely overwrite each other.
+ */
+function slotFor(told: Told, slots: ReadonlyMap<number, Told>): number {
+  const own = [...slots].findLast(([, { target }]) => target?.id === told.target?.id)
+  if (own !== undefined) return own[0]
+  const first = Number.parseInt(told.target!.id.slice(0, 8), 16)
+  for (let i = 0; i < slotCount; i++) if (!slots.has((first + i) % slotCount)) return (first + i) % slotCount
+  return [...slots].sort(([, a], [, b]) => Number(a.isOpen) - Number(b.isOpen) || a.at - b.at)[0]![0]
+}
+
+function toSlot({ kind, target, what, subjects, isOpen, at, returns }: Told, slot: number): Row {
+  const fields = [kind, target!.id, target!.title, ...subjects]
+  return { kind: 'slot', edge: `${slot}`, what, hint: '', subjects: fields, isOpen, at, returns }
+}
+
+function fromSlot({ edge: _, subjects: [kind = '', id = '', title = '', ...subjects], ...row }: Row): Told {
+  return { ...row, kind, target: { id, title }, subjects }
 }

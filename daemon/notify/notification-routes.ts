@@ -61,8 +61,8 @@ async function describe({ notices, notifier, others }: NotificationRouteOptions)
   return {
     webhook: webhook ? { origin: new URL(webhook.url).origin, format: webhook.format } : null,
     heartbeat: heartbeat ? { origin: new URL(heartbeat.url).origin } : null,
-    open: [...notices.told().values()].flatMap(({ isOpen, kind, edge, what }) =>
-      isOpen ? { kind, edge, what } : [],
+    open: [...notices.told().values(), ...notices.toldTargets().values()].flatMap(
+      ({ isOpen, kind, edge, what }) => (isOpen ? { kind, edge, what } : []),
     ),
     failures: reports.flatMap(({ address: edge, problems, heartbeatFailure }) => [
       ...problems.flatMap(({ kind, what }) => (kind === 'webhook' && webhook ? { edge, what } : [])),

@@ -6,8 +6,10 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { type EdgeProblem, edgeProblem } from '../../base/api/edge.ts'
+import type { TargetHealth } from '../../base/api/health.ts'
 import { type Infer, nonNegative } from '../../base/schema.ts'
-import { Incidents, keyOf, type News } from './incidents.ts'
+import { explainedSites, type Fact, keyOf, problemFacts, targetFacts, withoutSymptoms } from './facts.ts'
+import { Incidents, type News, problemPace, targetPace, type View } from './incidents.ts'
 import type { Notices, Webhook } from './notices.ts'
 import type { Message } from './webhook-request.ts'
 
@@ -15,6 +17,8 @@ export const reportSchema = v.object({
   problems: v.array(edgeProblem),
   /** See `Notices.knowledge`. */
   knowledge: nonNegative,
+  /** Absent up to release 0.5.0, which reports no targets. */
+  targetKnowledge: v.optional(nonNegative),
   /** Whether the edge is registered, and neither starting nor stopping. */
   isRunning: v.boolean(),
   serves: v.boolean(),
@@ -47,6 +51,7 @@ export interface NotifierOptions {
   /** Returns undefined if the edge does not answer. */
   readonly ask: (edge: Edge) => Promise<Report | undefined>
   readonly state: () => { problems: EdgeProblem[]; isRunning: boolean; serves: boolean }
+  readonly targets: () => readonly TargetHealth[]
   /** Resolves to undefined if the receiver accepted the request, as does `beat`. */
   readonly send: (webhook: Webhook, message: Message) => Promise<Failure | undefined>
   readonly beat: (url: string) => Promise<Failure | undefined>
@@ -62,6 +67,8 @@ const heartbeatMs = 60_000
 const warmMs = 60_000
 /** Uptime below which an edge sends only if no other can, because it has not followed the incidents. */
 const settledMs = 600_000
+/** Without visitors, release 0.5.0 reports the errors of a site for 15 minutes after their cause has ended. */
+const lateErrorsMs = 17 * 60_000
 const retryMs = { min: 30_000, max: 600_000 }
 
 type Reporter = Edge & Report
@@ -69,13 +76,14 @@ type Reporter = Edge & Report
 export class Notifier {
   readonly #options: NotifierOptions
   readonly #startedAt: number
-  #incidents = new Incidents()
-  /** Webhook version that `#incidents` and the failures belong to. */
+  #problems = new Incidents(problemPace)
+  #targets = new Incidents(targetPace)
+  /** Times at which failing targets last explained the errors of sites. */
+  readonly #explainedAt = new Map<string, number>()
+  /** Webhook version that the incidents and the failures belong to. */
   #webhook: number | undefined
-  /** Times of the reported resolutions, by incident. */
-  readonly #ends = new Map<string, number>()
   #observedAt: number
-  #wasFirst = false
+  #wasFirst = { problems: false, targets: false }
   #failures = 0
   #isUnanswered = false
   #retryAt = 0
@@ -88,16 +96,26 @@ export class Notifier {
   }
 
   report(): Report {
-    const { state, notices, now } = this.#options
+    const { state, targets, self, notices, now } = this.#options
     const isSame = this.#webhook === notices.webhook?.version
+    const { problems, ...standing } = state()
     return {
-      ...state(),
+      ...standing,
+      problems: this.#unexplained({ ...self, problems }, explainedSites(targets())),
       knowledge: notices.knowledge,
+      targetKnowledge: notices.targetKnowledge,
       runningMs: now() - this.#startedAt,
       failures: isSame ? this.#failures : 0,
       pauseMs: isSame && !this.#isUnanswered ? Math.max(0, this.#retryAt - now()) : 0,
       heartbeatFailure: notices.heartbeat && this.#heartbeatFailure,
     }
+  }
+
+  #unexplained(report: Pick<Reporter, 'address' | 'problems'>, sites: Iterable<string>): EdgeProblem[] {
+    const told = this.#options.notices.told()
+    return withoutSymptoms(report, new Set(sites), key =>
+      told.get(key)?.isOpen ? told.get(key)!.subjects : [],
+    )
   }
 
   /** Returns the reports of all edges that answer, with that of this edge first. */
@@ -119,52 +137,85 @@ export class Notifier {
   }
 
   async #notify(reports: readonly Reporter[]): Promise<void> {
-    const { notices, self, now, date } = this.#options
+    const { notices, now, date } = this.#options
     const { webhook } = notices
     // Time spent suspended does not count towards the duration of a problem.
     const passedMs = Math.min(now() - this.#observedAt, 3 * roundMs)
     this.#observedAt = now()
     if (this.#webhook !== webhook?.version) {
       this.#webhook = webhook?.version
-      this.#incidents = new Incidents()
+      this.#problems = new Incidents(problemPace)
+      this.#targets = new Incidents(targetPace)
       this.#retryAt = 0
       this.#endFailures()
     }
     if (webhook === undefined || reports.length === 0) return
-    const told = this.#observe(reports, passedMs)
+    this.#observe(reports, passedMs)
     const { knowledge } = notices
     for (const other of reports.slice(1))
       if (other.knowledge === knowledge && other.pauseMs > 0)
         this.#retryAt = Math.max(this.#retryAt, now() + other.pauseMs)
-    // Waiting a second round lets the previous sender's state replicate.
-    const isFirst = firstOf(reports)?.peer === self.peer
-    const isSender = isFirst && this.#wasFirst
-    this.#wasFirst = isFirst
-    const news = this.#incidents.news(told, date())
-    if (news === undefined) this.#endFailures()
-    else if (isSender && now() >= this.#retryAt) await this.#send(webhook, news, reports)
+    const sends = this.#chooseSender(reports)
+    const ofProblems = this.#problems.news(notices.told(), date())
+    const ofTargets = this.#targets.news(notices.toldTargets(), date())
+    const own = [sends.targets && ofTargets, sends.problems && ofProblems].flatMap(news => news || [])
+    if ((ofProblems ?? ofTargets) === undefined) this.#endFailures()
+    else if (own.length > 0 && now() >= this.#retryAt) await this.#send(webhook, own, reports)
   }
 
-  #observe(reports: readonly Reporter[], passedMs: number) {
-    const { notices, others, self } = this.#options
-    const told = notices.told()
-    for (const [key, { isOpen, at }] of told) {
-      if (isOpen || this.#ends.get(key) === at) continue
-      this.#ends.set(key, at)
-      this.#incidents.forget(key)
-    }
+  /** Returns what this edge sends. Waiting a second round lets the previous sender's state replicate. */
+  #chooseSender(reports: readonly Reporter[]) {
+    const { peer } = this.#options.self
+    const was = this.#wasFirst
+    const problems = firstOf(reports)?.peer === peer
+    const targets = firstOf(bestInformedOfTargets(reports))?.peer === peer
+    this.#wasFirst = { problems, targets }
+    return { problems: problems && was.problems, targets: targets && was.targets }
+  }
+
+  #observe(reports: readonly Reporter[], passedMs: number): void {
+    const { notices, others, self, targets, now } = this.#options
     const warm = reports.filter(({ runningMs }) => runningMs >= warmMs).map(({ address }) => address)
     const unknown = [self, ...others()].map(({ address }) => address).filter(one => !warm.includes(one))
-    const isCutOff = this.#isUnanswered && reports.length === 1 && others().length > 0
-    this.#incidents.observe({ reports, unknown, isCutOff }, told, passedMs)
-    return told
+    const delivery = {
+      isCutOff: this.#isUnanswered && reports.length === 1 && others().length > 0,
+      isHeldUp: reports.some(({ failures }) => failures > 0),
+    }
+    const all = targets()
+    for (const site of explainedSites(all)) this.#explainedAt.set(site, now())
+    for (const [site, at] of this.#explainedAt) if (now() - at > lateErrorsMs) this.#explainedAt.delete(site)
+    const filtered = reports.map(report =>
+      report.targetKnowledge === undefined
+        ? { ...report, problems: this.#unexplained(report, this.#explainedAt.keys()) }
+        : report,
+    )
+    const ofProblems: View = {
+      ...delivery,
+      facts: problemFacts(filtered),
+      endingOf: ({ kind, edge }) =>
+        kind !== 'edge' && edge !== undefined && unknown.includes(edge) ? 'unknown' : 'over',
+    }
+    this.#problems.observe(ofProblems, notices.told(), passedMs)
+    const { failing, endingOf } = targetFacts(all, warm.includes(self.address))
+    const ofTargets = {
+      ...delivery,
+      facts: failing,
+      endingOf: (fact: Fact) => endingOf(fact.target!) ?? 'unknown',
+    }
+    this.#targets.observe(ofTargets, notices.toldTargets(), passedMs)
   }
 
-  async #send(webhook: Webhook & { version: number }, news: News, reports: readonly Report[]): Promise<void> {
+  async #send(
+    webhook: Webhook & { version: number },
+    news: readonly News[],
+    reports: readonly Report[],
+  ): Promise<void> {
     const { notices, send, onWaiting, now } = this.#options
-    const { began, ended, told } = news
+    const [began, ended] = [news.flatMap(one => one.began), news.flatMap(one => one.ended)]
+    const told = news.flatMap(one => one.told)
+    const knowledge = notices.knowledge + (told.some(({ target }) => target) ? notices.targetKnowledge : 0)
     // Each attempt has the same id, also on another edge.
-    const id = hash('sha256', `${notices.knowledge} ${told.map(one => keyOf(one) + one.isOpen)}`).slice(0, 16)
+    const id = hash('sha256', `${knowledge} ${told.map(one => keyOf(one) + one.isOpen)}`).slice(0, 16)
     const failure = await send(webhook, { id, began, ended })
     if (failure === undefined) {
       this.#endFailures()
@@ -199,6 +250,15 @@ export class Notifier {
     this.#beatAt = now() + heartbeatMs - roundMs / 2
     this.#heartbeatFailure = (await beat(heartbeat.url))?.why
   }
+}
+
+/** Returns the edges that know the latest incidents of targets, without restarted ones if there are others. */
+function bestInformedOfTargets(reports: readonly Reporter[]): Reporter[] {
+  const able = reports.filter(({ isRunning, targetKnowledge }) => isRunning && targetKnowledge !== undefined)
+  const latest = Math.max(...able.map(({ targetKnowledge }) => targetKnowledge!))
+  const informed = able.filter(({ targetKnowledge }) => targetKnowledge === latest)
+  const warm = informed.filter(({ runningMs }) => runningMs >= warmMs)
+  return warm.length > 0 ? warm : informed
 }
 
 /** Rotates the sender after a failure, because the cause may be one edge's connection. */

@@ -16,6 +16,7 @@ import type { Health } from '../health/health.ts'
 import { administratorCheck } from '../http/check-administrator.ts'
 import type { Network } from '../live-network.ts'
 import type { StatementPart } from '../open-statements.ts'
+import type { Targets } from '../targets/targets.ts'
 import { callReceiver } from './io/call-receiver.ts'
 import { Notices, noticeKind } from './notices.ts'
 import { notificationRoutes } from './notification-routes.ts'
@@ -28,6 +29,7 @@ interface Parts {
   readonly statements: StatementPart
   readonly access: SiteAccess
   readonly health: Pick<Health, 'problems'>
+  readonly targets: Pick<Targets, 'list'>
 }
 
 export interface NotifyPart {
@@ -68,6 +70,7 @@ export async function openNotify(context: ServiceContext, parts: Parts): Promise
         network.registered().some(edge => edge.peer === peer && edge.address === settings['edge.address']),
       serves: network.self() !== undefined,
     }),
+    targets: () => parts.targets.list(),
     onWaiting: why => health.problems.set('webhook', why && `webhook delivery failed because ${why}`),
     now: realClock.now,
     date: Date.now,

@@ -3,7 +3,7 @@
 
 import type { WebhookFormat } from '../../base/api/notifications.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { Fact } from './incidents.ts'
+import type { Fact } from './facts.ts'
 
 export interface Message {
   readonly id: string
@@ -19,6 +19,8 @@ export interface WebhookRequest {
 
 /** Discord takes 2,000 characters, and ntfy turns more than 4,096 bytes into an attachment. */
 const bytesMax = 1900
+/** More than fit into `bytesMax`. */
+const linesMax = 100
 const json = { 'content-type': 'application/json' }
 
 /** `network` is the suffix, and `date` is in ms since the epoch. */
@@ -51,13 +53,20 @@ export function webhookRequest(
         at: new Date(date).toISOString(),
         text: text(),
         trial: isTrial,
-        began: began.map(({ kind, edge, what, hint, subjects }) => ({ kind, edge, what, hint, subjects })),
-        ended: ended.map(({ kind, edge, what }) => ({ kind, edge, what })),
+        began: began.map(one => ({
+          ...identityOf(one),
+          what: one.what,
+          hint: one.hint,
+          subjects: one.subjects,
+        })),
+        ended: ended.map(one => ({ ...identityOf(one), what: one.what, outcome: one.outcome })),
       }
       return { headers: json, body: JSON.stringify(body) }
     }
   }
 }
+
+const identityOf = ({ kind, edge, target }: Fact) => ({ kind, edge, target: target?.id })
 
 /** Slack-compatible servers detect mentions in plain text, unless a zero-width space follows the sign. */
 const forSlack = (line: string): string =>
@@ -67,7 +76,9 @@ const forDiscord = (line: string): string => line.replace(/[\\*_~`|<>[\]#@:]/g, 
 
 /** Hints are left out first, and then the last problems. */
 function textOf({ began, ended, isTrial }: Message, network: string, escaped: (line: string) => string) {
-  const state = began.length > 0 ? 'needs attention' : 'has recovered from a problem'
+  const hasRecovered = ended.some(({ outcome = 'healthy' }) => outcome === 'healthy')
+  const end = hasRecovered ? 'has recovered from a problem' : 'no longer checks what was failing'
+  const state = began.length > 0 ? 'needs attention' : end
   const title = escaped(isTrial ? `${network} will send its notifications here.` : `${network} ${state}.`)
   const lineOf = (start: string, text: string, lengthMax = 400): string => {
     const short = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
@@ -83,9 +94,9 @@ function textOf({ began, ended, isTrial }: Message, network: string, escaped: (l
   ])
   if (fits(whole)) return whole
   const lines = [...began.map(one => lineOf('Problem: ', about(one))), ...ends]
-  for (let count = lines.length; ; count--) {
+  for (let count = Math.min(lines.length, linesMax); ; count--) {
     const more = count < lines.length ? `${lines.length - count} more are left out. ` : ''
-    const text = join([...lines.slice(0, count), `${more}inxt status shows all problems with their hints.`])
+    const text = join([...lines.slice(0, count), `${more}inxt doctor shows all problems with their hints.`])
     if (fits(text) || count === 0) return text
   }
 }

@@ -45,6 +45,12 @@ groups:
         annotations:
           summary: "The network has a problem: {{ $labels.kind }}"
           description: "`inxt status` names the edges, sites or domains, and what to do."
+      - alert: TargetFailing
+        expr: max by (kind, subject) (inxt_problem_subject{kind=~"origin|record|service"}) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "A health check of {{ $labels.subject }} fails: {{ $labels.kind }}"
+          description: "`inxt doctor` names the target and the reason, and says whether visitors are affected."
       - alert: CertificateExpiring
         expr: min by (host) (inxt_certificate_expiry_timestamp_seconds) - time() < 86400
         labels: { severity: critical }

@@ -10,6 +10,7 @@ import { Violation } from './model.ts'
 interface Incident {
   readonly kind: string
   readonly edge?: string
+  readonly target?: string
 }
 
 interface Message {
@@ -19,8 +20,10 @@ interface Message {
   readonly ended: readonly Incident[]
 }
 
+const keyOf = ({ kind, edge, target }: Incident): string => `${kind} ${target ?? edge}`
+
 const port = 8080
-/** A dead edge is reported after two and a half minutes, and there is at most one message a minute. */
+/** A dead edge is reported after two and a half minutes, and such messages are a minute apart. */
 const messageMs = 300_000
 
 export class Messages {
@@ -67,11 +70,12 @@ export class Messages {
   #take({ id, began, ended }: Message): void {
     if (this.#ids.has(id)) return
     this.#ids.add(id)
-    for (const { kind, edge } of ended) this.#open.delete(`${kind} ${edge}`)
     // A fault of the whole network is sent again when it spreads.
-    for (const { kind, edge } of began.filter(({ edge }) => edge !== undefined)) {
-      if (this.#open.has(`${kind} ${edge}`)) this.#repeated = `${kind} ${edge}`
-      this.#open.add(`${kind} ${edge}`)
+    for (const key of began.filter(({ edge, target }) => (edge ?? target) !== undefined).map(keyOf)) {
+      if (this.#open.has(key)) this.#repeated = key
+      this.#open.add(key)
     }
+    // An incident that was over before its message is in both lists.
+    for (const one of ended) this.#open.delete(keyOf(one))
   }
 }

@@ -1,0 +1,124 @@
+// Turns the reports of edges and the health of targets into facts, with one fact for each event.
+
+import { hash } from 'node:crypto'
+import type { EdgeProblem } from '../../base/api/edge.ts'
+import type { TargetHealth } from '../../base/api/health.ts'
+import {
+  causesErrors,
+  subjectOfTarget,
+  targetHint,
+  targetText,
+  targetTitle,
+} from '../../base/text/target-text.ts'
+
+export interface Fact {
+  readonly kind: string
+  /** Address of the edge; undefined for a network-wide fault. */
+  readonly edge?: string | undefined
+  /** Set for the failure of an origin, record, service or application. */
+  readonly target?: { readonly id: string; readonly title: string } | undefined
+  readonly what: string
+  readonly hint: string
+  /** Affected sites, hosts or domains. */
+  readonly subjects: readonly string[]
+  /** Set if the incident of a target has ended. */
+  readonly outcome?: Ending['outcome']
+}
+
+export interface Ending {
+  readonly outcome: 'healthy' | 'removed' | 'not-checked'
+  readonly what: string
+}
+
+export interface ProblemReport {
+  readonly address: string
+  readonly problems: readonly EdgeProblem[]
+}
+
+/** An edge that restarts needs look-ups or visitors to find these again. */
+export const slowKinds = ['certificate', 'signature', 'credential', 'delegation', 'errors']
+const networkKinds = ['changes', 'split', ...slowKinds]
+/** Problems that sum up failing targets, each of which is an incident of its own. */
+const summaryKinds = ['origin', 'record', 'service']
+/** A failing target causes these problems for its site. */
+const symptomKinds = ['errors', 'pages', 'application']
+
+export const keyOf = ({ kind, edge, target }: Pick<Fact, 'kind' | 'edge' | 'target'>): string =>
+  `${kind} ${target?.id ?? edge ?? ''}`
+
+const edgeOf = (kind: string, address: string) => (networkKinds.includes(kind) ? undefined : address)
+
+/** The first report is that of this edge. */
+export function problemFacts(reports: readonly ProblemReport[]): Fact[] {
+  const facts = new Map<string, Fact>()
+  const add = (fact: Fact): void => {
+    const first = facts.get(keyOf(fact)) ?? fact
+    facts.set(keyOf(fact), { ...first, subjects: [...new Set([...first.subjects, ...fact.subjects])] })
+  }
+  for (const [i, { address, problems }] of reports.entries())
+    for (const { kind, what, hint, subjects = [] } of problems) {
+      if (kind === 'edge')
+        for (const edge of i === 0 ? subjects : [])
+          add({ kind, edge, what: 'it does not serve readers', hint, subjects: [] })
+      else if (kind !== 'webhook') add({ kind, edge: edgeOf(kind, address), what, hint, subjects })
+    }
+  return [...facts.values()]
+}
+
+/** Returns the sites whose errors follow from a failing target. */
+export function explainedSites(targets: readonly TargetHealth[]): string[] {
+  const explains = (one: TargetHealth): boolean =>
+    causesErrors(one) || (one.kind === 'application' && one.state === 'failing')
+  return targets.flatMap(one => (explains(one) ? (one.site ?? []) : []))
+}
+
+/**
+ * Leaves out what the incidents of targets report already. A site that was reported earlier stays, because its
+ * incident would otherwise seem to have ended.
+ */
+export function withoutSymptoms(
+  { address, problems }: ProblemReport,
+  explained: ReadonlySet<string>,
+  openSubjects: (key: string) => readonly string[],
+): EdgeProblem[] {
+  return problems.flatMap(problem => {
+    const { kind, subjects = [] } = problem
+    if (summaryKinds.includes(kind)) return []
+    if (!symptomKinds.includes(kind) || subjects.length === 0) return problem
+    const reported = openSubjects(keyOf({ kind, edge: edgeOf(kind, address) }))
+    const left = subjects.filter(site => !explained.has(site) || reported.includes(site))
+    return left.length === 0 ? [] : { ...problem, subjects: left }
+  })
+}
+
+/** Has a fixed length, whatever the owner has named the target. */
+const shortId = ({ id }: TargetHealth): string => hash('sha256', id).slice(0, 16)
+
+export interface TargetFacts {
+  readonly failing: readonly Fact[]
+  /** Returns why the target of an incident is not failing, or undefined if that is not known yet. */
+  endingOf(target: NonNullable<Fact['target']>): Ending | undefined
+}
+
+/** `isComplete` is false while the edge may not know all targets yet. */
+export function targetFacts(targets: readonly TargetHealth[], isComplete: boolean): TargetFacts {
+  let byId: Map<string, TargetHealth> | undefined
+  const factOf = (one: TargetHealth): Fact => ({
+    kind: one.kind,
+    target: { id: shortId(one), title: targetTitle(one) },
+    what: targetText(one),
+    hint: targetHint(one),
+    subjects: [subjectOfTarget(one)],
+  })
+  return {
+    failing: targets.filter(({ state }) => state === 'failing').map(factOf),
+    endingOf({ id, title }) {
+      byId ??= new Map(targets.map(one => [shortId(one), one]))
+      const found = byId.get(id)
+      if (found?.state === 'healthy') return { outcome: 'healthy', what: `${title} is healthy again` }
+      if (!isComplete || found?.isPending || found?.state === 'failing') return undefined
+      if (found !== undefined) return { outcome: 'not-checked', what: targetText(found) }
+      return { outcome: 'removed', what: `${title} was removed, or its check was changed` }
+    },
+  }
+}
