@@ -7,7 +7,7 @@ export interface CheckResult {
   /** With `warning`, the edge works but has a limitation. */
   readonly state: 'ok' | 'warning' | 'failed'
   readonly what: string
-  /** Suggested fix; empty for `ok`. */
+  /** Suggested fix, or the last changes of a target. */
   readonly hint: string
   /** Part that fails (with `failed`), or that could not be checked (with `warning`). */
   readonly affects?: Affected

@@ -57,12 +57,15 @@ export const publishPreview = lazy(publishing, 'publishPreview')
 export const planPublish = lazy(publishing, 'planPublish')
 export const publishFromIpfs = lazy(publishing, 'publishFromIpfs')
 export const listSites = lazy(team, 'listSites')
+export const readSitesHealth = lazy(() => import('./health/site-health.ts'), 'readSitesHealth')
 
 /** Returns the status of every edge of the network. */
 export async function status(network: Network): Promise<EdgeReport[]> {
   return (await import('./status.ts')).edgeReports(await renewed(network))
 }
 export type { EdgeStatus } from '../base/api/edge.ts'
+export type { SitesHealth } from './health/site-health.ts'
+export type { SiteHealth } from './health/site-state.ts'
 export type { OwnSite } from './own-sites.ts'
 export type { OnProgress, ProgressEvent } from './progress.ts'
 export type { PublicationPlan } from './publish/dry-run.ts'
@@ -71,6 +74,7 @@ export type { PublishedPreview } from './publish/prepared-site.ts'
 export type { Publication } from './publish/publish.ts'
 export type { PublishOptions } from './publish/publish-site.ts'
 export type { EdgeReport } from './status.ts'
+export type { SitesRequest } from './team/team-requests.ts'
 
 // ## Checks and notifications
 

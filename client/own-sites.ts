@@ -6,6 +6,7 @@ import { domainsClaimedBy, namesHeldBy } from '../registry-contract/io/wallet/he
 import { type Action, actions, may } from '../registry-contract/names/rights.ts'
 import { holderOf, type Team } from '../registry-contract/names/team.ts'
 import type { TeamRole } from '../registry-contract/names/team-change.ts'
+import type { SiteHealth } from './health/site-state.ts'
 import { inBatches } from './payments/paid-edges.ts'
 import { cidOf, followsText } from './publish/point-name.ts'
 import { listClaims } from './registry-from-edges.ts'
@@ -26,6 +27,8 @@ export interface OwnSite {
   readonly follows?: string | undefined
   /** Domains that the account has claimed for this site. */
   readonly domains: readonly string[]
+  /** What visitors get. Set on request, if the edges know it and the site has a version or a problem. */
+  readonly health?: Pick<SiteHealth, 'state' | 'reason'>
 }
 
 /** Faults of the chain. */

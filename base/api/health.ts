@@ -45,7 +45,13 @@ export const healthApi = defineRoutes({
     caller: 'member',
     rate: { perS: 10, burst: 100 },
     query: v.object({ site: v.optional(v.string()), domain: v.optional(v.string()) }),
-    response: targets,
+    response: v.object({
+      ...targets.entries,
+      failingSites: about(
+        v.optional(v.array(v.string())),
+        'Sites of the caller whose visitors get errors at this edge, or are affected by a failing target.',
+      ),
+    }),
   },
   ofDomain: {
     method: 'GET',

@@ -20,7 +20,7 @@ interface DoctorOptions extends EdgeOptions {
   resolver?: string | true
 }
 
-/** Checks a site. Without a name it checks the network, and on a server also its edge. */
+/** Checks a site or a domain. Without a name it checks the network, and on a server also its edge. */
 export async function doctor(site: string | undefined, options: DoctorOptions): Promise<void> {
   if (options.resolver !== undefined) {
     if (site !== undefined) throw new Fault('input/invalid', 'specify either a site or --resolver')
@@ -40,7 +40,7 @@ async function diagnosisFor(site: string | undefined, options: DoctorOptions): P
     const checks = await checkServer(ofServer)
     return { verdict: verdictOf(checks), checks }
   }
-  const name = site && (await siteLabel(site))
+  const name = site?.includes('.') ? site : site && (await siteLabel(site))
   await using stack = new AsyncDisposableStack()
   return await diagnoseFrom(await openForChecks(options, stack), name)
 }

@@ -7,6 +7,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { neverExpires } from '../../base/text/name-expiry.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import { siteStateWords } from '../../client/health/site-state.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
@@ -203,7 +204,9 @@ export async function history(
 
 export async function sites(options: AccountOptions & { json: boolean }): Promise<void> {
   const network = await findEdges(options)
-  const own = await listSites(requestOn(network, options))
+  // With these options, the signature would have to be pasted.
+  const withHealth = !options.print && options.account === undefined
+  const own = await listSites({ ...requestOn(network, options), withHealth })
   const all = own.map(site => ({
     ...site,
     url:
@@ -218,9 +221,10 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
   if (all.length === 0) return terminal.line('\n  You have no sites. Publish one: inxt publish FOLDER NAME\n')
   terminal.line()
   terminal.table(
-    ['site', 'address', 'version', 'domains', 'role', ...(hasTerms ? ['expires'] : [])],
-    all.map(({ name, url, cid, follows, domains, isOwner, role, expiresAt }) => [
+    ['site', 'state', 'address', 'version', 'domains', 'role', ...(hasTerms ? ['expires'] : [])],
+    all.map(({ name, url, cid, follows, domains, isOwner, role, expiresAt, health }) => [
       name,
+      health === undefined ? '' : siteStateWords[health.state].toLowerCase(),
       url ?? '',
       cid ?? follows ?? 'no site',
       domains.join(' '),
@@ -228,6 +232,8 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
       ...(hasTerms ? [new Date(expiresAt).toISOString().slice(0, 10)] : []),
     ]),
   )
+  const reasons = all.flatMap(({ name, health }) => (health?.reason ? `  ${name}: ${health.reason}` : []))
+  for (const line of reasons.length === 0 ? [] : ['', ...reasons]) terminal.line(line)
   terminal.line()
 }
 

@@ -138,7 +138,7 @@ export function addServe(program: Command): void {
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
     .description('check whether readers are served and changes can be made, and on a server also its edge')
-    .argument('[site]', 'name of a site (default: a sample of the sites, and the edge of this machine)')
+    .argument('[site]', 'a site or a domain (default: a sample of the sites, and the edge of this machine)')
     .option('--network <name>', 'network to check')
     .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
     .option(

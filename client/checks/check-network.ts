@@ -6,7 +6,15 @@ import type { CheckResult } from '../check-result.ts'
 import { isDevnet, type Network } from '../network-profile.ts'
 import { type EdgeReport, edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type ChosenHosts, hostsOfSite, noHosts, sampleHosts, suspectsIn } from './choose-hosts.ts'
+import { checkTargets } from './check-targets.ts'
+import {
+  type ChosenHosts,
+  hostsOfDomain,
+  hostsOfSite,
+  noHosts,
+  sampleHosts,
+  suspectsIn,
+} from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { agreedServing } from './named-edges.ts'
@@ -22,6 +30,10 @@ export interface NetworkCheckOptions {
   readonly viewpoint: Viewpoint
   /** By default, a sample of the sites is checked. */
   readonly site?: string | undefined
+  /** Checks this domain instead of sites. */
+  readonly domain?: string | undefined
+  /** Set by a caller that shows the health of origins, records and services itself. */
+  readonly skipsTargets?: boolean
 }
 
 export interface NetworkCheck {
@@ -33,7 +45,7 @@ export interface NetworkCheck {
 
 /** Fault config/invalid for the address of a root server. */
 export async function checkNetwork(options: NetworkCheckOptions): Promise<NetworkCheck> {
-  const { network, chain, viewpoint, site } = options
+  const { network, chain, viewpoint, site, domain } = options
   const { suffix, edges } = network
   using path = new ZonePath(viewpoint)
   const reporting = reportsFrom(viewpoint, network)
@@ -52,7 +64,23 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const needsPage = site !== undefined
   const delegable = agreedServing(reports.map(({ status }) => status))
   const reader = new ReaderPath({ suffix, edges, serving, delegable, helper, viewpoint, path, needsPage })
-  const { checks, delegation } = await reader.check(isFault(hosts) ? withOnly(site) : hosts, parent)
+  const chosen = isFault(hosts) ? withOnly(site) : hosts
+  const domains = chosen.domains.map(one => one.domain)
+  const [{ checks, delegation }, targets] = await Promise.all([
+    reader.check(chosen, parent),
+    isFault(chain) || options.skipsTargets ? [] : checkTargets({ ...options, chain, reports, domains }),
+  ])
+  const isWhole = site === undefined && domain === undefined
+  // Every edge sums up the failing targets of all sites.
+  const covered = ['origin', 'record', 'service'].filter(
+    kind => !isWhole || targets.some(({ name }) => name === kind),
+  )
+  const ofEdges = checkEdges(
+    reports,
+    isDevnet(network),
+    isWhole ? viewpoint.own?.address : undefined,
+    covered,
+  )
   const isPrivate = isEdgeUrls(network.rpc)
   const unlisted =
     isFault(hosts) && isPrivate && helper !== undefined
@@ -63,11 +91,12 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
   return {
     checks: [
-      ...checkEdges(reports, isDevnet(network), site === undefined ? viewpoint.own?.address : undefined),
+      ...ofEdges,
+      ...targets,
       ...checks,
       ...unlisted,
       isCutOff ? changesFail('chain', chain.message, hint) : changes,
-      ...(isFault(chain) || site !== undefined ? [] : await checkPrivacy(chain)),
+      ...(isFault(chain) || !isWhole ? [] : await checkPrivacy(chain)),
     ],
     reports,
     delegation,
@@ -90,12 +119,13 @@ async function reportsFrom(viewpoint: Viewpoint, { edges }: Network): Promise<Ed
 }
 
 async function chooseHosts(
-  { chain, site }: NetworkCheckOptions,
+  { chain, site, domain }: NetworkCheckOptions,
   reports: readonly EdgeReport[],
 ): Promise<ChosenHosts | Fault> {
   if (isFault(chain)) return chain
   const suspects = suspectsIn(reports, chain.addresses.suffix)
   try {
+    if (domain !== undefined) return await hostsOfDomain(chain, domain)
     return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
   } catch (error) {
     if (isFault(error)) return error

@@ -1,6 +1,7 @@
 // Checks a name and its site: on chain, in the stores of the edges, and along the reader's path.
 
 import { edgeApi } from '../../base/api/edge.ts'
+import { targetKinds } from '../../base/api/health.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
@@ -34,7 +35,9 @@ export async function checkSite(options: NetworkCheckOptions, site: string): Pro
   ])
   // Without a version, the reader's path would only repeat that.
   const hasFailed = own.some(({ state }) => state === 'failed')
-  const shown = checks.filter(({ name }) => !hasFailed || ['edges', 'changes', 'chain'].includes(name))
+  const shown = checks.filter(
+    ({ name }) => !hasFailed || [...targetKinds, 'edges', 'changes', 'chain'].includes(name),
+  )
   const noRuntime = hasFailed ? undefined : checkFunctionRuntime(reports)
   const isAffected = noRuntime && !isFault(chain) && (await hasFunctions(chain, edges, site))
   return [...own.map(result => affecting('readers', result)), ...shown, ...(isAffected ? [noRuntime] : [])]

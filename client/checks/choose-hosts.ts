@@ -81,6 +81,20 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
   return { sites: [site], domains, domainCount: own.length }
 }
 
+/** Faults of the chain. */
+export async function hostsOfDomain(chain: OpenChain, domain: string): Promise<ChosenHosts> {
+  const found = await listClaims(chain, domain)
+  const published = await publishedAmong(
+    chain,
+    found.flatMap(({ label }) => label ?? []),
+  )
+  const claims = found.map(({ claim, label }) => ({
+    token: claim.token,
+    site: published.find(one => one === label),
+  }))
+  return { sites: [], domains: [{ domain, claims }], domainCount: 1 }
+}
+
 async function publishedAmong(
   { reader, addresses }: OpenChain,
   labels: readonly string[],

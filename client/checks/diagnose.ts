@@ -1,9 +1,11 @@
 // Checks a network or one of its sites, and judges the results.
 
-import { type Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { CheckResult } from '../check-result.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import { listClaims } from '../registry-from-edges.ts'
 import { labelOf, type SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
@@ -11,7 +13,7 @@ import { checkSite } from './check-site.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
 
 export interface DiagnosisRequest extends SignedRequest {
-  /** By default, the network and a sample of its sites are checked. */
+  /** A site or a domain. By default, the network and a sample of its sites are checked. */
   readonly site?: string | undefined
   /** Addresses to use instead of the root servers. */
   readonly roots?: readonly string[] | undefined
@@ -27,18 +29,38 @@ export const usualRoots = settingDefinitions['domains.roots'].default.split(',')
 /** Says whether readers are served and changes can be made. A failed check is a result, with a hint. Faults: name/*. */
 export async function diagnose(request: DiagnosisRequest): Promise<Diagnosis> {
   const { network, roots = usualRoots } = request
-  const site = request.site === undefined ? undefined : await labelOf(request.site)
+  const site =
+    request.site === undefined || request.site.includes('.') ? request.site : await labelOf(request.site)
   await using stack = new AsyncDisposableStack()
   const chain = await chainOrFault(openChainOf(request, network.edges), stack)
   return await diagnoseFrom({ network, chain, viewpoint: { roots } }, site)
 }
 
+/** `name` is the label of a site, its host, or a domain. */
 export async function diagnoseFrom(
   options: NetworkCheckOptions,
-  site: string | undefined,
+  name: string | undefined,
 ): Promise<Diagnosis> {
-  const checks = site === undefined ? (await checkNetwork(options)).checks : await checkSite(options, site)
+  const checks = await checksFor(options, name)
   return { verdict: verdictOf(checks), checks }
+}
+
+async function checksFor(
+  options: NetworkCheckOptions,
+  name: string | undefined,
+): Promise<readonly CheckResult[]> {
+  if (name === undefined) return (await checkNetwork(options)).checks
+  if (!name.includes('.')) return checkSite(options, name)
+  const { chain, network } = options
+  const domain = requireDomain(name)
+  if (domain.endsWith(`.${network.suffix}`))
+    return checkSite(options, await labelOf(domain.slice(0, -network.suffix.length - 1)))
+  if (isFault(chain)) throw chain
+  if ((await listClaims(chain, domain)).length === 0)
+    throw new Fault('input/invalid', `nobody has claimed the domain ${domain}`, {
+      hint: 'Specify a site, or a domain that `inxt domain list` shows.',
+    })
+  return (await checkNetwork({ ...options, domain })).checks
 }
 
 /** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */

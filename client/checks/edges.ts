@@ -32,13 +32,15 @@ export function checkEdges(
   reports: readonly EdgeReport[],
   isDevnet: boolean,
   ownAddress?: string,
+  alsoCovered: readonly string[] = [],
 ): CheckResult[] {
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
   if (silent.length === reports.length)
     return [readersFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
   const results = statusesOf(reports).flatMap((status, _, all) => {
-    const found = problemsOf(status, isLeftOut(status.address, all))
+    const problems = status.problems?.filter(({ kind }) => !alsoCovered.includes(kind))
+    const found = problemsOf({ ...status, problems }, isLeftOut(status.address, all))
     return status.address === ownAddress ? found.filter(({ state }) => state === 'failed') : found
   })
   const answering = `${reports.length - silent.length} of ${reports.length} edges answer`

@@ -55,7 +55,8 @@ export function causedBy(cause: CheckResult, checks: readonly CheckResult[]): Ch
  * parent zones afresh, while the edge goes on reporting a corrected delegation for minutes.
  */
 export function isAmong(checks: readonly CheckResult[], { name, state, what }: CheckResult): boolean {
-  if (name === 'delegation') return checks.some(one => one.name === name)
+  if (['delegation', 'origin', 'record', 'service'].includes(name))
+    return checks.some(one => one.name === name)
   return (
     state !== 'ok' &&
     checks.some(one => one.state === 'failed' && (what.startsWith(one.what) || one.what.endsWith(what)))

@@ -1,7 +1,10 @@
 // Lists and changes the members and invitations of a private network.
 
+import { isFault } from '../../base/fault.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { sitesHealthOn } from '../health/site-health.ts'
+import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import { type OwnSite, ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
@@ -97,7 +100,30 @@ export async function listChanges(request: ChangesRequest): Promise<History> {
   return await readHistory(chain, { subject, limit, hasSecrets: true })
 }
 
+export interface SitesRequest extends SignedRequest {
+  /** Adds what the visitors of each site get, and puts failing sites first. The wallet signs that request. */
+  readonly withHealth?: boolean
+}
+
 /** Lists the sites that the signer has a right to. Faults: wallet/*, chain/*. */
-export function listSites(request: SignedRequest): Promise<OwnSite[]> {
-  return withWallet(request, (chain, wallet) => ownSites(chain, wallet.address))
+export function listSites(request: SitesRequest): Promise<OwnSite[]> {
+  return withWallet(request, async (chain, wallet) => {
+    const sites = await ownSites(chain, wallet.address)
+    if (!request.withHealth || sites.length === 0) return sites
+    try {
+      const troubled = (await sitesHealthOn(chain, wallet, request.network.edges)).sites
+      const rank = ({ health }: OwnSite): number => rankOfState(health?.state ?? 'live')
+      return sites.map(site => withHealth(site, troubled)).sort((a, b) => rank(a) - rank(b))
+    } catch (error) {
+      if (!isFault(error)) throw error
+      request.onWarning?.(`The health of the sites is unknown: ${error.message}`)
+      return sites
+    }
+  })
+}
+
+function withHealth(site: OwnSite, troubled: readonly SiteHealth[]): OwnSite {
+  const { state, reason } = healthOfSite(troubled, site.name)
+  const isServed = (site.cid ?? site.follows) !== undefined && site.expiresAt > Date.now()
+  return state === 'live' && !isServed ? site : { ...site, health: { state, reason } }
 }

@@ -38,6 +38,22 @@ export async function checkFilesOf(setting: FileSetting, settings: Settings): Pr
   return errors
 }
 
+/** Returns the first error of each setting, and whether it prevents the start. */
+export async function findFaultyFiles(
+  settings: Settings,
+): Promise<{ what: string; preventsStart: boolean }[]> {
+  const found = []
+  for (const setting of fileSettings)
+    try {
+      const [what] = await checkFilesOf(setting, settings)
+      if (what !== undefined) found.push({ what, preventsStart: false })
+    } catch (error) {
+      if (!isFault(error)) throw error
+      found.push({ what: error.message, preventsStart: fileChecks[setting].isRequired?.(settings) ?? false })
+    }
+  return found
+}
+
 type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack'>
 
 export class SettingFiles {

@@ -3,8 +3,9 @@
 import { healthApi, type TargetHealth, type TargetKind } from '../../base/api/health.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { Action } from '../../registry-contract/names/rights.ts'
+import { type Action, actions } from '../../registry-contract/names/rights.ts'
 import { healthRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { Problems } from '../health/problems.ts'
 import { checkMember, type MemberCheckOptions } from '../http/check-member.ts'
 import type { Network } from '../live-network.ts'
 import type { Targets } from './targets.ts'
@@ -13,6 +14,7 @@ interface RouteParts {
   readonly targets: Pick<Targets, 'list'>
   readonly access: MemberCheckOptions['access']
   readonly network: Pick<Network, 'may'>
+  readonly health: { readonly problems: Pick<Problems, 'list'> }
 }
 
 const changedBy: Record<TargetKind, Action> = {
@@ -22,15 +24,24 @@ const changedBy: Record<TargetKind, Action> = {
   application: 'publish',
 }
 
-export function healthRoutes({ targets, access, network }: RouteParts): Routes {
+export function healthRoutes({ targets, access, network, health }: RouteParts): Routes {
   const maySee = (caller: string, { kind, site }: TargetHealth): boolean =>
     site !== undefined && (network.may(caller, 'logs', site) || network.may(caller, changedBy[kind], site))
+  // A key that may not see the targets of its site must not take the site for healthy.
+  const failingSites = (caller: string): string[] => {
+    const withErrors = health.problems.list().find(({ kind }) => kind === 'errors')?.subjects ?? []
+    const affected = targets.list().flatMap(({ site, affectsVisitors }) => (affectsVisitors && site) || [])
+    return [...new Set([...withErrors, ...affected])].filter(site =>
+      actions.some(action => network.may(caller, action, site)),
+    )
+  }
   return {
     ...serve(healthApi.list, checkMember({ access, now: Date.now }, healthRoot), ({ caller, query }) => ({
       targets: targets
         .list()
         .filter(({ site, domain }) => site === (query.site ?? site) && domain === (query.domain ?? domain))
         .filter(target => maySee(caller, target)),
+      failingSites: failingSites(caller),
     })),
     ...serve(healthApi.ofDomain, ({ params }) => ({
       targets: targets.list().filter(({ domain }) => domain === params.domain),

@@ -63,8 +63,8 @@ export class AccountSites {
     return this.#describe(name!, holders)
   }
 
-  /** The sites are ordered by name. `search` is a part of a name or of a domain. */
-  async page(search: string, first: number, size: number): Promise<SitePage> {
+  /** The sites in `top` come first, and the others by name. `search` is a part of a name or of a domain. */
+  async page(search: string, first: number, size: number, top: readonly string[] = []): Promise<SitePage> {
     const holders = await this.#holders()
     const matches = await inBatches(holders, async holder => {
       const names = holder.address === undefined ? this.#teamNames(holder) : await this.#names(holder.address)
@@ -72,7 +72,8 @@ export class AccountSites {
         [label, ...(holder.claimed.get(node) ?? [])].some(text => text.includes(search)) ? label : [],
       )
     })
-    const found = [...new Set(matches.flat())].sort((a, b) => a.localeCompare(b))
+    const all = new Set(matches.flat().sort((a, b) => a.localeCompare(b)))
+    const found = [...new Set([...top.filter(label => all.has(label)), ...all])]
     const end = first + size
     const names = await readNames(this.#chain, found.slice(first, end))
     const read = await Promise.all(names.map(name => this.#describe(name, holders)))

@@ -56,6 +56,10 @@ export function agoText(at: number): string {
   return ms < 60_000 ? 'just now' : `${durationText(ms)} ago`
 }
 
+/** Gives a clause a capital letter, unless it begins with a name or a number. */
+export const sentenceText = (text: string): string =>
+  text.replace(/^[a-z]+( |$)/, word => word[0]!.toUpperCase() + word.slice(1))
+
 export const numberText = (value: number): string => Math.round(value).toLocaleString('en')
 
 /** `12.3K`. */

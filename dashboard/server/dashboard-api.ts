@@ -5,7 +5,8 @@
 //   GET /why?name=&client=         which edges DNS names for a client
 //   GET /site?name=                the versions of a site, and who stores the live one
 //   GET /sites?owner=              the sites that an account has a right to
-//   GET /site-page?owner=&search=&first=  a page of them; /own-site?owner=&name= returns one
+//   GET /site-page?owner=&search=&first=&top=  a page of them, with those in `top` first;
+//   GET /own-site?owner=&name=     one of them
 //   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
 //   GET /account?address=          balance and bills of an owner; without an address that of the wallet
@@ -66,7 +67,8 @@ export function createDashboard(
     '/why': parameters => network.why(parameters),
     '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.readerOf(request)),
     '/sites': ({ owner = '' }) => network.sitesOf(owner),
-    '/site-page': ({ owner = '', search = '', first = '' }) => network.sitePage(owner, search, first),
+    '/site-page': ({ owner = '', search = '', first = '', top = '' }) =>
+      network.sitePage(owner, search, first, top.split(',')),
     '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),
     '/publications': ({ names }) => network.publications(names?.split(',') ?? []),
     '/domain': ({ name = '', owner = '' }) => network.domain(name, owner),

@@ -99,11 +99,16 @@ export class NetworkAnswers {
     return await this.#withUrls(await ownSites(chain, account))
   }
 
-  async sitePage(owner: string, search: string, first: string): Promise<SitePage<ListedSite>> {
+  async sitePage(
+    owner: string,
+    search: string,
+    first: string,
+    top: readonly string[],
+  ): Promise<SitePage<ListedSite>> {
     const account = requireAddress(owner, 'an address')
     if (!/^\d{0,9}$/.test(first)) throw new Fault('input/invalid', 'first must be a whole number')
     await using chain = await openChainFor(this.#options)
-    const page = await new AccountSites(chain, account).page(search, Number(first), pageSize)
+    const page = await new AccountSites(chain, account).page(search, Number(first), pageSize, top)
     return { ...page, sites: await this.#withUrls(page.sites) }
   }
 

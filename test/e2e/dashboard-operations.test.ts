@@ -307,7 +307,8 @@ describe('operations of the dashboard', () => {
   })
 
   test('a site on the deny list is not live', async () => {
-    const stateOf = async (site: string) => servingOf(site, (await networkOverview(network)).edges).state
+    const stateOf = async (site: string) =>
+      servingOf(site, (await networkOverview(network)).edges, { site, state: 'live', reason: '' }).state
     assert.equal(await stateOf('api'), 'Live')
     await addDenyRule({ data: team.edges[0]!.data, rule: 'api' })
     await until('api is refused', 60_000, async () => (await stateOf('api')) === 'Refused' || undefined)

@@ -25,6 +25,7 @@ import { isWithdrawn, requireNotWithdrawn } from '../../../daemon/chain/withdraw
 import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { lostIpv6Hint } from '../../../daemon/health/problems.ts'
+import { findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
@@ -79,7 +80,7 @@ export class MachineCheck {
     const checks = [
       await this.#checkAddress(),
       ...(status === undefined
-        ? await checkPorts(settings, others)
+        ? [...(await checkFiles(settings)), ...(await checkPorts(settings, others))]
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
       ...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
@@ -275,6 +276,15 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
   if (stake > 0n) return ok('funds', `registered with ${inxt}`)
   const hint = 'Somebody else may have its keys. Find the cause, then start an edge in a new folder.'
   return failed('funds', 'the stake of this edge was slashed', hint)
+}
+
+/** A running edge reports its faulty files itself. */
+async function checkFiles(settings: Settings): Promise<CheckResult[]> {
+  return (await findFaultyFiles(settings)).map(({ what, preventsStart }) =>
+    preventsStart
+      ? failed('file', printableText(what), 'The edge does not start until the file is corrected.')
+      : warning('file', printableText(what), 'Correct the file. The edge may not start without it.'),
+  )
 }
 
 /** A running edge may be another installation than this command. */

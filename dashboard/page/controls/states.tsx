@@ -1,6 +1,7 @@
 // What a part of the page shows in place of its content: that it waits, has nothing, or has failed.
 
 import type { RenderableProps } from 'preact'
+import { sentenceText } from '../format-text.ts'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
   return (
@@ -19,7 +20,7 @@ export function Problem({ text }: { readonly text: string }) {
   if (text === '') return null
   return (
     <p class="notice problem" role="alert">
-      <Message text={text.replace(/^[a-z]+ /, word => word[0]!.toUpperCase() + word.slice(1))} />
+      <Message text={sentenceText(text)} />
     </p>
   )
 }

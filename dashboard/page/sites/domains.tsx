@@ -9,6 +9,7 @@ import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { Targets } from './site-health.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const ways = [
@@ -44,6 +45,7 @@ export function Domains({ site: { name, domains } }: SiteProps) {
       {domains.map(domain => (
         <Domain key={domain} domain={domain} name={name} />
       ))}
+      <Targets matches={({ kind, site }) => kind === 'record' && site === name} />
     </>
   )
 }

@@ -10,6 +10,7 @@ import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
+import { Targets } from './site-health.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
 
 interface EditProps extends OriginSettings {
@@ -55,6 +56,7 @@ export function Origin({ site }: SiteProps) {
           )
         }
       </ReadCard>
+      <Targets matches={target => target.kind === 'origin' && target.site === name} />
       {found && found.origins.length > 0 && (
         <>
           <Card

@@ -8,6 +8,7 @@ import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
+import { Targets } from './site-health.tsx'
 import { isPublished, type SiteProps, useVersions } from './site-state.tsx'
 import { TrafficSummary, useTraffic } from './traffic.tsx'
 import { VersionSource } from './versions.tsx'
@@ -18,6 +19,7 @@ export function Overview(props: SiteProps) {
   const health = useOperation('site.check', isLive ? { site: name } : undefined)
   return (
     <>
+      <Targets matches={({ site }) => site === name} />
       <Card
         class={isLive ? '' : 'wide'}
         title="Live version"

@@ -12,6 +12,7 @@ import { agoText, timeText } from '../format-text.ts'
 import { readableData } from '../record-text.ts'
 import { useAction } from '../wallet/action.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { Targets } from './site-health.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 type DnsRecord = ResultOf<'dns.list'>['records'][number]
@@ -114,6 +115,7 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
           }
         </Read>
       </Card>
+      <Targets matches={target => target.domain === domain} />
       {history.result && history.result.changes.length > 0 && (
         <Card class="wide" title="History">
           <History domain={domain} changes={history.result.changes} />

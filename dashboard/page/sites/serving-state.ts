@@ -1,27 +1,37 @@
-// How the edges serve a published site, from their reports.
+// How the edges serve a published site, from their reports and its health.
 
+import { type SiteHealth, siteStateWords } from '../../../client/health/site-state.ts'
 import type { EdgeFigures, EdgeOverview } from '../../overviews/edge-summaries.ts'
 
 export interface Serving {
-  /** `Published` means that an edge refuses sites which it has not named. */
-  readonly state: 'Refused' | 'Broken' | 'Partly refused' | 'Published' | 'Live'
-  /** The addresses of the edges at which the site keeps answering with server errors. */
-  readonly brokenAt: readonly string[]
+  /** `Published` means that the health is unknown, or that an edge refuses sites which it has not named. */
+  readonly state: (typeof siteStateWords)[SiteHealth['state']] | 'Refused' | 'Partly refused' | 'Published'
+  /** What fails; empty if nothing does. */
+  readonly reason: string
   /** The addresses of the edges that have the site on their deny list. */
   readonly deniedAt: readonly string[]
 }
 
-export function servingOf(name: string, edges: readonly EdgeOverview[]): Serving {
+export function servingOf(
+  name: string,
+  edges: readonly EdgeOverview[],
+  health: SiteHealth | undefined,
+): Serving {
   const where = (applies: (report: EdgeFigures) => boolean): string[] =>
     edges.flatMap(({ address, report }) => (report && applies(report) ? address : []))
-  const brokenAt = where(({ brokenSites }) => brokenSites.includes(name))
   const deniedAt = where(({ deniedLabels }) => deniedLabels.includes(name))
-  const stateOf = (): Serving['state'] => {
-    if (deniedAt.length > 0 && deniedAt.length === where(() => true).length) return 'Refused'
-    if (brokenAt.length > 0) return 'Broken'
-    if (deniedAt.length > 0) return 'Partly refused'
-    const unlisted = where(({ deniedSites, deniedLabels }) => deniedSites > deniedLabels.length)
-    return unlisted.length > 0 ? 'Published' : 'Live'
-  }
-  return { state: stateOf(), brokenAt, deniedAt }
+  const found = (state: Serving['state'], reason = health?.reason ?? ''): Serving => ({
+    state,
+    reason,
+    deniedAt,
+  })
+  if (deniedAt.length > 0 && deniedAt.length === where(() => true).length) return found('Refused')
+  if (health?.state === 'failing' || health?.state === 'stale') return found(siteStateWords[health.state])
+  // Edges up to release 0.5.0 report errors only in their status.
+  const brokenAt = where(({ brokenSites }) => brokenSites.includes(name))
+  if (brokenAt.length > 0) return found('Failing', `visitors get server errors at ${brokenAt.join(', ')}`)
+  if (deniedAt.length > 0) return found('Partly refused')
+  if (health?.state === 'degraded') return found('Degraded')
+  const unlisted = where(({ deniedSites, deniedLabels }) => deniedSites > deniedLabels.length)
+  return found(health === undefined || unlisted.length > 0 ? 'Published' : 'Live')
 }

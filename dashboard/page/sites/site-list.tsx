@@ -8,17 +8,20 @@ import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
 import { Empty, Loading, Problem, Retry } from '../controls/states.tsx'
-import { agoText, countText, shortNumberText, timeText } from '../format-text.ts'
+import { agoText, countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
-import { isPublished, SiteState } from './site-state.tsx'
+import { HealthNotice, useHealth } from './site-health.tsx'
+import { isPublished, SiteState, useServing } from './site-state.tsx'
 
 const days = 14
 const typingMs = 200
 const repeatMs = 120_000
+/** Keeps the URL short. */
+const topMax = 60
 
 export function SiteList() {
   const { visitor, rightsRound } = useVisitor()
@@ -33,7 +36,12 @@ export function SiteList() {
     const timer = window.setTimeout(() => setView({ search: typed.trim(), starts: [] }), typingMs)
     return () => clearTimeout(timer)
   }, [typed])
-  const query = new URLSearchParams({ owner, search, first: `${starts.at(-1) ?? 0}` })
+  const top =
+    useHealth()
+      .result?.sites.slice(0, topMax)
+      .map(({ site }) => site)
+      .join() ?? ''
+  const query = new URLSearchParams({ owner, search, first: `${starts.at(-1) ?? 0}`, ...(top && { top }) })
   const { question, answer, problem } = useAnswer<SitePage<ListedSite>>(
     '/site-page',
     `${query}`,
@@ -60,6 +68,7 @@ export function SiteList() {
         )}
       </Heading>
       <MemberKeyNotice />
+      <HealthNotice />
       {answer === undefined && waiting}
       {answer?.sites.length === 0 && (
         <Empty title={search ? 'No site matches' : 'There is no site for you to see'} />
@@ -105,6 +114,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
                 </h2>
                 <SiteState site={site} />
               </div>
+              <Reason site={site} />
               <p>{isPublished(site) && site.url ? <SiteLink url={site.url} /> : 'No address yet'}</p>
               <p>
                 {site.domains.join(', ') ||
@@ -122,6 +132,11 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
       </ul>
     </>
   )
+}
+
+function Reason({ site }: { readonly site: ListedSite }) {
+  const reason = useServing(site)?.reason
+  return reason ? <p class="reason">{sentenceText(reason)}</p> : null
 }
 
 function Requests({ statistics }: { readonly statistics: SiteStatistics | undefined }) {

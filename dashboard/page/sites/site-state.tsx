@@ -1,12 +1,14 @@
 // What all parts of a site's page get, and the state of a site in one word.
 
 import { renewalMs } from '../../../base/text/name-expiry.ts'
+import { healthOfSite } from '../../../client/health/site-state.ts'
 import type { ListedSite, SiteOverview } from '../../overviews/network-overview.ts'
-import { Badge } from '../controls/states.tsx'
+import { Badge, type Tone } from '../controls/states.tsx'
 import { durationText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { type Serving, servingOf } from './serving-state.ts'
+import { useHealth } from './site-health.tsx'
 
 export interface SiteProps {
   readonly site: ListedSite
@@ -24,18 +26,28 @@ export interface Content {
 
 export const isPublished = ({ cid, follows }: Content): boolean => cid !== null || follows !== undefined
 
-/** Returns undefined for a site that is not published. */
+/** Returns undefined for a site that is not published and has no problem. */
 export function useServing(site: ListedSite): Serving | undefined {
   const { edges } = useNetwork()
-  return isPublished(site) ? servingOf(site.name, edges) : undefined
+  const { result } = useHealth()
+  const health = result && healthOfSite(result.sites, site.name)
+  return isPublished(site) || health?.reason ? servingOf(site.name, edges, health) : undefined
+}
+
+const problemTones: Readonly<Record<string, Tone>> = {
+  Refused: 'bad',
+  Failing: 'bad',
+  'Stale copies': 'bad',
+  Degraded: 'warning',
+  'Partly refused': 'warning',
 }
 
 export function SiteState({ site }: Pick<SiteProps, 'site'>) {
   const state = useServing(site)?.state ?? 'Not published'
   const leftMs = site.expiresAt - Date.now()
   if (leftMs < 0) return <Badge tone="bad">Expired</Badge>
-  if (state === 'Refused' || state === 'Broken') return <Badge tone="bad">{state}</Badge>
-  if (state === 'Partly refused') return <Badge tone="warning">{state}</Badge>
+  const tone = problemTones[state]
+  if (tone !== undefined) return <Badge tone={tone}>{state}</Badge>
   if (leftMs < renewalMs) return <Badge tone="warning">Expires in {durationText(leftMs)}</Badge>
   return <Badge tone={state === 'Live' ? 'good' : 'plain'}>{state}</Badge>
 }

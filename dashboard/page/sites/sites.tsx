@@ -6,6 +6,7 @@ import { Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Retry } from '../controls/states.tsx'
+import { sentenceText } from '../format-text.ts'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { Databases } from './databases.tsx'
@@ -21,6 +22,7 @@ import { Rules } from './rules.tsx'
 import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
+import { HealthNotice, WithHealth } from './site-health.tsx'
 import { SiteList } from './site-list.tsx'
 import { isPublished, type SiteProps, SiteState, useServing } from './site-state.tsx'
 import { Traffic } from './traffic.tsx'
@@ -68,7 +70,15 @@ const partsOf = ({ actions }: ListedSite): PartName[] =>
     name => partNeeds[name] === undefined || actions.includes(partNeeds[name]),
   )
 
-export function Sites({ route: [name, ...route] }: { readonly route: readonly string[] }) {
+export function Sites({ route }: { readonly route: readonly string[] }) {
+  return (
+    <WithHealth>
+      <SitesPage route={route} />
+    </WithHealth>
+  )
+}
+
+function SitesPage({ route: [name, ...route] }: { readonly route: readonly string[] }) {
   const isViewer = useVisitor().visitor!.rights?.role === 'viewer'
   if (name === undefined) return <SiteList />
   if (name === newSite) return isViewer ? <SiteList /> : <NewSite />
@@ -143,7 +153,8 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
         </nav>
         <div class="grid">
           <RefusedNotice site={site} />
-          <BrokenNotice site={site} />
+          <FailureNotice site={site} />
+          {part === 'overview' && <HealthNotice />}
           <Part key={part} {...props} />
         </div>
       </div>
@@ -161,12 +172,19 @@ function RefusedNotice({ site }: Pick<SiteProps, 'site'>) {
   )
 }
 
-function BrokenNotice({ site }: Pick<SiteProps, 'site'>) {
-  const addresses = useServing(site)?.brokenAt ?? []
-  if (addresses.length === 0) return null
+const effects: Readonly<Record<string, string>> = {
+  'Stale copies': 'Visitors get the pages that the edges have cached, and errors for all others.',
+  Degraded: 'Another server answers in its place.',
+}
+
+function FailureNotice({ site }: Pick<SiteProps, 'site'>) {
+  const { state = '', reason = '' } = useServing(site) ?? {}
+  if (reason === '') return null
   return (
-    <div class="notice problem banner wide" role="status">
-      <p>Visitors get server errors at {addresses.join(', ')}.</p>
+    <div class={`notice ${state === 'Degraded' ? '' : 'problem'} banner wide`} role="status">
+      <p>
+        {sentenceText(reason)}. {effects[state]}
+      </p>
       <div class="buttons">
         {site.actions.includes('logs') && (
           <a class="button" href={`#sites/${site.name}/logs`}>

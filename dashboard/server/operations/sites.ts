@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { openForChecks } from '../../../cli/viewpoint.ts'
 import { checkSite } from '../../../client/checks/check-site.ts'
+import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
 import {
@@ -74,9 +75,13 @@ export const siteOperations = {
     input: { site },
     async run(input, { commandOptions }) {
       await using stack = new AsyncDisposableStack()
-      return await checkSite(await openForChecks(commandOptions, stack), input.site)
+      return await checkSite(
+        { ...(await openForChecks(commandOptions, stack)), skipsTargets: true },
+        input.site,
+      )
     },
   }),
+  'site.health': operation({ input: {}, run: (_, { request }) => readSitesHealth(request) }),
 
   'version.diff': operation({
     input: { before: cid, after: cid },

@@ -1,0 +1,103 @@
+// The checks of `inxt doctor` for origins, records, services and applications. The edges have run them already.
+
+import type { TargetHealth } from '../../base/api/health.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { counted } from '../../base/text/counted.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { stateWords, targetHint, targetText } from '../../base/text/target-text.ts'
+import { keyVariableFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { type CheckResult, ok, warning } from '../check-result.ts'
+import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
+import { surveyHealth } from '../health/site-health.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import type { EdgeReport } from '../status.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { readersFail } from './verdict.ts'
+import { reachedAt, type Viewpoint } from './zone-path.ts'
+
+interface TargetSource extends HealthFilter {
+  readonly chain: OpenChain
+  readonly viewpoint: Viewpoint
+  readonly reports: readonly EdgeReport[]
+  /** Domains whose records are read if there is no key to sign with. */
+  readonly domains: readonly string[]
+}
+
+const shownMax = 20
+const changesShown = 4
+
+/** Returns no results for edges of an earlier release. Never asks for a passphrase. */
+export async function checkTargets(source: TargetSource): Promise<CheckResult[]> {
+  const { chain, viewpoint, reports, site, domain, domains } = source
+  const able = reports.flatMap(({ edge, status }) =>
+    status?.features?.includes('health-checks') ? edge : [],
+  )
+  if (able.length === 0) return []
+  const reached = <Edge extends { readonly address: string }>(edges: readonly Edge[]): Edge[] =>
+    edges.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
+  const isWhole = site === undefined && domain === undefined
+  try {
+    if (domain !== undefined || !(await signsSilently(chain))) {
+      const ofDomains = await Promise.all(domains.map(one => readDomainHealth(reached(able), one)))
+      return targetResults(ofDomains.flat(), isWhole)
+    }
+    await using channel = await PrivateEdges.open(chain)
+    const { edges, holder } = channel.wayTo(able)
+    const { targets } = await surveyHealth({
+      wallet: await chain.usedWallet(),
+      edges: reached(edges),
+      holder,
+    })
+    return targetResults(
+      targets.filter(one => isWhole || one.site === site),
+      isWhole,
+    )
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return [warning('health checks', `their states could not be read: ${error.message}`, error.hint)]
+  }
+}
+
+async function signsSilently({ walletFile }: OpenChain): Promise<boolean> {
+  if (walletFile === keyVariableFile) return true
+  return (await readWalletAddress(walletFile).then(address => address === undefined, withoutFault)) ?? false
+}
+
+/** For a whole network, the healthy targets share one line. */
+export function targetResults(targets: readonly TargetHealth[], isWhole: boolean): CheckResult[] {
+  const rank = ({ state, affectsVisitors }: TargetHealth): number =>
+    affectsVisitors ? -1 : ['failing', 'not-checked', 'healthy'].indexOf(state)
+  const sorted = targets.toSorted((a, b) => rank(a) - rank(b))
+  const shown = sorted.filter(({ state }) => !isWhole || state !== 'healthy').slice(0, shownMax)
+  const others = Map.groupBy(sorted.slice(shown.length), ({ state }) => state)
+  const summaries = [...others].map(([state, { length }]) => {
+    const count = counted(length, shown.length === 0 ? 'target' : 'more target')
+    const what = `${count} ${length === 1 ? 'is' : 'are'} ${stateWords[state]}`
+    return state === 'healthy'
+      ? ok('health checks', what)
+      : warning(
+          'health checks',
+          what,
+          '`inxt sites` lists the failing sites, and `inxt doctor SITE` their targets.',
+        )
+  })
+  return [...shown.map(resultOf), ...summaries]
+}
+
+const timeText = (at: number): string =>
+  `${new Date(Math.min(at, 8.64e15)).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+
+function resultOf(target: TargetHealth): CheckResult {
+  const { kind, state, since, changes, affectsVisitors } = target
+  const what = `${targetText(target)} (since ${timeText(since)})`
+  const history = changes
+    .filter(({ at }) => at < since)
+    .slice(0, changesShown)
+    .map(({ at, state, reason }) => {
+      const why = reason === '' ? '' : `: ${printableText(reason.slice(0, 200))}`
+      return `From ${timeText(at)}, it was ${stateWords[state]}${why}`
+    })
+  const hint = [...(state === 'failing' ? [targetHint(target)] : []), ...history].join('\n')
+  if (state === 'healthy') return { ...ok(kind, what), hint }
+  return (affectsVisitors ? readersFail : warning)(kind, what, hint)
+}

@@ -1,0 +1,93 @@
+// What the visitors of each site get, for `inxt sites` and the dashboard.
+
+import { healthApi, type TargetHealth } from '../../base/api/health.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { type Signer, signedGrant } from '../signed-grant.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import type { HealthWay } from './read-health.ts'
+import { judgeSites, type SiteHealth } from './site-state.ts'
+
+export interface SitesHealth {
+  /** Sites that have a problem, the worst first. All other sites of the signer are live. */
+  readonly sites: readonly SiteHealth[]
+  /** Origins, records, services and applications that the signer may see, failing ones first. */
+  readonly targets: readonly TargetHealth[]
+}
+
+/** Each edge counts only the errors of its own visitors. */
+const edgesMax = 16
+const startPagesMax = 20
+const timeoutMs = 3000
+/** Longer than the expected clock skew. */
+const grantMs = 10 * 60_000
+
+/** Says what the visitors of the signer's sites get. Faults: access/denied, net/*, edge/failed, chain/*, wallet/*. */
+export function readSitesHealth(request: SignedRequest): Promise<SitesHealth> {
+  return withWallet(request, (chain, wallet) => sitesHealthOn(chain, wallet, request.network.edges))
+}
+
+/** As `readSitesHealth`, on an open chain. */
+export async function sitesHealthOn(
+  chain: OpenChain,
+  wallet: Signer,
+  edges: readonly EdgeEndpoint[],
+): Promise<SitesHealth> {
+  await using channel = await PrivateEdges.open(chain)
+  const { targets, failingSites, edge } = await surveyHealth({ wallet, ...channel.wayTo(edges) })
+  const withoutOrigin = targets.filter(({ kind, affectsVisitors }) => kind === 'origin' && affectsVisitors)
+  const asked = [...new Set(withoutOrigin.flatMap(({ site }) => site ?? []))].slice(0, startPagesMax)
+  const isCached = await Promise.all(asked.map(site => hasCopy(edge, `${site}.${chain.addresses.suffix}`)))
+  const cachedSites = asked.filter((_, i) => isCached[i])
+  return { sites: judgeSites({ targets, failingSites, cachedSites }), targets }
+}
+
+/** Asks the edges at once, and returns one that has answered. Faults of the first edge if none answers. */
+export async function surveyHealth({ wallet, edges, holder }: HealthWay) {
+  const terms = { name: allSites, root: healthRoot, untilAt: Date.now() + grantMs, holder }
+  const authorization = await signedGrant(wallet, terms)
+  const faults: unknown[] = []
+  const ask = (edge: EdgeEndpoint) =>
+    callEdge(edge, healthApi.list, { query: {}, authorization, timeoutMs }).then(
+      answer => ({ ...answer, edge }),
+      error => {
+        if (!isFault(error)) throw error
+        faults.push(error)
+        return []
+      },
+    )
+  const answers = (await Promise.all(edges.slice(0, edgesMax).map(ask))).flat()
+  if (answers[0] === undefined) {
+    const reports = await readFeatures(edges.slice(0, edgesMax))
+    if (!reports.some(({ status }) => status?.features?.includes('health-checks')))
+      requireFeature(reports, 'health-checks')
+    throw faults[0] ?? new Fault('net/unreachable', 'no edge of this network is known')
+  }
+  // An edge that has just started lacks targets or their results.
+  const targets = new Map<string, TargetHealth>()
+  for (const one of answers.flatMap(answer => answer.targets))
+    if (!targets.has(one.id) || targets.get(one.id)!.isPending) targets.set(one.id, one)
+  const rank = ({ state }: TargetHealth): number => ['failing', 'not-checked', 'healthy'].indexOf(state)
+  return {
+    targets: [...targets.values()].sort((a, b) => rank(a) - rank(b)),
+    failingSites: [...new Set(answers.flatMap(({ failingSites = [] }) => failingSites))],
+    edge: answers[0].edge,
+  }
+}
+
+/** Whether the edge answers the start page from its cache of the origin's responses (RFC 9211). */
+async function hasCopy(edge: EdgeEndpoint, host: string): Promise<boolean> {
+  const headers = { host, accept: 'text/html,*/*', 'user-agent': 'inxt' }
+  const response = await requestEdge(edge, '/', {
+    method: 'HEAD',
+    headers,
+    bytesMax: 0,
+    totalMs: timeoutMs,
+  }).catch(() => undefined)
+  if (response === undefined || response.status >= 500) return false
+  return /inxt; (hit|fwd=stale)[^,]*$/.test(`${response.headers['cache-status']}`)
+}

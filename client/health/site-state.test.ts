@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { testTarget } from '../../base/api/testing-targets.ts'
+import { healthOfSite, judgeSites } from './site-state.ts'
+
+test('sites are judged by what their visitors get, the worst first', () => {
+  const sites = judgeSites({
+    targets: [
+      testTarget('backup', { affectsVisitors: false }),
+      testTarget('both', { affectsVisitors: false }),
+      testTarget('cached'),
+      testTarget('dead', { reason: 'it sent \x1b[2J' }),
+      testTarget('fine', { state: 'healthy' }),
+      testTarget('unchecked', { state: 'not-checked' }),
+    ],
+    failingSites: ['both', 'cached', 'dead', 'errors'],
+    cachedSites: ['cached'],
+  })
+  assert.deepEqual(
+    sites.map(({ site, state }) => `${site} ${state}`),
+    ['both failing', 'dead failing', 'errors failing', 'cached stale', 'backup degraded'],
+  )
+  assert.equal(
+    healthOfSite(sites, 'dead').reason,
+    'the origin http://203.0.113.20 of dead is failing: it sent \\x1b[2J',
+  )
+  assert.equal(healthOfSite(sites, 'fine').state, 'live')
+})
