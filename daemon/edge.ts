@@ -217,7 +217,7 @@ async function start(
   files.reportTo(core.health.problems)
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
-  const reports = reportStatus(context, core, naming, checkSuffix)
+  const reports = await reportStatus(context, core, early, naming, checkSuffix)
   lifecycle.status = reports.status
   lifecycle.targets = () => core.targets.list()
   const notify = core.chain.builtIn && (await openNotify(context, core))
@@ -246,7 +246,7 @@ interface Parts {
   readonly core: Core
   readonly early: Early
   readonly naming: Naming
-  readonly reports: ReturnType<typeof reportStatus>
+  readonly reports: Awaited<ReturnType<typeof reportStatus>>
   readonly sites: Awaited<ReturnType<typeof openSites>>
 }
 
@@ -292,7 +292,7 @@ async function joinNetwork(context: ServiceContext) {
   const reputation = openReputation(context, network, draws)
   const content = await openContent(context, network, reputation)
   watchLimits(context, content, isPrivateNetwork(chain.addresses))
-  const health = await Health.open(context, { network, chain, content })
+  const health = await Health.open(context, { network, chain, content, copy })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
   joinUnlessTrial(context, { copy, chain, network }, () =>
     joinThroughRegistry(events, chain.follower, overlay),
@@ -438,14 +438,17 @@ async function openNaming(
   }
 }
 
-function reportStatus(
+async function reportStatus(
   context: ServiceContext,
   { network, content, reputation, health, access, chain, targets }: Core,
+  { admission }: Early,
   naming: Naming,
   checkSuffix: CheckSuffix | undefined,
 ) {
   const isPrivate = chain.builtIn !== undefined
-  const reachability = probeOtherEdges(context, {
+  const reachability = await probeOtherEdges(context, {
+    admittedTo: admission.admittedTo,
+    labelOfDomain: naming.domains.labelOf,
     network,
     reputation,
     content,
@@ -579,7 +582,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,
     routes: {
-      selection: selectionRoutes(context, core, admission, dns.respond),
+      selection: selectionRoutes(context, { ...core, ...reports }, admission, dns.respond),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes(naming.privacy.keys),
       targets: healthRoutes(core),

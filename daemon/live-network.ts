@@ -5,6 +5,7 @@
 import { fromHex } from '../base/bytes.ts'
 import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
+import { realRandom } from '../base/io/secure-random.ts'
 import { memoize } from '../base/memoize.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
@@ -21,6 +22,7 @@ import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
+import { askServing, Outsiders } from './health/outsiders.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
 import type { Standing } from './names/lag-watch.ts'
 import type { Overlay } from './overlay/overlay.ts'
@@ -45,6 +47,8 @@ export interface Network {
   exclude(reason: 'probes' | 'reputation', peers: ReadonlySet<PeerId>): void
   /** Records what edges have given up, this one included. Call `changed` after changing it. */
   readonly withdrawals: Withdrawals
+  /** Tracks the registered edges that answer although gossip does not know them. */
+  readonly outsiders: Outsiders
   self(): LiveEdge | undefined
   name(label: string): NameEntry | undefined
   team(): Team
@@ -156,6 +160,15 @@ export function createNetwork(
       if (exclusions.set(reason, peers)) events.emit('network')
     },
     withdrawals,
+    outsiders: new Outsiders({
+      members: () => network.members(),
+      registered: () => network.registered(),
+      onChange: () => network.changed(),
+      self: overlay.peer,
+      askServing,
+      now: realClock.now,
+      random: realRandom,
+    }),
     self: () => network.liveEdges().find(({ peer }) => peer === overlay.peer),
     name: label => registry.lookup(label, Date.now()),
     team,

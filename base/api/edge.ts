@@ -414,6 +414,10 @@ export const edgeApi = defineRoutes({
         'What locates the client: `map`, `measurements` or `distance from this edge`.',
       ),
       namesFrom,
+      failingPath: about(
+        v.optional(v.string()),
+        'A path of the site that fails at this edge and works at others.',
+      ),
       addresses: about(texts, 'The addresses in the DNS answer.'),
       candidates: about(
         v.array(candidate),

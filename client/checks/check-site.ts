@@ -5,6 +5,7 @@ import { targetKinds } from '../../base/api/health.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
+import { printableText } from '../../base/text/printable-text.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { CheckResult } from '../check-result.ts'
@@ -88,7 +89,25 @@ async function checkName(
     results.push(
       ok('selection', `DNS does not list ${unnamed.slice(0, 8).join(', ')}; see \`inxt why ${name}\``),
     )
+  results.push(
+    ...(await checkPaths(
+      live.filter(({ address }) => unnamed.includes(address)),
+      name,
+    )),
+  )
   return [...results, await storageResult(live, root, name, copiesNeeded(edges.length))]
+}
+
+/** Asks the edges that DNS leaves out whether they have left the site because of a path. */
+async function checkPaths(edges: readonly NetworkEdge[], name: string): Promise<CheckResult[]> {
+  const check = async (edge: NetworkEdge): Promise<CheckResult[]> => {
+    const answer = await callEdge(edge, edgeApi.why, { query: { name }, timeoutMs: 3000 }).catch(withoutFault)
+    if (answer?.failingPath === undefined) return []
+    const path = printableText(answer.failingPath.slice(0, 100))
+    const hint = `Check that ${edge.address} can reach the origins and run the functions of the site. It returns automatically.`
+    return [warning('paths', `${path} fails at ${edge.address} and works at other edges`, hint)]
+  }
+  return (await Promise.all(edges.slice(0, 8).map(check))).flat()
 }
 
 /** Some edges may fail: readers are sent to the others. */

@@ -132,6 +132,7 @@ const leftOut = [
   'lost+found',
   'scrubbed',
   'cut-off-work.json',
+  'verdicts.json',
   'databases',
   'records',
   'registry.bin.part',

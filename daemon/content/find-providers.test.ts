@@ -29,6 +29,7 @@ const network = {
   },
   liveEdges: () => edges,
   responsibleEdges: () => edges,
+  outsiders: { answering: () => [] },
   loads,
 } as unknown as Network
 

@@ -1,7 +1,9 @@
 // The providers of a root: combines provider records with the live edges and their distances.
 
+import { edgeApi } from '../../base/api/edge.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Provider, Providers } from '../../content/fetch/provider-lookup.ts'
 import {
   type Coordinate,
@@ -37,18 +39,34 @@ export function createProviders(
   /** Weights an edge lower if it is busy, or if its reputation is below that of an unknown edge. */
   const trustIn = (peer: PeerId): number =>
     spareShare(network.loads.get(peer)?.load ?? 0) * Math.min(1, reputation.of(peer).score / neutralScore)
+  const findMembers = async (root: string): Promise<Provider[]> => {
+    const edges = new Map(network.liveEdges().map(edge => [edge.peer, edge]))
+    const found: Provider[] = []
+    for (const { publisher, value } of await overlay.records.get(providerKey(root))) {
+      const edge = edges.get(publisher)
+      if (edge === undefined || publisher === overlay.peer) continue
+      const { isComplete, coordinate } = decodeProvider(value)
+      const rttMs = overlay.rttMs(publisher) ?? predictedMs(overlay.coordinateOf(overlay.peer), coordinate)
+      found.push({ ...providerOf(edge, rttMs), isComplete, trust: trustIn(publisher) })
+    }
+    return found.sort((a, b) => (a.rttMs ?? unknownMs) - (b.rttMs ?? unknownMs))
+  }
   return {
     async find(root) {
-      const edges = new Map(network.liveEdges().map(edge => [edge.peer, edge]))
-      const found: Provider[] = []
-      for (const { publisher, value } of await overlay.records.get(providerKey(root))) {
-        const edge = edges.get(publisher)
-        if (edge === undefined || publisher === overlay.peer) continue
-        const { isComplete, coordinate } = decodeProvider(value)
-        const rttMs = overlay.rttMs(publisher) ?? predictedMs(overlay.coordinateOf(overlay.peer), coordinate)
-        found.push({ ...providerOf(edge, rttMs), isComplete, trust: trustIn(publisher) })
-      }
-      return found.sort((a, b) => (a.rttMs ?? unknownMs) - (b.rttMs ?? unknownMs))
+      const outsiders = network.outsiders.answering()
+      if (outsiders.length === 0) return findMembers(root)
+      const [members = [], holders] = await Promise.all([
+        findMembers(root).catch(withoutFault),
+        holdersOutside(network, root),
+      ])
+      // A private network may not tell who holds a root.
+      const more = (holders.length > 0 ? holders : outsiders).filter(
+        ({ peer }) => !members.some(({ id }) => id === peer),
+      )
+      return [
+        ...members,
+        ...more.map(edge => ({ ...providerOf(edge, undefined), isComplete: holders.length > 0 })),
+      ]
     },
     responsible(root) {
       const responsible = network.responsibleEdges(root, replicas)
@@ -59,6 +77,15 @@ export function createProviders(
       }))
     },
   }
+}
+
+/** Returns the registered edges that store all of a root, according to two of the outsiders. */
+export async function holdersOutside(network: Network, cid: string): Promise<LiveEdge[]> {
+  const ask = (edge: LiveEdge) =>
+    callEdge(edge, edgeApi.holders, { params: { cid }, timeoutMs: 1000 }).catch(withoutFault)
+  const answers = await Promise.all(network.outsiders.answering().slice(0, 2).map(ask))
+  const peers = new Set(answers.flatMap(answer => answer?.holders.map(({ peer }) => peer) ?? []))
+  return network.registered().filter(({ peer }) => peers.has(peer) && peer !== network.overlay.peer)
 }
 
 /** A provider at an unknown distance comes after all others. */

@@ -15,6 +15,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { clockErrorText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { ReadSchedule } from '../../overlay/health/read-schedule.ts'
 import type { Withdrawal } from '../../overlay/health/withdrawals.ts'
+import type { RestoredCopy } from '../backup/restored-copy.ts'
 import { backupProblem, readSchedule } from '../backup/schedule.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { ContentPart } from '../content/content.ts'
@@ -25,6 +26,7 @@ import { endpointProblem, leavesDns } from '../names/standing-text.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Ipv6Presence } from './ipv6-presence.ts'
+import { OutdatedSites } from './outdated-sites.ts'
 import { Problems } from './problems.ts'
 
 const turnMs = 1000
@@ -33,6 +35,7 @@ const announceMs = 3000
 /** While the clock is wrong or in doubt, a vote is repeated after this time. */
 const voteMs = 2000
 const backupMs = 5000
+const outdatedMs = 3000
 const timeoutMs = 3000
 const sitesNamedMax = 5
 
@@ -40,6 +43,7 @@ interface Parts {
   readonly network: Network
   readonly chain: ChainPart
   readonly content: Pick<ContentPart, 'denied' | 'versions'>
+  readonly copy: Pick<RestoredCopy, 'isUnconfirmed'>
 }
 
 const noSites = { deniedSites: [], incompleteSites: [], unpaidSites: [], deniedRoots: [] }
@@ -51,6 +55,7 @@ export class Health {
   readonly #settings: EdgeContext['settings']
   readonly #parts: Parts
   readonly #ipv6: Ipv6Presence
+  readonly #outdated: OutdatedSites
   readonly #schedule = new ReadSchedule()
   /** The difference between the system clock and the monotonic one at the last vote. Setting the clock changes it. */
   #votedDriftMs = driftMs()
@@ -69,6 +74,7 @@ export class Health {
     this.#settings = settings
     this.#parts = parts
     this.#ipv6 = new Ipv6Presence(settings)
+    this.#outdated = new OutdatedSites(parts.network, parts.content.versions)
     this.#published = this.#withdrawal()
   }
 
@@ -80,6 +86,8 @@ export class Health {
     const onError = (err: unknown): void => context.log.error({ err }, 'checking the health of edges failed')
     for (const task of [() => health.#checkSelf(), () => health.#checkClock(), () => health.#readOthers()])
       context.stack.defer(startInterval(turnMs, task, onError))
+    context.stack.defer(startInterval(turnMs, () => health.#findOutsiders(context.log), onError))
+    context.stack.defer(startInterval(outdatedMs, () => health.#outdated.turn(), onError))
     context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
     return health
   }
@@ -167,6 +175,19 @@ export class Health {
     this.#publish()
   }
 
+  async #findOutsiders(log: EdgeContext['log']): Promise<void> {
+    const { network, content, copy } = this.#parts
+    // A test restore stays away from the network of its original.
+    if (copy.isUnconfirmed) return
+    const wasCutOff = network.outsiders.preferred().length > 0
+    await network.outsiders.turn(content.versions.unreachableSites().length > 0)
+    if (wasCutOff || network.outsiders.preferred().length === 0) return
+    log.error(
+      { hint: `Open port ${this.#settings['overlay.port']} for UDP.` },
+      'other edges answer over TCP but not by gossip, so this edge sends resolvers to them',
+    )
+  }
+
   async #checkBackup(): Promise<void> {
     const problem = await backupProblem(this.#folder, Date.now())
     const schedule = await readSchedule(this.#folder).catch(withoutFault)
@@ -191,7 +212,9 @@ export class Health {
     const { network, content } = this.#parts
     const { denied, versions } = content
     const partial = [...denied.partialRoots()].filter(network.named.has)
-    const lost = versions.unreachableSites().filter(({ isStale }) => !isStale)
+    const lost = versions
+      .unreachableSites()
+      .filter(({ label, isStale }) => !isStale || this.#outdated.has(label))
     const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {

@@ -12,6 +12,7 @@ import { encodeMessage } from '../../resolver/wire/message.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { namesFrom } from '../names/standing-text.ts'
+import type { Reachability } from '../reachability/io/check-other-edges.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 import type { Admission } from '../selection/admitted-edges.ts'
 import { explainAnswer } from '../selection/explain-answer.ts'
@@ -21,11 +22,12 @@ interface Parts {
   readonly network: Network
   readonly clients: EdgeSelector
   readonly reputation: Reputation
+  readonly reachability: Pick<Reachability, 'failingPath'>
 }
 
 export function selectionRoutes(
   { settings }: EdgeContext,
-  { network, clients, reputation }: Parts,
+  { network, clients, reputation, reachability }: Parts,
   { named, awaitPolicy }: Admission,
   respond: Respond,
 ): Routes {
@@ -46,9 +48,14 @@ export function selectionRoutes(
       return { message: Buffer.from(packet ?? []).toString('base64url') }
     }),
     ...serve(edgeApi.why, async ({ query, client }) => {
-      await awaitPolicy(query.name.split('.')[0]!)
+      const label = query.name.split('.')[0]!
+      await awaitPolicy(label)
       const answer = explainAnswer(sources, query.name, query.client ?? client)
-      return { ...answer, namesFrom: namesFrom(settings, network.standing) }
+      return {
+        ...answer,
+        namesFrom: namesFrom(settings, network.standing),
+        failingPath: reachability.failingPath(label),
+      }
     }),
   }
 }

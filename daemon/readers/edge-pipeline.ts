@@ -10,6 +10,7 @@ import { openReaderApplications } from '../../services/hosting/io/reader-applica
 import { openReaderLog } from '../../services/request-log/io/reader-log.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { accessRates } from './access-rates.ts'
+import { sampleFailures } from './failed-requests.ts'
 import { HostTable } from './host-table.ts'
 import { tenuresOfHosts } from './host-tenures.ts'
 import { openReaderOrigins } from './origins.ts'
@@ -99,5 +100,10 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     edgeName: settings['edge.address'],
   })
   const requestLog = openReaderLog(context, tenuresOfHosts(suffix, hosts))
-  return { ingress, requestLog, onResponse: openTraffic(context, suffix, hosts) }
+  return {
+    ingress,
+    requestLog,
+    onResponse: openTraffic(context, suffix, hosts),
+    onFailure: sampleFailures(context, suffix, hosts),
+  }
 }

@@ -13,6 +13,7 @@ import type { HttpSources } from '../http/http-sources.ts'
 import { TrafficDetails } from '../usage/traffic-details.ts'
 import { storeTraffic } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
+import { receiveFailures } from './failed-requests.ts'
 import { SharedHosts } from './share-hosts.ts'
 import { shareTraffic } from './traffic.ts'
 import { shareDecisions } from './version-decisions.ts'
@@ -93,7 +94,8 @@ export function receiveTraffic(
 ): () => Promise<unknown> {
   const { settings, usage, trafficDetails } = context
   const { countryOfClient, watch, reachability, services, tenures, readers } = sources
-  const startPages = reachability.connect(ingress)
+  const { suspects, quiet } = reachability.connect(ingress)
+  receiveFailures(readers.group, failure => suspects.add(failure))
   const store = storeTraffic({
     usage,
     tenureOf: site => tenures.keyOf(site),
@@ -102,9 +104,13 @@ export function receiveTraffic(
     details: new TrafficDetails(trafficDetails, Date.now),
     onAnswers(site, requests, errors, host) {
       watch.onAnswers(site, requests, errors, host)
-      if (isForReaders(host, settings['edge.suffix'])) startPages.add(site, requests, errors)
+      if (isForReaders(host, settings['edge.suffix'])) quiet.add(site, requests)
     },
   })
-  const collect = shareTraffic(readers.group, store)
+  const collect = shareTraffic(readers.group, report => {
+    const { requests, hits, serverErrors } = report.sums
+    if (requests > hits + serverErrors) suspects.addSuccess(report.site)
+    store(report)
+  })
   return () => Promise.all([collect(), readers.meters.collect()])
 }

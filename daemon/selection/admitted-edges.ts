@@ -66,6 +66,7 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
     named: new NamedEdges({
       ...network,
       liveEdges: network.readyEdges,
+      preferred: () => network.outsiders.preferred(),
       standings: reputation.standings,
       policyOf,
       admission,

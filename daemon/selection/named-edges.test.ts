@@ -15,10 +15,10 @@ const letters = (some: readonly LiveEdge[]): string => some.map(({ peer }) => pe
 
 /** Lists of edges, one letter per edge (except `policy`). */
 type Situation = Partial<
-  Record<'broken' | 'stale' | 'slow' | 'unpaid' | 'denied' | 'signed' | 'policy', string>
+  Record<'broken' | 'stale' | 'slow' | 'unpaid' | 'denied' | 'signed' | 'policy' | 'preferred', string>
 >
 
-function open({ broken, stale, slow, unpaid, denied, policy }: Situation): NamedEdges {
+function open({ broken, stale, slow, unpaid, denied, policy, preferred }: Situation): NamedEdges {
   const sites = (text: string | undefined, peer: string): string[] => (text?.includes(peer) ? ['shop'] : [])
   const withdrawals = new Withdrawals()
   const healthy = { hasWrongClock: false, hasFullDisk: false, deniedRoots: [] }
@@ -41,6 +41,7 @@ function open({ broken, stale, slow, unpaid, denied, policy }: Situation): Named
     liveEdges: () => live,
     members: () => edges,
     registered: () => edges,
+    preferred: () => edges.filter(({ peer }) => preferred?.includes(peer)),
     withdrawals,
     standings: () => standings,
     policyOf: label => (label === 'shop' ? rules : undefined),
@@ -70,6 +71,13 @@ test('a site gets the working edges that its owner admits, and never loses the l
     assert.equal(named.of('shop', only), named.of('shop', only), 'the list is made once')
     assert.equal(letters(named.of('other')), situation.broken ? 'bc' : 'abc')
   }
+})
+
+test('an edge without gossip leaves DNS to the others, unless the owner admits none of them', () => {
+  const cutOff = { broken: 'bc', preferred: 'bc' }
+  assert.equal(letters(open(cutOff).of('shop')), '')
+  assert.equal(letters(open({ ...cutOff, policy: 'allow DE' }).of('shop')), 'a')
+  assert.equal(letters(open(cutOff).of('shop', new Set('a'))), 'a')
 })
 
 test('a slow edge is in a fifth of the answers, unless no better one can replace it', () => {

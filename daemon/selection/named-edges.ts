@@ -23,6 +23,8 @@ export interface Standings {
 
 export interface NamedEdgesOptions
   extends Pick<Network, 'liveEdges' | 'members' | 'registered' | 'withdrawals'> {
+  /** Returns the edges that this one cannot gossip with, and leaves DNS to. `liveEdges` changes with them. */
+  readonly preferred: () => Edges
   /** Returns the same object until something changes. */
   readonly standings: () => Standings
   readonly policyOf: (label: string) => EdgePolicy | undefined
@@ -57,10 +59,10 @@ export class NamedEdges {
 
   /** Returns `liveEdges()` itself if all of them qualify. `only` has the IPv4 addresses that a zone admits. */
   of(label: string, only?: ReadonlySet<string>): Edges {
-    const { liveEdges, withdrawals, standings, policyOf } = this.#options
+    const { liveEdges, withdrawals, standings, policyOf, preferred } = this.#options
     const policy = policyOf(label)
     const isUsual = policy === undefined && !withdrawals.concerns(label) && !standings().failingFor.has(label)
-    if (isUsual && only === undefined) return liveEdges()
+    if (isUsual && only === undefined && preferred().length === 0) return liveEdges()
     const sites = this.#sites()()()
     const key = isUsual ? '' : label
     let known = sites.get(key)
@@ -98,7 +100,13 @@ export class NamedEdges {
 
   /** Takes the first of these groups in which the owner admits an edge, so that a site never loses its last one. */
   #find(label: string, policy: EdgePolicy | undefined, only: ReadonlySet<string> | undefined): Edges {
-    const { liveEdges, members, registered, withdrawals, standings, admission } = this.#options
+    const { liveEdges, members, registered, withdrawals, standings, admission, preferred } = this.#options
+    const admit = (group: Edges): Edges => {
+      const signed = group.filter(({ address }) => only?.has(address) ?? true)
+      return policy === undefined ? signed : admission()(policy, signed)
+    }
+    // This edge does not know their verdicts, so it names none, and resolvers ask one of them.
+    if (preferred().length > 0 && admit(preferred()).length > 0) return []
     const failing = standings().failingFor.get(label)
     const isComplete = ({ peer }: LiveEdge): boolean => !withdrawals.hasLeft(peer, label)
     // Most edges are out of reach and may serve the site, so resolvers should ask one of those.
@@ -113,8 +121,7 @@ export class NamedEdges {
       () => members().filter(isWilling),
     ]
     for (const group of groups) {
-      const signed = group().filter(({ address }) => only?.has(address) ?? true)
-      const edges = policy === undefined ? signed : admission()(policy, signed)
+      const edges = admit(group())
       if (edges.length === live.length && edges.every((edge, i) => edge === live[i])) return live
       if (edges.length > 0) return edges
     }

@@ -30,6 +30,14 @@ export type OnResponse = (
   request?: Pick<IngressRequest, 'method' | 'target' | 'fields'>,
 ) => void
 
+/** `origin` is the origin that was tried: '' if one may have been, and undefined if none was. */
+export type OnFailure = (
+  host: string,
+  request: Pick<IngressRequest, 'method' | 'target' | 'fields'>,
+  client: string,
+  origin: string | undefined,
+) => void
+
 /** What clients have used of the limits. The threads of one server count it together. */
 export interface Budgets {
   /** Responses in progress, by host. */
@@ -56,6 +64,8 @@ export interface ServerContext extends Budgets {
    * the network that limits count the client under, and the target without its query.
    */
   readonly onResponse?: OnResponse | undefined
+  /** Called at most once for a request: at its server error, or when it has waited some seconds for a response. */
+  readonly onFailure?: OnFailure | undefined
   readonly requestLog?: RequestLog | undefined
   readonly files: FileSender
   /** The server stops: each response is the last of its connection. */
@@ -63,7 +73,10 @@ export interface ServerContext extends Budgets {
 }
 
 export function createServerContext(
-  parts: Pick<ServerContext, 'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse' | 'requestLog'>,
+  parts: Pick<
+    ServerContext,
+    'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse' | 'onFailure' | 'requestLog'
+  >,
   budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {
   return { ...parts, ...budgets, files: new FileSender(budgets.fileSenders), isClosing: false }

@@ -22,6 +22,9 @@ export type ReceivedRequest = Required<
   Pick<IngressRequest, 'method' | 'target' | 'version' | 'fields' | 'body' | 'trailers' | 'interim'>
 >
 
+/** An origin may take minutes to time out, and its visitors leave before that. */
+const hangingMs = 4000
+
 export class Exchange {
   readonly #context: ServerContext
   readonly #host: string
@@ -35,6 +38,7 @@ export class Exchange {
   /** Status for the log if the client does not get the handler's response. */
   #otherStatus: number | undefined
   #isCounted = true
+  #hasFailed = false
   /** An interim response after the final one would be read as that of the next request. */
   #isAnswered = false
   #dueAt: number
@@ -68,6 +72,7 @@ export class Exchange {
 
   /** Aborts the request if its response is overdue. */
   checkTimeouts(now: number): void {
+    if (this.#final === undefined && now - this.begunAt >= hangingMs) this.#reportFailure(this.#trace.origin)
     if (now < this.#dueAt) return
     const { answerTimeoutMs } = this.#context.limits
     this.#abort(new Fault('net/unreachable', `There was no response within ${answerTimeoutMs} ms.`))
@@ -109,6 +114,8 @@ export class Exchange {
     this.#chunks?.stop()
     if (this.#isCounted) this.#context.responses.release(this.#host)
     if (this.#final === undefined || isProbeResponse(this.#final)) return
+    if (this.#final.status >= 500 && this.#isCounted)
+      this.#reportFailure(this.#trace.origin ?? (this.#final.status === 502 ? '' : undefined))
     const { target } = this.#request
     const queryAt = target.indexOf('?')
     const path = queryAt < 0 ? target : target.slice(0, queryAt)
@@ -121,6 +128,12 @@ export class Exchange {
       this.#request,
     )
     if (path !== probePath && this.#isLogged()) this.#log(this.#final)
+  }
+
+  #reportFailure(origin: string | undefined): void {
+    if (this.#hasFailed) return
+    this.#hasFailed = true
+    this.#context.onFailure?.(this.#host, this.#request, this.#client.network, origin)
   }
 
   #isLogged(): boolean {

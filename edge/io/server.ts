@@ -26,7 +26,9 @@ import { readProxyHeader } from './connections/proxy-protocol.ts'
 import { defaultLimits, type HttpLimits } from './http-limits.ts'
 import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
-export interface ServeOptions extends ListenAddress, Pick<ServerContext, 'onResponse' | 'requestLog'> {
+export interface ServeOptions
+  extends ListenAddress,
+    Pick<ServerContext, 'onResponse' | 'onFailure' | 'requestLog'> {
   readonly ingress: Handler
   readonly log: Log
   readonly meter: Meter
@@ -48,9 +50,22 @@ export interface HttpServer {
 
 /** Throws Fault `net/port-taken`, or `config/invalid` for an address that cannot be used. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
-  const { ingress, log, meter, secure, onResponse, requestLog, budgets, clock = realClock } = options
+  const {
+    ingress,
+    log,
+    meter,
+    secure,
+    onResponse,
+    onFailure,
+    requestLog,
+    budgets,
+    clock = realClock,
+  } = options
   const limits = { ...defaultLimits, ...options.limits }
-  const context = createServerContext({ ingress, log, meter, limits, clock, onResponse, requestLog }, budgets)
+  const context = createServerContext(
+    { ingress, log, meter, limits, clock, onResponse, onFailure, requestLog },
+    budgets,
+  )
   const open = new OpenConnections(context)
   const acceptor = new TlsAcceptor(
     context,

@@ -116,6 +116,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
   readonly upgrade: string | undefined
   readonly client: string
   readonly trace: OriginRequest['trace']
+  readonly check: OriginRequest['check']
   readonly interim: OriginRequest['interim'] & {}
 
   constructor(received: IngressRequest, fields: readonly Field[], body: OriginRequest['body']) {
@@ -128,6 +129,7 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
     this.upgrade = upgradeOf(received)
     this.client = received.client
     this.trace = received.trace
+    this.check = received.check
     this.interim = forwardInterim(received)
   }
 }

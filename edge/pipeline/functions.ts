@@ -4,6 +4,7 @@
 // what no file and no rule does. The files of functions are not sent to readers, and `_headers` does not apply to what
 // functions answer.
 
+import { randomUUID } from 'node:crypto'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable, SiteFunctions } from '../dependencies.ts'
@@ -17,6 +18,7 @@ import {
   type Answer,
   type Field,
   fieldValue,
+  type IngressRequest,
   type IngressResponse,
   withChanges,
 } from '../semantics/message.ts'
@@ -82,7 +84,7 @@ export function answerByFunction(
     const protectsFiles = typeof set === 'object' && set.dependsOnPaths
     const visit = protectsFiles || context.rules?.redirects.origins.length ? visitOf(context) : undefined
     return Promise.resolve(
-      andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
+      andThen(originRequest({ ...context, request: withOriginTags(uncached(request)) }, sentAs), sent =>
         service.request(
           site,
           route,
@@ -97,6 +99,13 @@ export function answerByFunction(
       },
     )
   }
+}
+
+/** A function may cache by URL, and a visitor could have put an error or a success there. */
+function uncached(request: IngressRequest): IngressRequest {
+  if (request.check === undefined) return request
+  const separator = request.target.includes('?') ? '&' : '?'
+  return withChanges(request, { target: `${request.target}${separator}inxt-probe=${randomUUID()}` })
 }
 
 function visitOf(context: RequestContext): Visit {

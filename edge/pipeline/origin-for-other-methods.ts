@@ -5,13 +5,18 @@
 
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, requestedAddress, required } from '../request-context.ts'
-import { fieldValue } from '../semantics/message.ts'
+import { emptyResponse, fieldValue } from '../semantics/message.ts'
 import { firstOutcome } from '../sites/redirects.ts'
 
 export function originForOtherMethods(pull: OriginPull): IngressStep {
   return (context, next) => {
-    const { method, fields } = context.request
+    const { method, fields, check } = context.request
     const { redirects } = required(context, 'rules')
+    if (check === 'origin') {
+      // The path may take only POST, or need a password, so it does not reach the origin.
+      const found = firstOutcome(redirects, requestedAddress(context))
+      return found?.kind === 'origin' ? pull(context, { ...found, path: '/' }) : emptyResponse(204, [])
+    }
     if (method === 'GET' || method === 'HEAD' || redirects.origins.length === 0) return next(context)
     // RFC 9110 §7.6.2: the request is about this hop.
     if (method === 'OPTIONS' && fieldValue(fields, 'max-forwards') === '0') return next(context)

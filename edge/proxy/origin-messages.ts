@@ -34,6 +34,7 @@ export interface OriginRequest {
   /** The IP address of the visitor. */
   readonly client: string
   readonly trace?: IngressRequest['trace']
+  readonly check?: IngressRequest['check']
   /** The Authorization field that passed the site's access rules. Forwarded only to other edges. */
   readonly password?: string | undefined
   /** Set for a function that may pass the request on to an origin. */

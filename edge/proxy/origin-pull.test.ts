@@ -277,3 +277,17 @@ test('arriving bodies of all sites and origins have one limit', async () => {
   for (const url of all) kept.push(/hit/.test(how(await load(url)) ?? ''))
   assert.deepEqual([kept, count], [[true, false, false], 5])
 })
+
+test('the checks of an edge pass the cache and full slots, and that of an origin sends no path', async () => {
+  const { send, requested, end } = bench({ held: true })
+  await send('http://two.inxt/api/a')
+  assert.equal((await send('http://two.inxt/api/c')).status, 503)
+  assert.equal((await send('http://two.inxt/api/a', { check: 'page' })).status, 200)
+  assert.equal((await send('http://two.inxt/api/pay', { method: 'HEAD', check: 'origin' })).status, 200)
+  assert.equal((await send('http://two.inxt/other', { method: 'HEAD', check: 'origin' })).status, 204)
+  assert.deepEqual(
+    requested.map(({ method, path }) => `${method} ${path}`),
+    ['GET /v1/a', 'GET /v1/a', 'HEAD /'],
+  )
+  end()
+})

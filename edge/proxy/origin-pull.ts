@@ -131,7 +131,7 @@ function changesFor(
   knowsPurges: PurgeKnowledge,
   { isEarlierVersion }: OriginPullOptions,
 ): OriginChanges {
-  const { method, fields, addedFields } = context.request
+  const { method, fields, addedFields, check } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
   if (method !== 'GET' && method !== 'HEAD') {
@@ -139,7 +139,8 @@ function changesFor(
     const streamsUpload = isEarlierVersion?.(label, root) ?? false
     return { ...plain, proxied: { publicTarget, alias, bypassesCache: !!addedFields?.length, streamsUpload } }
   }
-  if (addedFields?.length) return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
+  if (addedFields?.length || check !== undefined)
+    return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
   const changes = rule === undefined ? plain : applyCacheRule(rule, plain)
   if (knowsPurges === true) return changes

@@ -87,6 +87,8 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   return {
     name: origin.name,
     request(request) {
+      // Visitors can fill the slots. Edges limit the rate of checks themselves.
+      if (request.check !== undefined) return origin.request(request)
       const short = counts.keyOf(firstSegment(request.path), groups)
       const running = admit(request, { short, held: -short }, isStreamRequest(request))
       return running instanceof Promise ? running.then(later => send(request, later)) : send(request, running)

@@ -39,6 +39,8 @@ export interface IngressRequest {
   readonly acceptsFiles?: boolean
   /** A function of the site or another edge sent this request, so neither functions nor rules of access apply. */
   readonly isForFiles?: boolean
+  /** An edge tests the page itself, or only whether its origin answers. No cache answers, and no queue delays it. */
+  readonly check?: 'page' | 'origin' | undefined
   /** Progress of a visitor whose request a function passes on. The site's rules still protect the file that answers. */
   readonly admission?:
     | { readonly logins?: readonly string[] | undefined; readonly isVersionHost?: boolean | undefined }

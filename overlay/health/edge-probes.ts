@@ -3,7 +3,7 @@
 // An observer probes regularly. A juror probes only after an observer's report, and for as long as it sees the fault
 // itself. Resolvers keep an answer for 30 s, so a verdict must take less than another 30 s.
 
-import { type Faults, failingSitesMax, failsReaders } from './verdicts.ts'
+import { type Faults, failingSitesMax, failsReaders, looksStopped } from './verdicts.ts'
 
 export type PortFaults = Pick<Faults, 'closed' | 'failing'>
 
@@ -69,6 +69,13 @@ class Check {
     this.dueAt = Math.max(now, Math.min(this.dueAt, this.#heedsAt))
   }
 
+  /** Takes over a fault from before a restart of either edge. It is probed at once, and as often as a new one. */
+  resume(now: number): void {
+    this.isFaulty = true
+    this.#failingSince = now
+    this.dueAt = now
+  }
+
   async run(probe: (isHinted: boolean) => Promise<Outcome>, now: () => number): Promise<void> {
     const startedAt = now()
     let outcome: Outcome = 'unclear'
@@ -110,6 +117,8 @@ export class EdgeProbes {
   readonly #speed: Check
   readonly #sites = new Map<string, Check>()
   #portFaults: PortFaults = { closed: [], failing: [] }
+  /** The last faults of ports that were seen while the edge was running. */
+  #lastingPortFaults: PortFaults | undefined
 
   /** `phase`, above 0 and up to 1, spreads the probes of an edge's observers over time. */
   constructor(prober: Prober, now: () => number, phase: number) {
@@ -125,6 +134,23 @@ export class EdgeProbes {
       isSlow: this.#speed.isFaulty,
       sites: [...this.#sites].flatMap(([label, { isFaulty }]) => (isFaulty ? label : [])).sort(),
     }
+  }
+
+  /** Returns the faults without those that only show that the edge has stopped. A restart must not clear these. */
+  lastingFaults(): Faults {
+    const ports = this.#ports.isFaulty ? this.#lastingPortFaults : undefined
+    return { ...this.faults(), ...(ports ?? { closed: [], failing: [] }) }
+  }
+
+  /** Takes the `lastingFaults` of earlier probes. They count until probes pass. */
+  resume({ closed, failing, isSlow, sites }: Faults): void {
+    const now = this.#now()
+    if (failsReaders({ closed, failing })) {
+      this.#portFaults = this.#lastingPortFaults = { closed, failing }
+      this.#ports.resume(now)
+    }
+    if (isSlow) this.#speed.resume(now)
+    for (const label of sites) this.#checkOf(label, now)?.resume(now)
   }
 
   /** Schedules probes where the new report of an observer differs from what this edge has seen. */
@@ -160,8 +186,12 @@ export class EdgeProbes {
   async #probePorts(isHinted: boolean): Promise<Outcome> {
     const { failedSite, ...faults } = await this.#prober.ports(isHinted)
     if (failedSite !== undefined) this.checkSite(failedSite)
-    if (!failsReaders(faults)) return 'passed'
+    if (!failsReaders(faults)) {
+      if (!this.#ports.isFaulty) this.#lastingPortFaults = undefined
+      return 'passed'
+    }
     this.#portFaults = faults
+    if (!looksStopped(faults)) this.#lastingPortFaults = faults
     return 'failed'
   }
 

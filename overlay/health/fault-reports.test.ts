@@ -8,7 +8,9 @@ import { type Faults, noFaults } from './verdicts.ts'
 
 /** Edges `e10`, `e11`, … on a virtual clock. `sees` says what one edge gets from another. A closed port takes 4 s. */
 function createNetwork(count: number, earlier: readonly string[] = []) {
-  const members = Array.from({ length: count }, (_, i) => `e${10 + i}`)
+  const all = Array.from({ length: count }, (_, i) => `e${10 + i}`)
+  let members = all
+  const saved = new Map<string, ReturnType<FaultReports['save']>>()
   const draw = { seed: '0x01', entrants: new Set(members) } as never
   const timeouts = new Map<number, PromiseWithResolvers<void>>()
   const edges = new Map<string, FaultReports>()
@@ -21,6 +23,12 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     reports: 0,
     edges,
     start,
+    /** Stops edges so that they keep their verdicts, and the others notice their absence. */
+    stop(...peers: string[]): void {
+      for (const peer of peers) saved.set(peer, edges.get(peer)!.save(edges.get(peer)!.verdicts()))
+      for (const peer of peers) edges.delete(peer)
+      members = members.filter(one => !peers.includes(one))
+    },
     async pass(seconds: number): Promise<void> {
       for (let i = 0; i < seconds; i++) {
         timeouts.get((now += 1000))?.resolve()
@@ -29,8 +37,8 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
       }
     },
     assertVerdicts(expected: Record<string, Partial<Faults>>): void {
-      const all = new Map(Object.entries(expected).map(([peer, some]) => [peer, { ...noFaults, ...some }]))
-      for (const edge of edges.values()) assert.deepEqual(edge.verdicts(), all)
+      const wanted = new Map(Object.entries(expected).map(([peer, some]) => [peer, { ...noFaults, ...some }]))
+      for (const edge of edges.values()) assert.deepEqual(edge.verdicts(), wanted)
     },
   }
   const probe = async (from: string, to: string): Promise<Faults> => {
@@ -41,8 +49,10 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     return faults
   }
   function start(self: string): void {
+    if (!members.includes(self)) members = all.filter(one => one === self || members.includes(one))
     const reports = new FaultReports({
       self,
+      restored: saved.get(self),
       members: () => members,
       isReady: peer => edges.has(peer),
       draw: () => draw,
@@ -133,6 +143,58 @@ test('a restarted edge gets the reports at once, and only once', async () => {
       await network.pass(20)
       assert.equal(network.reports, (count - 1) ** 2)
     }
+})
+
+const lastingFaults: Partial<Faults>[] = [{ failing: ['HTTP'] }, { closed: ['HTTPS'] }, { sites: ['shop'] }]
+
+async function networkWith(count: number, faults: Partial<Faults>) {
+  const network = createNetwork(count)
+  network.sees = (_, to) => (to === 'e11' ? faults : {})
+  for (const edge of network.edges.values()) edge.siteChanged('shop')
+  await network.pass(200)
+  return network
+}
+
+test('a verdict lasts through the restart of the faulty edge, of a juror, and of all', async () => {
+  for (const faults of lastingFaults)
+    for (const count of [3, 5])
+      for (const restarted of [['e11'], ['e10'], ['e10', 'e11', 'e12']])
+        for (const awayS of [0, 5, 600]) {
+          const network = await networkWith(count, faults)
+          network.stop(...restarted)
+          await network.pass(awayS)
+          for (const peer of restarted) network.start(peer)
+          for (let i = 0; i < 100; i++) {
+            await network.pass(1)
+            network.assertVerdicts({ e11: faults })
+          }
+        }
+})
+
+test('an edge that was repaired while it or a juror was stopped returns within seconds', async () => {
+  for (const faults of lastingFaults)
+    for (const stopped of ['e11', 'e10']) {
+      const network = await networkWith(3, faults)
+      network.stop(stopped)
+      network.sees = () => ({})
+      await network.pass(300)
+      network.start(stopped)
+      await network.pass(5)
+      network.assertVerdicts({})
+    }
+})
+
+test('the closed ports of a killed edge do not count after its return, and a site that it has left does', async () => {
+  const network = await networkWith(3, { closed: ['DNS', 'HTTP', 'HTTPS'] })
+  network.ownSites.set('e11', ['shop'])
+  await network.pass(1)
+  network.stop('e11')
+  await network.pass(300)
+  network.sees = () => ({})
+  network.start('e11')
+  assert.deepEqual(network.edges.get('e10')!.verdicts().get('e11'), { ...noFaults, sites: ['shop'] })
+  await network.pass(1)
+  network.assertVerdicts({ e11: { sites: ['shop'] } })
 })
 
 test('short outages are not reported, and the probes of an edge do not grow with the network', async () => {

@@ -1,5 +1,8 @@
 // One edge's part in the verdicts: it probes the edges that it observes or is a juror of, sends the faults that it
 // finds to all others, and counts their reports. A healthy network sends no reports.
+//
+// A restart clears no verdict. Faults of an absent edge are still reported, the reports of an absent edge still count
+// when it returns, and a starting edge assumes its last verdicts until the jurors have reported.
 
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
@@ -10,16 +13,31 @@ import type { Draw } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { closedPorts, createRing, type Report as PortReport } from '../reputation/port-observers.ts'
 import { EdgeProbes, type Prober } from './edge-probes.ts'
-import { type Faults, faultsSchema, hasFaults, juryOf, noFaults, verdictOf } from './verdicts.ts'
+import {
+  type Faults,
+  faultsSchema,
+  hasFaults,
+  juryOf,
+  looksStopped,
+  noFaults,
+  verdictOf,
+} from './verdicts.ts'
 
 /** An edge is on fifteen juries on average. */
 const reportedMax = 48
 
-export const faultReportSchema = v.pipe(
-  v.array(v.object({ peer: v.pipe(v.string(), v.maxLength(100)), faults: faultsSchema })),
-  v.maxLength(reportedMax),
-)
+const faultsOfEdges = v.array(v.object({ peer: v.pipe(v.string(), v.maxLength(100)), faults: faultsSchema }))
+export const faultReportSchema = v.pipe(faultsOfEdges, v.maxLength(reportedMax))
 export type FaultReport = Infer<typeof faultReportSchema>
+
+const savedVerdict = v.object({
+  peer: v.string(),
+  faults: faultsSchema,
+  leftSites: faultsSchema.entries.sites,
+})
+type SavedVerdict = Infer<typeof savedVerdict>
+export const savedReportsSchema = v.object({ own: faultsOfEdges, verdicts: v.array(savedVerdict) })
+type SavedReports = Infer<typeof savedReportsSchema>
 
 export interface FaultReportsOptions {
   readonly self: PeerId
@@ -37,17 +55,24 @@ export interface FaultReportsOptions {
   readonly recordedPorts: () => ReadonlyMap<PeerId, readonly PortReport[]>
   /** Returns the sites that this edge has found to fail here. An edge needs no jury to give up a site. */
   readonly ownSites: () => readonly string[]
+  /** The result of `save` in the last run. */
+  readonly restored?: SavedReports | undefined
   readonly now: () => number
 }
 
-/** Reports are repeated for restarted edges, and expire if their sender has restarted. */
+/** Reports are repeated for restarted edges, and expire if their sender has forgotten them. */
 const repeatMs = 20_000
 const expiryMs = 90_000
 /** Limit on reports per turn, so large networks repeat them less often. */
 const sentPerTurn = 64
 const retryMs = 5000
+/** Time for which the faults and the reports of an absent edge are remembered. */
+const absentMs = 3_600_000
+/** Time after a restart within which current reports replace the remembered ones. */
+const assumedMs = 40_000
 
-type Received = { readonly faults: ReadonlyMap<PeerId, Faults>; readonly at: number }
+type Received = { readonly faults: ReadonlyMap<PeerId, Faults>; expiresAt: number }
+type Absent = { readonly faults: Faults; readonly since: number }
 type Sent = { readonly report: FaultReport; dueAt: number; isRunning: boolean; wasReady: boolean }
 
 export class FaultReports {
@@ -55,11 +80,22 @@ export class FaultReports {
   readonly #probes = new Map<PeerId, EdgeProbes>()
   readonly #received = new Map<PeerId, Received>()
   readonly #sent = new Map<PeerId, Sent>()
+  readonly #absent = new Map<PeerId, Absent>()
+  readonly #assumed: Map<PeerId, SavedVerdict>
+  readonly #startedAt: number
   readonly #roles
+  readonly #alive: () => ReadonlySet<PeerId>
+  #members: ReadonlySet<PeerId> = new Set()
   #own: FaultReport = []
 
   constructor(options: FaultReportsOptions) {
+    const { own = [], verdicts = [] } = options.restored ?? {}
     this.#options = options
+    this.#startedAt = options.now()
+    this.#assumed = new Map(verdicts.map(one => [one.peer, one]))
+    this.#alive = memoize(options.receivers ?? options.members, peers => new Set(peers))
+    for (const { peer } of verdicts) this.#absent.set(peer, { faults: noFaults, since: this.#startedAt })
+    for (const { peer, faults } of own) this.#absent.set(peer, { faults, since: this.#startedAt })
     this.#roles = memoize(options.members, members => ({
       members: new Set(members),
       ring: createRing(members),
@@ -77,7 +113,7 @@ export class FaultReports {
     if (!members.has(from)) return
     const before = this.#received.get(from)?.faults
     const faults = new Map(report.map(one => [one.peer, one.faults]))
-    this.#received.set(from, { faults, at: this.#options.now() })
+    this.#received.set(from, { faults, expiresAt: this.#options.now() + expiryMs })
     for (const peer of ring.observedBy(from))
       if (this.#juryOf(peer).includes(this.#options.self))
         this.#probesOf(peer).hint(before?.get(peer) ?? noFaults, faults.get(peer) ?? noFaults)
@@ -100,15 +136,15 @@ export class FaultReports {
 
   /** Probes and reports. Call it every second, without waiting for the last call. */
   async turn(): Promise<void> {
-    const { members, ring } = this.#roles()
-    for (const table of [this.#probes, this.#received])
-      for (const peer of table.keys()) if (!members.has(peer)) table.delete(peer)
+    const { ring } = this.#roles()
+    this.#followMembers()
     const observed = new Set(ring.observedBy(this.#options.self))
     for (const peer of this.#options.recordedPorts().keys())
       if (peer !== this.#options.self && this.#closedByRecords(peer).length > 0) observed.add(peer)
     for (const peer of observed) this.#probesOf(peer)
     const all = Array.from(this.#probes, ([peer, probes]) => ({ peer, faults: probes.faults() }))
     all.unshift({ peer: this.#options.self, faults: { ...noFaults, sites: this.#options.ownSites() } })
+    all.push(...this.#faultsOfAbsent())
     const own = all.filter(({ faults }) => hasFaults(faults)).slice(0, reportedMax)
     if (!isDeepStrictEqual(own, this.#own)) this.#own = own
     const probing = Array.from(this.#probes, ([peer, probes]) => probes.turn(observed.has(peer)))
@@ -118,16 +154,20 @@ export class FaultReports {
   /** Returns the edges with faults, this one included. */
   verdicts(): ReadonlyMap<PeerId, Faults> {
     const { self, now, recordedPorts } = this.#options
-    const { members } = this.#roles()
     const reports = new Map<PeerId, Received['faults']>()
-    for (const [from, { faults, at }] of this.#received) if (now() - at < expiryMs) reports.set(from, faults)
+    for (const [from, { faults, expiresAt }] of this.#received)
+      if (now() < expiresAt) reports.set(from, faults)
     const own = new Map(this.#own.map(one => [one.peer, one.faults]))
     reports.set(self, own)
-    const accused = new Set([...reports.values(), recordedPorts()].flatMap(faults => [...faults.keys()]))
+    const assumed = this.#assumptions()
+    const accused = new Set([...reports.values(), recordedPorts(), assumed].flatMap(all => [...all.keys()]))
     const verdicts = new Map<PeerId, Faults>()
-    for (const peer of accused.intersection(members)) {
+    for (const peer of accused) {
+      // An absent edge keeps its verdict, so that it is not named in the second after its return.
+      if (!this.#roles().members.has(peer) && !this.#absent.has(peer)) continue
       const voteOf = (juror: PeerId): Faults => {
         if (juror === self || this.#received.has(juror)) return reports.get(juror)?.get(peer) ?? noFaults
+        if (assumed.has(peer)) return assumed.get(peer)!.faults
         const record = recordedPorts()
           .get(peer)
           ?.find(({ publisher }) => publisher === juror)
@@ -136,11 +176,65 @@ export class FaultReports {
       const verdict = verdictOf(this.#juryOf(peer).map(voteOf))
       // Among edges of release 0.4.0 only the observers vote, so this edge's own probe replaces the jury.
       const confirmed = this.#closedByRecords(peer).filter(port => own.get(peer)?.closed.includes(port))
-      const sites = [...new Set([...verdict.sites, ...(reports.get(peer)?.get(peer)?.sites ?? [])])]
+      const sites = [...new Set([...verdict.sites, ...this.#sitesLeftBy(peer)])]
       const faults = { ...verdict, closed: verdict.closed.length > 0 ? verdict.closed : confirmed, sites }
       if (hasFaults(faults)) verdicts.set(peer, faults)
     }
     return verdicts
+  }
+
+  /** Returns what the next run needs, except the result of `ownSites`. */
+  save(verdicts: ReadonlyMap<PeerId, Faults>): SavedReports {
+    const probed = Array.from(this.#probes, ([peer, probes]) => ({ peer, faults: probes.lastingFaults() }))
+    return {
+      own: [...probed, ...this.#faultsOfAbsent()].filter(({ faults }) => hasFaults(faults)),
+      verdicts: Array.from(verdicts, ([peer, faults]) => {
+        const leftSites = this.#sitesLeftBy(peer)
+        const sites = faults.sites.filter(label => !leftSites.includes(label))
+        return { peer, faults: { ...(looksStopped(faults) ? noFaults : faults), sites }, leftSites }
+      }),
+    }
+  }
+
+  /** Returns the sites that an edge has given up without a jury. */
+  #sitesLeftBy(peer: PeerId): readonly string[] {
+    if (peer === this.#options.self) return this.#own.find(one => one.peer === peer)?.faults.sites ?? []
+    const received = this.#received.get(peer)
+    if (received === undefined) return this.#assumptions().get(peer)?.leftSites ?? []
+    return this.#options.now() < received.expiresAt ? (received.faults.get(peer)?.sites ?? []) : []
+  }
+
+  #assumptions(): ReadonlyMap<PeerId, SavedVerdict> {
+    if (this.#options.now() - this.#startedAt >= assumedMs) this.#assumed.clear()
+    return this.#assumed
+  }
+
+  #faultsOfAbsent(): FaultReport {
+    return Array.from(this.#absent, ([peer, { faults }]) => ({ peer, faults }))
+  }
+
+  #followMembers(): void {
+    const { members } = this.#roles()
+    const now = this.#options.now()
+    for (const peer of this.#members)
+      if (!members.has(peer)) this.#absent.set(peer, { faults: noFaults, since: now })
+    this.#members = members
+    for (const [peer, probes] of this.#probes) {
+      if (members.has(peer)) continue
+      this.#probes.delete(peer)
+      if (this.#absent.get(peer)?.since === now)
+        this.#absent.set(peer, { faults: probes.lastingFaults(), since: now })
+    }
+    for (const [peer, { faults, since }] of this.#absent) {
+      if (members.has(peer) && hasFaults(faults)) this.#probesOf(peer).resume(faults)
+      // An edge that is alive and no member has given up the address that was probed.
+      if (this.#alive().has(peer) || now - since > absentMs) this.#absent.delete(peer)
+    }
+    for (const [peer, received] of this.#received) {
+      if (members.has(peer)) continue
+      if (!this.#absent.has(peer)) this.#received.delete(peer)
+      else if (now < received.expiresAt) received.expiresAt = now + assumedMs
+    }
   }
 
   #closedByRecords(peer: PeerId): Faults['closed'] {
@@ -152,7 +246,7 @@ export class FaultReports {
   #dueReceivers(): PeerId[] {
     const { self, members, receivers = members, isReady, now } = this.#options
     for (const [peer, sent] of this.#sent) {
-      if (now() - sent.dueAt > expiryMs) this.#sent.delete(peer)
+      if (now() - sent.dueAt > absentMs) this.#sent.delete(peer)
       else if (!isReady(peer)) sent.wasReady = false
       // A restarted edge has lost all reports, and names faulty edges in DNS until it has them again.
       else if (!sent.wasReady) sent.dueAt = Math.min(sent.dueAt, now())

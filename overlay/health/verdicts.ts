@@ -30,6 +30,10 @@ export const noFaults: Faults = { closed: [], failing: [], isSlow: false, sites:
 export const failsReaders = ({ closed, failing }: Pick<Faults, 'closed' | 'failing'>): boolean =>
   closed.length + failing.length > 0
 
+/** Whether the faults may only show that the process has stopped. A proxy in front of it still accepts connections. */
+export const looksStopped = ({ closed, failing }: Pick<Faults, 'closed' | 'failing'>): boolean =>
+  closed.includes('DNS') && [...closed, ...failing].includes('HTTP')
+
 export const hasFaults = (faults: Faults): boolean =>
   failsReaders(faults) || faults.isSlow || faults.sites.length > 0
 

@@ -32,7 +32,7 @@ const site: SiteCopy = { contentCid: 'bafy', sequence: 1, expiresAt: Infinity, e
 const sites = new Map(Array.from({ length: 1200 }, (_, i) => [`site-${i}`, site]))
 const zones: Zone[] = []
 const current: Snapshot = {
-  edges: { live, ready: live, members: live, registered: live, withdrawals: new Map() },
+  edges: { live, ready: live, members: live, registered: live, preferred: [], withdrawals: new Map() },
   distances: new Map(),
   standings: standingsOf([], new Map(), () => 1),
   countries: new Map(),

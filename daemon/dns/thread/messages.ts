@@ -35,7 +35,7 @@ export type PlannedClient = ClientPrefix | undefined
 /** Values that are sent whole when they change. */
 export interface Snapshot {
   /** One value, so that an edge is the same object in all lists. */
-  readonly edges: Record<'live' | 'ready' | 'members' | 'registered', readonly LiveEdge[]> & {
+  readonly edges: Record<'live' | 'ready' | 'members' | 'registered' | 'preferred', readonly LiveEdge[]> & {
     readonly withdrawals: ReadonlyMap<PeerId, Withdrawal | undefined>
   }
   readonly distances: ReadonlyMap<PeerId, { rttMs: number | undefined; coordinate: Coordinate | undefined }>

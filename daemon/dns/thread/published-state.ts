@@ -49,6 +49,7 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
     ready: network.readyEdges(),
     members: network.members(),
     registered: network.registered(),
+    preferred: network.outsiders.preferred(),
     withdrawals: new Map(network.members().map(({ peer }) => [peer, network.withdrawals.of(peer)])),
   }))
   const distances = distancesOf(network)

@@ -76,6 +76,7 @@ export class Replica {
         liveEdges: readyEdges,
         members: () => snapshot.edges.members,
         registered: () => snapshot.edges.registered,
+        preferred: () => snapshot.edges.preferred,
         withdrawals,
         standings: () => snapshot.standings,
         policyOf: label => this.#policyOf(label),

@@ -12,27 +12,30 @@ import { integerBelow } from '../../../base/random.ts'
 import { ProbeClient, type ProbeTarget } from '../../../client/checks/probe-client.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
+import type { FailingPaths } from '../../../overlay/health/failing-paths.ts'
 import {
   type FaultReport,
   FaultReports,
   type FaultReportsOptions,
   faultReportSchema,
 } from '../../../overlay/health/fault-reports.ts'
-import type { StartPages } from '../../../overlay/health/start-pages.ts'
+import { type PathCheck, shownPath } from '../../../overlay/health/path-checks.ts'
+import type { QuietSites } from '../../../overlay/health/quiet-sites.ts'
+import type { SuspectPaths } from '../../../overlay/health/suspect-paths.ts'
 import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { bitsOf, type CheckedPort } from '../../../overlay/reputation/port-observers.ts'
-import type { ContentPart } from '../../content/content.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import { lostIpv6Hint, type Problems } from '../../health/problems.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { Reputation } from '../../reputation/reputation.ts'
-import { compareStartPages } from './compare-start-pages.ts'
+import { type ComparisonParts, comparePaths } from './compare-paths.ts'
 import { EdgeProber } from './probe-edge.ts'
 import { ipv6EdgesMin, ipv6Prober } from './probe-ipv6.ts'
 import { reportQuietSites } from './report-quiet-sites.ts'
+import { openSavedVerdicts } from './saved-verdicts.ts'
 
 const turnMs = 1000
 const reportBytesMax = 1024 * 1024
@@ -42,25 +45,30 @@ const skippedMax = 1000
 export interface Reachability {
   /** Returns the ports of this edge that other edges cannot reach. */
   own(): readonly CheckedPort[]
-  /** Starts the comparison of start pages, which needs the pipeline and the answers to readers. */
-  connect(ingress: Handler): Pick<StartPages, 'add'>
+  /** Returns the path for which this edge has left a site. */
+  failingPath(label: string): string | undefined
+  /** Starts the comparison of failed paths, which needs the pipeline. The results take the answers to visitors. */
+  connect(ingress: Handler): { readonly suspects: SuspectPaths; readonly quiet: QuietSites }
 }
 
-interface Parts {
-  readonly network: Network
+interface Parts extends ComparisonParts {
   readonly reputation: Reputation
-  readonly content: Pick<ContentPart, 'versions'>
   readonly problems: Problems
-  readonly isPrivate: boolean
 }
 
-export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachability {
+export async function probeOtherEdges(context: EdgeContext, parts: Parts): Promise<Reachability> {
   const { settings, log, meter, stack } = context
   const { network, reputation, isPrivate } = parts
   const { peer: self } = network.overlay
   const suffix = settings['edge.suffix']
   const ownClient = ownClientOf(context)
-  let pages: StartPages | undefined
+  const { restored, save } = await openSavedVerdicts(context)
+  let paths: FailingPaths<LiveEdge> | undefined
+  const failing = (): readonly PathCheck[] => paths?.failing() ?? restored.paths
+  const failingPath: Reachability['failingPath'] = label => {
+    const check = failing().find(one => one.label === label)
+    return check && shownPath(check)
+  }
   const reports = openReports(context, parts, {
     name: 'faults',
     addressOf: ({ address }) => address,
@@ -74,7 +82,8 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
         sequenceOf: label => expectedSequence(parts, peer, label),
       }),
     recordedPorts: reputation.recordedPorts,
-    ownSites: () => pages?.failing() ?? [],
+    ownSites: () => failing().map(({ label }) => label),
+    restored: restored.ipv4,
   })
   const ipv6Reports = openReports(context, parts, {
     name: 'ipv6-faults',
@@ -83,6 +92,7 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     proberOf: (_, target) => ipv6Prober({ suffix, target, isPrivate, ownAddress: settings['edge.ipv6'] }),
     recordedPorts: () => new Map(),
     ownSites: () => [],
+    restored: restored.ipv6,
   })
   const quiet = reportQuietSites(context, network, reports)
   network.onChain(({ labels }) => {
@@ -95,7 +105,9 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     reports.turn().catch(onError)
     const verdicts = reports.verdicts()
     ipv6Reports.turn().catch(onError)
-    const withoutIpv6 = new Set(ipv6Reports.verdicts().keys())
+    const ipv6Verdicts = ipv6Reports.verdicts()
+    const withoutIpv6 = new Set(ipv6Verdicts.keys())
+    save({ paths: [...failing()], ipv4: reports.save(verdicts), ipv6: ipv6Reports.save(ipv6Verdicts) })
     reputation.setVerdicts(verdicts, withoutIpv6)
     const cause = `other edges get errors or no answers at ${settings['edge.ipv6']}`
     if (network.withdrawals.of(self)?.lacksIpv6)
@@ -108,26 +120,23 @@ export function probeOtherEdges(context: EdgeContext, parts: Parts): Reachabilit
     const faults = verdicts.get(self) ?? noFaults
     if (!isDeepStrictEqual(faults.closed, own.closed)) logClosedPorts(context, faults.closed)
     own = faults
-    setProblems(parts, verdicts)
+    setProblems(parts, verdicts, failingPath)
     if (recorded === reports.own) return
     meter.count('reachability.reports')
     recordPorts(reputation, recorded, reports.own).catch(onError)
     recorded = reports.own
   }
+  // The restored verdicts must apply before DNS answers.
+  await turn()
   stack.defer(startInterval(turnMs, turn, onError))
   const connect: Reachability['connect'] = ingress => {
-    const compared = (pages = compareStartPages(context, parts, ingress))
-    return {
-      add(label, requests, errors) {
-        compared.add(label, requests, errors)
-        quiet.add(label, requests)
-      },
-    }
+    paths = comparePaths(context, parts, ingress, restored.paths)
+    return { suspects: paths.suspects, quiet }
   }
-  return { own: () => own.closed, connect }
+  return { own: () => own.closed, failingPath, connect }
 }
 
-interface AddressFamily extends Pick<FaultReportsOptions, 'recordedPorts' | 'ownSites'> {
+interface AddressFamily extends Pick<FaultReportsOptions, 'recordedPorts' | 'ownSites' | 'restored'> {
   /** Name of the reports on the channel. */
   readonly name: string
   /** Returns '' for an edge that has no such address. It only receives reports. */
@@ -221,7 +230,11 @@ async function recordPorts({ reports }: Reputation, before: FaultReport, after: 
   await Promise.all(Array.from(bits, ([peer, closedPorts]) => reports.update(peer, { closedPorts })))
 }
 
-function setProblems({ network, problems }: Parts, verdicts: ReadonlyMap<PeerId, Faults>): void {
+function setProblems(
+  { network, problems }: Parts,
+  verdicts: ReadonlyMap<PeerId, Faults>,
+  failingPath: Reachability['failingPath'],
+): void {
   const { failing, isSlow, sites } = verdicts.get(network.overlay.peer) ?? noFaults
   const cause = `other edges get errors or no answers over ${failing.join(' and ')}`
   problems.set('probes', failing.length > 0 ? cause : undefined)
@@ -230,10 +243,11 @@ function setProblems({ network, problems }: Parts, verdicts: ReadonlyMap<PeerId,
     network.liveEdges().some(({ peer }) => !verdicts.get(peer)?.sites.includes(label))
   problems.setAll(
     'pages',
-    sites.filter(worksElsewhere).map(site => ({
-      subject: site,
-      cause: `${site} fails or is stale here, unlike at other edges`,
-    })),
+    sites.filter(worksElsewhere).map(site => {
+      const path = failingPath(site)
+      const what = path === undefined ? `${site} fails or is stale` : `the path ${path} of ${site} fails`
+      return { subject: site, cause: `${what} here, unlike at other edges` }
+    }),
   )
 }
 

@@ -22,7 +22,7 @@ import {
 } from './thread-protocol.ts'
 import { ping } from './watch-thread.ts'
 
-export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse' | 'requestLog'>
+export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse' | 'onFailure' | 'requestLog'>
 
 export class HttpThread {
   readonly #link = new Link(parentPort!)
@@ -74,7 +74,7 @@ export class HttpThread {
 
   async #open(
     { server, shared, isSecure, ...options }: ListenRequest,
-    { ingress, onResponse, requestLog }: Pipeline,
+    { ingress, onResponse, onFailure, requestLog }: Pipeline,
   ): Promise<HttpServer> {
     const { link, log, meter } = this.context
     const certificates = isSecure && new ThreadCertificates(link, server)
@@ -84,6 +84,7 @@ export class HttpThread {
       meter,
       ingress,
       requestLog,
+      onFailure,
       budgets:
         shared && openSharedLimits(shared, await (this.#counts ??= openCounts(link, 'http')), options.limits),
       onResponse: (host, response, bytes, client, path, request) => {

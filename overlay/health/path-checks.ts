@@ -1,0 +1,71 @@
+// What an edge may request to find out whether a visitor's failed request is its own fault.
+//
+// Checks go to other operators' edges and run the owner's code. They therefore repeat only GET and HEAD, and carry no
+// header field of the visitor, and no query that may be a credential.
+
+import * as v from 'valibot'
+import type { Infer } from '../../base/schema.ts'
+
+export const targetLengthMax = 1024
+
+export const pathCheckSchema = v.object({
+  label: v.pipe(v.string(), v.maxLength(63)),
+  host: v.pipe(v.string(), v.regex(/^[a-z0-9.-]{1,253}$/)),
+  target: v.pipe(v.string(), v.maxLength(targetLengthMax), v.regex(/^\/[\x21\x22\x24-\x7e]*$/)),
+  /** `page` requests the target. `origin` only tests whether the origin of the target answers. */
+  kind: v.picklist(['page', 'origin']),
+})
+export type PathCheck = Infer<typeof pathCheckSchema>
+
+/** A request that got a server error, or has waited long for its response. */
+export interface VisitorFailure {
+  readonly label: string
+  readonly host: string
+  readonly method: string
+  readonly target: string
+  readonly hasCredentials: boolean
+  /** The visitor's network. */
+  readonly client: string
+  /** The origin that was tried: '' if one may have been, and undefined if none was. */
+  readonly origin: string | undefined
+}
+
+const secretName = /token|key|secret|pass|pwd|auth|sig|code|session|sid|jwt|otp|nonce|ticket|mail/i
+const looksRandom = (text: string): boolean => /[\w+=%-]{20}/.test(text) && /\d|[A-Z]/.test(text)
+
+const pathOf = (target: string): string => target.split('?', 1)[0]!
+
+function mayBeSecret(query: string): boolean {
+  return [...new URLSearchParams(query)].some(
+    ([name, value]) => secretName.test(name) || looksRandom(name) || looksRandom(value),
+  )
+}
+
+/** Returns the checks by a key. Checks with the same key are equivalent. */
+export function checksFor(failure: VisitorFailure): Map<string, PathCheck> {
+  const { label, host, method, target, hasCredentials, origin } = failure
+  const path = pathOf(target)
+  const checks = new Map<string, PathCheck>()
+  const add = (kind: PathCheck['kind'], checked: string, key = checked): void => {
+    const check = { label, host, kind, target: checked }
+    if (v.is(pathCheckSchema, check)) checks.set(`${host} ${kind} ${key}`, check)
+  }
+  if (origin !== undefined) add('origin', path, origin || path.split('/', 2)[1])
+  if (method !== 'GET' && method !== 'HEAD') {
+    add('page', '/')
+    return checks
+  }
+  add('page', path)
+  if (target !== path && !hasCredentials && !mayBeSecret(target.slice(path.length)))
+    add('page', target, `${path}?`)
+  return checks
+}
+
+const shownLengthMax = 80
+
+/** Returns the path for logs and reports, without its query and without segments that may be tokens. */
+export function shownPath({ target }: PathCheck): string {
+  const segments = pathOf(target).split('/')
+  const path = segments.map(segment => (looksRandom(segment) ? '*' : segment)).join('/')
+  return path.length > shownLengthMax ? `${path.slice(0, shownLengthMax)}...` : path
+}
