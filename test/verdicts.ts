@@ -13,7 +13,7 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { poll } from '../base/io/poll.ts'
 import { checkRunning } from '../client/check-running-edge.ts'
 import { addIpv6, cutIpv6, ipv6Of } from './bed/ipv6-links.ts'
-import { addFront, breakFront, closePorts, frontPort } from './bed/link-faults.ts'
+import { addFront, breakFront, closePorts, closeUdpPort, frontPort } from './bed/link-faults.ts'
 import {
   type OpenNetwork,
   type Operator,
@@ -56,11 +56,16 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     }
     appendFileSync(join(network.folder, 'issuer.pem'), `\n${createCertificate('trusted')}`)
     createCertificate('self-signed')
-    await network.start([`origin.privateNetworks=${network.bed.hub}/32`, 'origin.ports=1-65535'])
+    await network.start(originSettings())
     await publisher.addNetwork()
     assert.equal(await publisher.publish(site), undefined)
   })
   after(() => stack.disposeAsync())
+
+  const originSettings = (): string[] => [
+    `origin.privateNetworks=${network.bed.hub}/32`,
+    'origin.ports=1-65535',
+  ]
 
   function createCertificate(name: string): string {
     const words = `req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -addext subjectAltName=DNS:*.${suffix}`
@@ -130,6 +135,17 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     return `${isWanted ? 'in' : 'out'} after ${Math.round((performance.now() - startedAt) / 1000)} s`
   }
 
+  /** Watches all name servers for as long as a new verdict would take. */
+  async function assertNeverNamed(name: string): Promise<void> {
+    const isNamed = async (): Promise<boolean> => {
+      const answers = network.operators.map(({ plan }) =>
+        lookUp(plan.address, `${name}.${suffix}`, 'A').catch(() => []),
+      )
+      return (await Promise.all(answers)).flat().includes(careless.plan.address)
+    }
+    assert.ok(!(await poll({ withinMs: 12_000, pauseMs: 100 }, isNamed)), `the edge is named for ${name}`)
+  }
+
   async function reasonFor(name: string): Promise<string | undefined> {
     const { candidates } = await callEdge(endpointOf(network.operators[0]!), edgeApi.why, { query: { name } })
     return candidates.find(({ address }) => address === careless.plan.address)?.reason
@@ -146,6 +162,8 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
         failed.map(({ name }) => name),
         ['probes'],
       )
+      await careless.start(originSettings())
+      await assertNeverNamed(site.name)
     }
     t.diagnostic(await untilNamed(site.name, true))
   })
@@ -218,7 +236,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     await untilNamed(site.name, true)
   })
 
-  test('an edge that cannot use an origin leaves that site only', async t => {
+  test('an edge that cannot use the origin of an API leaves that site only, also after a restart', async t => {
     let refused = ''
     const origin = createServer(({ socket }, response) =>
       socket.remoteAddress === refused
@@ -227,8 +245,11 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     )
     await once(origin.listen(0, network.bed.hub), 'listening')
     t.after(() => origin.close().closeAllConnections())
-    const rule = `/* http://${network.bed.hub}:${(origin.address() as AddressInfo).port}/:splat 200`
-    const files = [{ path: '_redirects', bytes: Buffer.from(rule) }]
+    const rule = `/api/* http://${network.bed.hub}:${(origin.address() as AddressInfo).port}/:splat 200`
+    const files = [
+      { path: '_redirects', bytes: Buffer.from(rule) },
+      { path: 'index.html', bytes: Buffer.from('start') },
+    ]
     await publisher.run([
       'publish',
       await writeSite({ name: 'proxied', files }, network.folder),
@@ -237,12 +258,36 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     ])
     refused = careless.plan.address
     t.diagnostic(
-      await untilNamed('proxied', false, () => fetchSite(endpointOf(careless), `proxied.${suffix}`, '/')),
+      await untilNamed('proxied', false, () =>
+        fetchSite(endpointOf(careless), `proxied.${suffix}`, '/api/orders?token=1'),
+      ),
     )
     assert.equal(await reasonFor('proxied'), 'fails or is stale for the site')
+    assert.match(await publisher.doctor('proxied'), /\/api\/orders fails at /)
     await untilNamed(site.name, true)
+    await careless.start(originSettings())
+    await assertNeverNamed('proxied')
     refused = ''
     t.diagnostic(await untilNamed('proxied', true))
+  })
+
+  test('an edge without gossip sends resolvers to the others, and fetches new versions over TCP', async t => {
+    {
+      using _ = { [Symbol.dispose]: closeUdpPort(network.bed, careless.plan.number, 4001) }
+      await until('the edge answers SERVFAIL', deadlineMs, () =>
+        lookUp(careless.plan.address, `${site.name}.${suffix}`, 'A').then(
+          () => undefined,
+          ({ code }) => code === 'ESERVFAIL' || undefined,
+        ),
+      )
+      assert.equal(await publisher.publish(site), undefined)
+      await until(
+        'it serves the new version',
+        deadlineMs,
+        async () => readVersion().includes(site.root!) || undefined,
+      )
+    }
+    t.diagnostic(await untilNamed(site.name, true))
   })
 
   test('a front that fails for one unchanged site of a hundred is found', async t => {

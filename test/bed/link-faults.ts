@@ -27,6 +27,18 @@ export function closePorts(bed: Testbed, machine: number, ports: readonly number
   return addRules(bed, machine, [`type filter hook input priority 0\n${rule}`])
 }
 
+/** Drops the UDP packets that other machines send to this port. */
+export function closeUdpPort(bed: Testbed, machine: number, port: number): Undo {
+  return addRules(bed, machine, [`type filter hook input priority 0\niifname != lo udp dport ${port} drop`])
+}
+
+/** Drops the TCP packets that the machine sends to this port of the hub. */
+export function blockOutgoing(bed: Testbed, machine: number, port: number): Undo {
+  return addRules(bed, machine, [
+    `type filter hook output priority 0\nip daddr ${bed.hub} tcp dport ${port} drop`,
+  ])
+}
+
 /** Puts nginx before the port, which answers 502 and speaks no TLS. */
 export function breakFront(bed: Testbed, machine: number, port: number, folder: string): Undo {
   return addFront(bed, machine, [port], folder, `server { listen ${frontPort(port)}; return 502; }`)

@@ -94,7 +94,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base/api', 'cli', 'daemon', 'registry-contract', 'services', 'test/rights'],
   },
   verdicts: {
-    summary: 'one of three edges has a broken front, a closed port, no route to an origin, or an unpaid site',
+    summary: 'one of three edges has a broken front, a closed port, no gossip or origin, or an unpaid site',
     command: 'test/verdicts.ts',
     covers: ['daemon', 'overlay', 'resolver'],
   },

@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { type Random, shuffle } from '../../../base/random.ts'
-import { breakFront, closePorts, throttle } from '../../bed/link-faults.ts'
+import { blockOutgoing, breakFront, closePorts, closeUdpPort, throttle } from '../../bed/link-faults.ts'
 import type { OpenNetwork, Operator } from '../../bed/open-network.ts'
 import type { EndpointState } from '../../e2e/free-plan.ts'
 import { createDisks } from '../disks.ts'
+import { originPort, originSettings } from './api-origin.ts'
 
 export type Repair = () => void | Promise<void>
 type Mistake = (operator: Operator, network: OpenNetwork, random: Random) => Repair | Promise<Repair>
@@ -35,21 +36,27 @@ export const faults: Readonly<Record<string, Mistake>> = {
   'firewall: HTTPS': firewallAt(443),
   'firewall: DNS': firewallAt(53),
   'firewall: all ports': firewallAt(53, 80, 443, 4001),
+  'gossip: closed UDP port': ({ plan }, { bed }) => closeUdpPort(bed, plan.number, 4001),
+  'origin: unreachable': ({ plan }, { bed }) => blockOutgoing(bed, plan.number, originPort),
   'slow link: 256 kbit/s': ({ plan }, { bed }) => throttle(bed, plan.number, 256),
-  async 'damaged disk: blocks'(operator, { operators }, random) {
+  async 'damaged disk: blocks'(operator, { operators, bed }, random) {
     assert.ok((await createDisks(operators, false).rot(operator, 0.8, random)) > 0, 'no block was damaged')
     // Without a restart, the edge would serve these small sites from memory.
-    await operator.start()
+    await operator.start(originSettings(bed))
     return () => {}
   },
-  async 'no funds: empty wallet'({ account, start }, { chain }) {
+  async 'no funds: empty wallet'({ account, start }, { chain, bed }) {
     await chain.setEther(account, 0n)
-    await start()
+    await start(originSettings(bed))
     return () => chain.setEther(account, 10n)
   },
-  async 'no funds: no credit for owners'({ start }) {
-    await start(['payments.prices=gb=1000,million-requests=1000', 'payments.credit=0'])
-    return () => start()
+  async 'no funds: no credit for owners'({ start }, { bed }) {
+    await start([
+      ...originSettings(bed),
+      'payments.prices=gb=1000,million-requests=1000',
+      'payments.credit=0',
+    ])
+    return () => start(originSettings(bed))
   },
 }
 

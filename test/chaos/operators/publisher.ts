@@ -39,6 +39,8 @@ export interface Publisher {
   addNetwork(): Promise<void>
   /** Runs a command with the wallet, and returns its output. */
   run(words: readonly string[]): Promise<string>
+  /** Returns the output of `inxt doctor` for a site. */
+  doctor(name: string): Promise<string>
   /** Publishes the next version, and returns the output of the command if it fails. */
   publish(site: Site, more?: readonly SiteFile[]): Promise<string | undefined>
 }
@@ -74,6 +76,7 @@ export async function addPublisher(
       assert.equal(code, 0, stdout + stderr)
       return stdout
     },
+    doctor: async name => (await commands.run(['doctor', name, '--roots', network.world.root], env)).stdout,
     async publish(site, more = []) {
       const { name } = site
       const version = ++site.attempted

@@ -7,6 +7,7 @@ import { until } from '../../harness/processes.ts'
 import { Browser, lookUp } from '../../harness/reader.ts'
 import type { Run } from '../../soak/checked-run.ts'
 import { Violation } from '../../soak/model.ts'
+import { apiPath, apiRule } from './api-origin.ts'
 import { beginsWithRestart, faults, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
@@ -54,7 +55,7 @@ export class Rules {
   /** Rule 2. */
   async publish(publisher: Publisher, site: Site): Promise<void> {
     const startedAt = performance.now()
-    const failure = await publisher.publish(site)
+    const failure = await publisher.publish(site, [apiRule(this.#network.bed)])
     const what = `version ${site.attempted} of ${site.name}`
     if (failure !== undefined)
       return this.#observer.report(new Violation(2, `${what} was not published:\n${failure}`))
@@ -115,7 +116,7 @@ export class Rules {
 
   async #visit(site: Site, random: Random): Promise<void> {
     const pick = <T>(items: readonly T[]): T => items[integerBelow(random, items.length)]!
-    const visit = { site, path: pick(Object.keys(fileSizes)), scheme: pick(schemes) }
+    const visit = { site, path: pick([...Object.keys(fileSizes), apiPath]), scheme: pick(schemes) }
     const startedAt = performance.now()
     const failures = await visitThrough(pick(this.#network.regions).resolver, this.#browser, visit)
     const sinceMs = startedAt - this.#faultAt

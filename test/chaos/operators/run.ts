@@ -5,6 +5,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork } from '../../bed/open-network.ts'
 import { checkedRun, type RunOptions } from '../../soak/checked-run.ts'
 import { toolsMissing } from '../../tools.ts'
+import { originSettings, startOrigin } from './api-origin.ts'
 import { drawFaults, faults } from './faults.ts'
 import { addPublisher, type Publisher, type Site } from './publisher.ts'
 import { Rules, seconds } from './rules.ts'
@@ -40,7 +41,8 @@ async function live(
     await network.chain.addNames([{ label: site.name }], publisher.account)
     owners.push({ publisher, site })
   }
-  await network.start()
+  await startOrigin(network.bed, stack)
+  await network.start(originSettings(network.bed))
   await Promise.all(owners.map(({ publisher }) => publisher.addNetwork()))
   await Promise.all(owners.map(({ publisher, site }) => rules.publish(publisher, site)))
   const [faultsOver, workOver] = [new AbortController(), new AbortController()]

@@ -2,6 +2,7 @@
 
 import { suffix } from '../../bed/open-network.ts'
 import { type Browser, lookUp, pageText } from '../../harness/reader.ts'
+import { apiBody, apiPath } from './api-origin.ts'
 import { contentOf, type Site } from './publisher.ts'
 
 export interface Visit {
@@ -36,6 +37,7 @@ export async function visitAt(
     let page = await load(scheme)
     if (scheme === 'http' && [301, 308].includes(page.status)) page = await load('https')
     if (page.status !== 200) return `${address} answers with ${pageText(page)}`
+    if (path === apiPath) return `${page.body}` === apiBody ? undefined : `${address} sends wrong bytes`
     for (let version = site.attempted; version > 0; version--)
       if (page.body.equals(contentOf(name, version, path)))
         return version < confirmed
