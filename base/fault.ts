@@ -198,8 +198,8 @@ export const faultCodes = {
     'Use the key or passphrase of the last version, or change it on purpose with --new-key.',
   ],
   'publish/broken': [
-    'The start page of the live version works, so the site stays as it is.',
-    'Fix the error that `inxt logs` shows, or make the version live anyway with --skip-trial.',
+    'The change would break pages that work, so the site stays as it is.',
+    'Fix the error that `inxt logs` shows, or make the change anyway with --skip-trial.',
   ],
   'publish/timeout': [
     'The network did not confirm in time.',

@@ -1,15 +1,16 @@
 // Which paths a smoke test may request, and the file in which the owner of a site names them.
 
 export const smokeTestAgent = 'inxt-smoke-test'
+/** A cache forwards a request with If-Match (RFC 9111 §4.3.2), so no stored copy hides a broken origin. */
+export const smokeTestFields = { accept: 'text/html,*/*', 'user-agent': smokeTestAgent, 'if-match': '*' }
 
 /** In the root of a version, with one path on each line. */
 export const smokeTestFile = '_smoke-test'
 export const namedPathsMax = 20
 export const pathLengthMax = 200
-export const smokeTestFileBytesMax = 16 * 1024
 
 /** An absolute path of RFC 3986 without a query. */
-const pathPattern = /^\/(?!\/)[\w\-.~!$&'()*+,;=:@%/]*$/
+const pathPattern = /^\/(?!\/)([\w\-.~!$&'()*+,;=:@/]|%[\da-f]{2})*$/i
 
 export const isPlainPath = (path: string): boolean => path.length <= pathLengthMax && pathPattern.test(path)
 

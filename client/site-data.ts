@@ -56,7 +56,11 @@ export interface QueryRows {
   readonly changes: number
 }
 
-async function withAccess<T>(request: DataRequest, use: (access: ValueAccess) => Promise<T>): Promise<T> {
+/** Faults as those of `openValueAccess`. */
+export async function withAccess<T>(
+  request: DataRequest,
+  use: (access: ValueAccess) => Promise<T>,
+): Promise<T> {
   const { edges } = request.network
   const label = await labelOf(request.site)
   await using chain = await openChainOf(request, edges)

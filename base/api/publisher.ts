@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { missingMigrations } from '../databases/missing-migrations.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+import { pageHost, pagePath } from './smoke-test.ts'
 
 /** Maximum CIDs per request. */
 export const askedCidsMax = 5000
@@ -39,7 +40,7 @@ const versionNote = v.object({
 
 const triedPage = v.object({
   status: wholeNumber,
-  cause: about(v.optional(v.string()), 'Why the functions gave no response.'),
+  cause: about(v.optional(v.string()), 'Why the functions or the origin gave no response.'),
 })
 
 export type TriedPage = Infer<typeof triedPage>
@@ -123,7 +124,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/trial/<root>',
     summary:
-      'Requests the start pages of the live version and of this one. The root of the grant is `trial` and the CID.',
+      'Requests the start pages of the live version and of this one, for commands up to release 0.5.0. The root of the grant is `trial` and the CID.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',
@@ -138,6 +139,21 @@ export const publisherApi = defineRoutes({
       ),
     }),
   },
+  tryPage: {
+    method: 'POST',
+    path: '/inxt/uploads/trial/<root>/page',
+    summary:
+      'Requests a page of this version or of the live one, without access rules. The grant is that of a trial.',
+    caller: 'publisher',
+    action: 'publish',
+    refusal: 'publish/refused',
+    bytesMax: 1024,
+    body: v.object({ version: v.picklist(['live', 'new']), host: pageHost, path: pagePath }),
+    response: v.object({
+      ...triedPage.entries,
+      location: about(v.optional(v.string()), 'The target of a redirect.'),
+    }),
+  },
   migrateVersion: {
     method: 'POST',
     path: '/inxt/uploads/migrations/<root>',
@@ -149,6 +165,10 @@ export const publisherApi = defineRoutes({
     response: v.object({
       missingMigrations: v.array(missingMigrations),
       appliedMigrations: about(v.array(v.string()), 'A line for each database that was migrated.'),
+      restorePoints: about(
+        v.optional(v.array(v.object({ database: v.string(), id: v.string() }))),
+        'The points before these migrations.',
+      ),
     }),
   },
   keepVersions: {

@@ -8,15 +8,17 @@ import { defineRoutes } from './route.ts'
 export const visitedPagesMax = 200
 export const testedSitesMax = 100
 
-const host = v.pipe(v.string(), v.regex(/^[a-z0-9_.-]{1,253}$/))
-const path = v.pipe(v.string(), v.check(isPlainPath, 'must be a path'))
+export const pageHost = v.pipe(v.string(), v.regex(/^[a-z0-9_.-]{1,253}$/))
+export const pagePath = v.pipe(v.string(), v.check(isPlainPath, 'must be a path'))
 
 const siteVisits = v.object({
-  host: about(host, 'The host of the site under the suffix.'),
-  named: about(v.pipe(v.array(path), v.maxLength(namedPathsMax)), 'The paths in `_smoke-test`.'),
+  host: about(pageHost, 'The host of the site under the suffix.'),
+  named: about(v.pipe(v.array(pagePath), v.maxLength(namedPathsMax)), 'The paths in `_smoke-test`.'),
   visited: about(
     v.pipe(
-      v.array(v.object({ host, path, requests: nonNegative, hasSeveralVisitors: v.boolean() })),
+      v.array(
+        v.object({ host: pageHost, path: pagePath, requests: nonNegative, hasSeveralVisitors: v.boolean() }),
+      ),
       v.maxLength(visitedPagesMax),
     ),
     'What a GET without a query got with success today or yesterday (UTC).',

@@ -1,6 +1,6 @@
 // Finds the migrations that a restore has undone, so that no deployment repeats them (decision 0083).
 
-import { isFault } from '../fault.ts'
+import { isFault, withoutFault } from '../fault.ts'
 import type { DatabaseOptions, Migrations } from './database-options.ts'
 import { digestOf } from './migration-digest.ts'
 import type { MissingMigrations } from './missing-migrations.ts'
@@ -40,6 +40,16 @@ export function refusalOfUndone(
   const list = names.join(', ').slice(0, 1000)
   const cause = `a restore of the database ${database} has undone the migrations ${list}`
   return { database, cause, isUndone: true }
+}
+
+/** Lists the point before the last migration of a database, if the edges have one and tell it. Throws no Fault. */
+export async function pointBefore(
+  access: DatabaseAccess,
+  database: string,
+): Promise<{ database: string; id: string }[]> {
+  const points = await pointsOf(access, database).catch(withoutFault)
+  const point = points?.findLast(({ reason }) => reason !== 'daily')
+  return point?.reason === 'migration' ? [{ database, id: point.id }] : []
 }
 
 /** Points of release 0.5.0 have no digests. */

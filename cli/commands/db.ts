@@ -10,7 +10,12 @@ import { Fault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { openLocal } from '../../client/databases/local-databases.ts'
-import { applyMigrations, readMigrations } from '../../client/databases/migrate-database.ts'
+import {
+  applyMigrations,
+  type MigrationPlan,
+  migrateDatabases,
+  readMigrations,
+} from '../../client/databases/migrate-database.ts'
 import { listRestorePoints, pointText, restoreDatabase } from '../../client/databases/restore-database.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
 import { readSql, writeSql } from '../../client/databases/sql-files.ts'
@@ -56,10 +61,15 @@ async function projectDatabases({ database, env }: Options): Promise<DatabaseOpt
 
 async function withDatabase<T>(typed: Typed, options: Options, use: (database: SiteDatabase) => Promise<T>) {
   const own = await projectDatabases(options)
-  return withAccess(typed, options, async access => {
-    const names = (own.length > 0 ? own : await access.list()).map(({ name }) => name)
-    return use(new SiteDatabase(access, chooseDatabase(names, own.length > 0 ? undefined : options.database)))
-  })
+  return withAccess(typed, options, async access =>
+    use(new SiteDatabase(access, await nameIn(access, own, options))),
+  )
+}
+
+/** Returns the name of the one database that a command means. `own` are those of the project. */
+async function nameIn(access: DatabaseAccess, own: readonly DatabaseOptions[], options: Options) {
+  const names = (own.length > 0 ? own : await access.list()).map(({ name }) => name)
+  return chooseDatabase(names, own.length > 0 ? undefined : options.database)
 }
 
 /** `named` may be a new database, which its first write creates. */
@@ -115,31 +125,36 @@ function cellText(value: SqlValue): string {
 
 export async function dbMigrate(
   typed: Typed,
-  options: Options & { readonly folder?: string; readonly dryRun: boolean },
+  options: Options & { readonly folder?: string; readonly dryRun: boolean; readonly skipTrial?: boolean },
 ): Promise<void> {
-  const { folder, dryRun } = options
-  const own = (await projectDatabases(options)).flatMap(({ name, migrations }) =>
-    migrations ? { name, migrations } : [],
-  )
-  const migrate = async (database: SiteDatabase, migrations: (typeof own)[number]['migrations']) => {
-    const done = await applyMigrations(database, migrations, dryRun)
-    const pending = dryRun ? done.missing : done.applied
-    const said =
-      pending.length === 0 ? 'has no pending migrations' : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
-    if (!options.json) createTerminal().line(`${database.name} ${said}.`)
-    return done
+  const { folder, dryRun, skipTrial } = options
+  const project = await projectDatabases(options)
+  const own = project.flatMap(({ name, migrations }) => (migrations ? { name, migrations } : []))
+  // With another list, all applied migrations would run again.
+  const migrations =
+    folder === undefined && own.length > 0
+      ? undefined
+      : readMigrations({ folder: folder ?? 'migrations', table: own[0]?.migrations.table })
+  const plan: MigrationPlan = {
+    choose: async access =>
+      migrations ? [{ name: await nameIn(access, project, options), migrations }] : own,
+    onMigrated({ name, applied, missing }) {
+      const pending = dryRun ? missing : applied
+      const said =
+        pending.length === 0
+          ? 'has no pending migrations'
+          : `${dryRun ? 'lacks' : 'got'} ${pending.join(', ')}`
+      if (!options.json) createTerminal().line(`${name} ${said}.`)
+    },
   }
-  const databases: object[] = []
-  if (folder === undefined && own.length > 0)
-    await withAccess(typed, options, async access => {
-      for (const { name, migrations } of own)
-        databases.push(await migrate(new SiteDatabase(access, name), migrations))
-    })
-  else {
-    // With another list, all applied migrations would run again.
-    const migrations = readMigrations({ folder: folder ?? 'migrations', table: own[0]?.migrations.table })
-    databases.push(await withDatabase(typed, options, database => migrate(database, migrations)))
+  const migrateLive = async () => {
+    const site = await siteLabel(typed)
+    const request = { ...(await requestFor(options)), site, isPreview: options.preview }
+    return migrateDatabases({ ...request, dryRun, skipTrial }, plan)
   }
+  const databases = options.local
+    ? await withAccess(typed, options, local => applyMigrations(local, plan, dryRun))
+    : await migrateLive()
   if (options.json) printJson({ databases })
 }
 

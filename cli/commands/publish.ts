@@ -3,8 +3,9 @@
 import { existsSync, statSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
 import { messageLengthMax } from '../../base/api/publisher.ts'
-import { sizeText } from '../../base/bytes.ts'
+import { sizeText, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
@@ -105,9 +106,9 @@ async function siteOf(
     { env: options.env, isPreview: options.preview, branch },
   )
   const name = await siteLabel(typedName)
-  const encrypt =
-    options.encrypt ||
-    (file.encrypt === true && (file.name === undefined || name === (await siteLabel(undefined))))
+  const isOfProject = async () => file.name === undefined || name === (await siteLabel(undefined))
+  const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
+  const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
   const site = options.build && build && project && { name, encrypt, project, build }
   const isBuilt = site ? site.project.hasHost : project?.isWorker
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
@@ -119,6 +120,9 @@ async function siteOf(
   ])
   return {
     ...prepared,
+    ...(namedPaths && {
+      generated: new Map(prepared.generated).set(smokeTestFile, utf8(`${namedPaths.join('\n')}\n`)),
+    }),
     name,
     encrypt,
     ignore: file.ignore ?? [],

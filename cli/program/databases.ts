@@ -36,6 +36,7 @@ export function addDatabases(program: Command): void {
     .argument(...siteWords)
     .option('--folder <path>', "folder of the migrations, instead of that in Wrangler's configuration")
     .option('--dry-run', 'only list the pending migrations', false)
+    .option('--skip-trial', 'do not run the smoke test of the live site', false)
     .action(async (name, options) => (await load()).dbMigrate(name, options))
 
   forOne('import', 'inxt db import export.sql mysite --replace')

@@ -43,7 +43,7 @@ function selecting(command: Command): Command {
 
 const skipTrialOption = [
   '--skip-trial',
-  'go live even if the start page fails where the live one works',
+  'go live without the smoke test, even if pages that work now then fail',
   false,
 ] as const
 const envOption = ['--env <name>', 'environment of Wrangler or Vercel, or context of Netlify'] as const

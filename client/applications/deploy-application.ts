@@ -324,7 +324,9 @@ class Deployment {
     const [skipped] = (await publishFolder({ ...request, folder })).skipped
     if (skipped !== undefined)
       throw new Fault('config/invalid', `${skipped.path} of an image cannot be published`)
-    for (const { site, files } of sites) if (files) await publishRuleFiles(files, { ...request, name: site })
+    // The application may still be starting, so a smoke test would fail.
+    for (const { site, files } of sites)
+      if (files) await publishRuleFiles(files, { ...request, name: site, skipTrial: true })
   }
 }
 

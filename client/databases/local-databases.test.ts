@@ -27,13 +27,13 @@ test('a publication that fails names the migrations that stay applied', async ()
   const notes: string[] = []
   const run = new MigrationRun(false, note => notes.push(note))
   const broken = new Fault('publish/broken', 'the start page answers 500')
-  assert.equal(run.explained(broken), broken)
+  assert.equal(run.changes.explained(broken, 'site'), broken)
   const databases = [migrating('shop', 'CREATE TABLE t (a)'), migrating('blog', 'oops')]
   await assert.rejects(run.apply('site', local, databases), /blog: the migration 1\.sql failed/)
   assert.deepEqual(notes, ['the database shop got the migrations 1.sql'])
-  const { code, meaning } = run.explained(broken) as Fault
+  const { code, meaning } = run.changes.explained(broken, 'site') as Fault
   assert.equal(code, 'publish/broken')
-  assert.match(meaning, /stay applied to the live data: 1\.sql in shop\.$/)
+  assert.match(meaning, /live data has changed: the database shop got the migrations 1\.sql\.$/)
 })
 
 test('a publication that ends before its upload is complete applies no migration', async () => {

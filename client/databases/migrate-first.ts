@@ -1,6 +1,6 @@
 // Applies the migrations of a version when edges store it and before it goes live. So a migration that fails leaves the
 // site as it is, and so does an upload that fails. Without the scope `values`, an edge applies them
-// (client/publish/try-version.ts).
+// (client/smoke-test/version-trial.ts).
 
 import { join } from 'node:path'
 import * as v from 'valibot'
@@ -13,7 +13,7 @@ import {
 } from '../../base/databases/missing-migrations.ts'
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import type { DatabaseAccess } from '../../base/databases/requests.ts'
-import { findUndoneMigrations } from '../../base/databases/undone-migrations.ts'
+import { findUndoneMigrations, pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
@@ -23,6 +23,7 @@ import { PrivateEdges } from '../io/private-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { PublishRequest } from '../publish/publish.ts'
 import { openValueAccess } from '../site-values.ts'
+import { DataChanges } from './data-changes.ts'
 import { remoteDatabases } from './remote-databases.ts'
 import { SiteDatabase } from './site-database.ts'
 
@@ -35,7 +36,7 @@ interface MigrationOptions {
 export async function withMigrations<Result>(
   request: PublishRequest,
   options: MigrationOptions,
-  publish: (request: PublishRequest) => Promise<Result>,
+  publish: (request: PublishRequest, changes: DataChanges) => Promise<Result>,
 ): Promise<Result> {
   const run = new MigrationRun(options.isPreview, options.onNote)
   const onStored: PublishRequest['onStored'] = async site => {
@@ -43,17 +44,16 @@ export async function withMigrations<Result>(
     await migrateSite({ ...request, name: site.name }, run, options)
   }
   try {
-    return await publish({ ...request, onStored })
+    return await publish({ ...request, onStored }, run.changes)
   } catch (error) {
-    throw run.explained(error)
+    throw run.changes.explained(error, request.name, options.isPreview)
   }
 }
 
-/** Remembers what it has applied, because a failure of the publication undoes none of that. */
 export class MigrationRun {
   readonly #isPreview: boolean
   readonly #onNote: (note: string) => void
-  readonly #applied: string[] = []
+  readonly changes = new DataChanges()
 
   constructor(isPreview: boolean, onNote: (note: string) => void) {
     this.#isPreview = isPreview
@@ -80,18 +80,10 @@ export class MigrationRun {
     for (const { database, migrations, rule } of steps) {
       const { pending, isDue } = await database.migrate(migrations, rule)
       if (!isDue) continue
-      this.#applied.push(`${pending.join(', ')} in ${database.name}`)
-      this.#onNote(
-        `the ${this.#isPreview ? 'preview ' : ''}database ${database.name} got the migrations ${pending.join(', ')}`,
-      )
+      const line = `the ${this.#isPreview ? 'preview ' : ''}database ${database.name} got the migrations ${pending.join(', ')}`
+      this.#onNote(line)
+      this.changes.add([line], await pointBefore(access, database.name))
     }
-  }
-
-  explained(error: unknown): unknown {
-    if (!isFault(error) || this.#applied.length === 0) return error
-    const kept = `${this.#isPreview ? 'the data of previews' : 'the live data'}: ${this.#applied.join('; ')}`
-    const meaning = `${error.meaning} But these migrations stay applied to ${kept}.`
-    return new Fault(error.code, error.message, { meaning, hint: error.hint, cause: error })
   }
 }
 

@@ -1,6 +1,7 @@
 // `inxt.json`: what a project publishes, and where, so that `inxt publish` needs no arguments.
 
 import { Fault } from '../../base/fault.ts'
+import { parseNamedPaths } from '../../base/smoke-test-paths.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
 
 export interface ProjectFile {
@@ -15,6 +16,8 @@ export interface ProjectFile {
   readonly ignore?: readonly string[]
   /** Names in `.env` whose values may appear in public files. */
   readonly publicValues?: readonly string[]
+  /** Paths that smoke tests request, instead of the most requested ones. */
+  readonly smokeTest?: readonly string[]
   /** Every publication of the project is encrypted, as with --encrypt. */
   readonly encrypt?: boolean
   /** Name of an added network, or path of a profile. */
@@ -45,9 +48,12 @@ export function parseProject(text: string, source: string): ProjectFile {
   const errors = Object.entries(json).flatMap(([key, value]) => {
     if (key === '$schema') return []
     if (key === 'ignore' || key === 'publicValues') return listErrors(key, value)
+    if (key === 'smokeTest') return pathErrors(value)
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
-      return [`"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'encrypt'].join(', ')}`]
+      return [
+        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt'].join(', ')}`,
+      ]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })
   // Both would silently publish what a pattern should leave out.
@@ -55,6 +61,12 @@ export function parseProject(text: string, source: string): ProjectFile {
   if (repeated !== undefined) errors.push(`"${repeated}" is given twice`)
   if (JSON.stringify(json).includes('\ufffd')) errors.push('it is not in UTF-8')
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
+}
+
+function pathErrors(value: unknown): string[] {
+  const errors = listErrors('smokeTest', value)
+  if (errors.length > 0) return errors
+  return parseNamedPaths((value as string[]).join('\n')).errors.map(error => `"smokeTest": ${error}`)
 }
 
 function listErrors(key: string, value: unknown): string[] {

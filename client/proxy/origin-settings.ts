@@ -1,6 +1,7 @@
 // Reads and changes the origin settings of a published site, without its folder.
 
 import { Fault } from '../../base/fault.ts'
+import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
@@ -26,7 +27,7 @@ export interface OriginChange {
   readonly errorPage?: string | undefined
 }
 
-const ruleFiles = ['_redirects', proxyFileName, '_headers', '_edges', failurePageName]
+const ruleFiles = ['_redirects', proxyFileName, '_headers', '_edges', smokeTestFile, failurePageName]
 const fileBytesMax = 1024 * 1024
 
 function requireSmall(page: string): string {

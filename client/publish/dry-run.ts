@@ -1,4 +1,4 @@
-// `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded, sent or signed, so no
+// `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded or sent, and no
 // passphrase is needed.
 
 import { Fault, isFault } from '../../base/fault.ts'
@@ -14,6 +14,8 @@ import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../rights.ts'
 import { describeWeakening } from '../rules/keep-protection.ts'
+import { planRemovedPages } from '../smoke-test/plan-removed-pages.ts'
+import type { RemovedPage } from '../smoke-test/removed-pages.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Expense, layer1Fee } from '../wallet/gas-cost.ts'
 import { compareVersions, type FileChange } from './compare-versions.ts'
@@ -29,6 +31,8 @@ export interface PublicationPlan extends FolderSummary {
   readonly refusal?: string
   /** Differences between the folder and the live version. */
   readonly changes: readonly FileChange[]
+  /** Pages that had visitors during the last day, and would get status 404 or 410. */
+  readonly removedPages: readonly RemovedPage[]
   readonly expenses: readonly Expense[]
   /** Estimate at the current gas price, including the layer 1 fee. */
   readonly gasWei: bigint
@@ -41,7 +45,7 @@ export interface PublicationPlan extends FolderSummary {
  * Faults as those of `publishFolder`, as far as they show before anything is sent.
  */
 export async function planPublication(
-  request: FolderRequest,
+  request: FolderRequest & { readonly findsRemovedPages?: boolean },
   isLive: boolean,
   publisher?: string,
 ): Promise<PublicationPlan> {
@@ -69,6 +73,9 @@ export async function planPublication(
       await createSteps(request.onProgress).note(line)
   }
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
+  const isSearched = request.findsRemovedPages && isPointed && live !== undefined && !request.siteKey
+  const next = { ...localTree(imported), root: imported.root }
+  const removedPages = isSearched ? await planRemovedPages(request, edges, name, next) : []
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   const gasPrice = await readGasPrice(chain.rpc, chain.addresses.chainId)
@@ -76,6 +83,7 @@ export async function planPublication(
     ...summaryOf(name, imported),
     ...(await ownershipOf(chain, rights, publisher, isLive)),
     changes,
+    removedPages,
     expenses,
     gasWei: gas * gasPrice.now + layer1Fee({ expenses, gasPrice }),
     rentWei: expenses.reduce((sum, { inxt }) => sum + inxt, 0n),

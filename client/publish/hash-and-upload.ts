@@ -63,24 +63,25 @@ export interface StoredCode {
   }
 }
 
-export interface StoredFolder {
+export interface PreparedUpload {
   readonly session: Session
   readonly owned: OwnedName
   readonly imported: ImportedSite
   /** Value of the Authorization header. */
   readonly grant: string
-  readonly summary: FolderSummary & StoredSite & StoredCode
+  /** Resolves when edges store the folder. */
+  readonly upload: () => Promise<FolderSummary & StoredSite & StoredCode>
 }
 
 /**
- * Returns when edges store the folder, with a session that `stack` ends. `isLive` says whether the name will point to
+ * Does all that precedes the upload, with a session that `stack` ends. `isLive` says whether the name will point to
  * it. Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable.
  */
-export async function storeFolder(
+export async function prepareUpload(
   request: FolderRequest,
   isLive: boolean,
   stack: AsyncDisposableStack,
-): Promise<StoredFolder> {
+): Promise<PreparedUpload> {
   const { name, imported, edges } = await importFor(request)
   if (isLive) await requireSupported(request, localTree(imported).get, imported.root)
   const summary = summaryOf(name, imported)
@@ -91,10 +92,11 @@ export async function storeFolder(
   await request.siteKey?.store?.()
   const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)
-  const stored = await uploadMissingBlocks(session, imported, grant)
-  const code = await storeCode(session, imported, name, grant)
-  await request.onStored?.({ name, root })
-  return { session, owned, imported, grant, summary: { ...summary, ...stored, ...code } }
+  const upload = async () => {
+    const stored = await uploadMissingBlocks(session, imported, grant)
+    return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)) }
+  }
+  return { session, owned, imported, grant, upload }
 }
 
 async function storeCode(

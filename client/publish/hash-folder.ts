@@ -5,6 +5,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
+import { parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import type { Block } from '../../content/dag/block.ts'
 import type { Built } from '../../content/dag/build-dag.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -83,6 +84,18 @@ export async function importSite(
   const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated, isTeam)
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
+  const { errors } = parseNamedPaths(Buffer.from((await bytesOfFile(plain, smokeTestFile)) ?? []).toString())
+  if (errors.length > 0)
+    throw new Fault(
+      'config/invalid',
+      errors
+        .slice(0, 10)
+        .map(error => `${smokeTestFile}: ${error}`)
+        .join('\n'),
+      {
+        hint: 'Write one path on each line.',
+      },
+    )
   const counted = rulesText(rules)
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
   for (const note of rules.notes) await steps.note(note)

@@ -1,6 +1,7 @@
 // Publishes, previews or plans a site whose files are ready: encrypted on request, and otherwise with its migrations.
 
 import { Fault } from '../../base/fault.ts'
+import type { DataChanges } from '../databases/data-changes.ts'
 import { withMigrations } from '../databases/migrate-first.ts'
 import { readerLinks } from '../encryption/site-key.ts'
 import { rememberPreview } from '../io/preview-list.ts'
@@ -30,8 +31,8 @@ export interface PublishedPreview extends Preview {
 }
 
 export function publishPrepared(site: PreparedSite): Promise<Publication> {
-  return withFinalFolder(site, false, async request => {
-    const published = await publishFolder(request)
+  return withFinalFolder(site, false, async (request, changes) => {
+    const published = await publishFolder(request, changes)
     return { ...published, urls: readerLinks(published.urls, request.siteKey) }
   })
 }
@@ -59,7 +60,9 @@ export function previewPrepared(site: PreparedSite): Promise<PublishedPreview> {
 }
 
 export function planPrepared(site: PreparedSite, isPreview: boolean): Promise<PublicationPlan> {
-  return withFinalFolder(site, isPreview, request => planPublication(request, !isPreview))
+  return withFinalFolder(site, isPreview, request =>
+    planPublication({ ...request, findsRemovedPages: true }, !isPreview),
+  )
 }
 
 /** Throws `input/invalid` if a site would be public although an option asks for a key, or the other way round. */
@@ -73,7 +76,7 @@ export function requireClearChoice(site: SiteChoices & Pick<PublishRequest, 'new
 async function withFinalFolder<Result>(
   site: PreparedSite,
   isPreview: boolean,
-  run: (request: PublishRequest) => Promise<Result>,
+  run: (request: PublishRequest, changes?: DataChanges) => Promise<Result>,
 ): Promise<Result> {
   const { onNote } = site
   requireClearChoice(site)

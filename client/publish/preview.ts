@@ -2,7 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
+import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
 import { cidOf } from './point-name.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
@@ -31,9 +31,10 @@ const defaultBranch = 'preview'
 /** Faults as those of `publishFolder`. */
 export async function previewFolder(request: FolderRequest): Promise<Preview> {
   await using stack = new AsyncDisposableStack()
-  const { session, imported, summary: stored } = await storeFolder(request, false, stack)
-  const { root: cid, ...summary } = stored
+  const { session, imported, upload } = await prepareUpload(request, false, stack)
+  const { root: cid, ...summary } = await upload()
   const { name } = summary
+  await request.onStored?.({ name, root: cid })
   const { suffix } = request.network
   // A label of a host has at most 63 characters.
   const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63

@@ -12,13 +12,13 @@ import { scanFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { liveEdges } from '../status.ts'
 import { requireSupported } from './earlier-edges.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
-import { type LiveVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { sealPrivateFiles } from './seal-private-files.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
-import { goLiveIfWorking } from './try-version.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
@@ -31,7 +31,7 @@ export interface SwitchRequest extends SessionOptions, SelectionOptions {
   readonly folder?: string | undefined
 }
 
-export interface SwitchedVersion extends LiveVersion, StoredSite {
+export interface SwitchedVersion extends TestedVersion, StoredSite {
   readonly name: string
   readonly root: string
 }
@@ -56,15 +56,17 @@ export async function switchVersion(
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
-  await session.keepProtection(owned, cid)
   using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
+  const next = { name: owned, root: cid, get: blocks.get, grant }
+  using test = isReturn ? undefined : new PublicationTest(session, request, next)
+  await session.keepProtection(owned, cid)
   await requireSupported(request, blocks.get, cid)
-  const { keyId, hasFunctions } = await readAccess(blocks.get, cid)
+  const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
-  const next = { ...stored, name: owned, root, hasFunctions }
-  const live = await goLiveIfWorking(session, next, { ...request, isReturn }, () =>
-    session.goLive(owned, cid, { dropEarlier: request.dropEarlier }),
-  )
+  const goLive = () => session.goLive(owned, cid, { dropEarlier: request.dropEarlier })
+  const live = test
+    ? await test.deploy({ holders: stored.holders, goLive })
+    : { ...(await goLive()), removedPages: [] }
   return { name, root, ...stored, ...live }
 }
 

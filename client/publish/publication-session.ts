@@ -27,10 +27,9 @@ import {
 import { collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesNeeded, type Delivery } from './store-copies.ts'
-import type { TrialOptions } from './try-version.ts'
 import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
 
-export interface SessionOptions extends TrialOptions {
+export interface SessionOptions {
   readonly network: Network
   /** Timeout for each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number
@@ -54,6 +53,8 @@ export interface SessionOptions extends TrialOptions {
   readonly dropEarlier?: boolean | undefined
   /** Go live even if edges of an earlier release ignore the version's access rules. */
   readonly allowEarlierEdges?: boolean | undefined
+  /** Go live without a smoke test. */
+  readonly skipTrial?: boolean | undefined
 }
 
 export interface LiveVersion extends Receipts {
@@ -158,15 +159,20 @@ export class Session implements Delivery, AsyncDisposable {
    * Points the name to `cid`, and returns when every live edge answers with it. Faults: publish/conflict,
    * publish/discloses, publish/timeout, chain/*, net/unreachable.
    */
-  async goLive(name: OwnedName, cid: CID, keeping: Omit<NextLiveVersion, 'root'> = {}): Promise<LiveVersion> {
+  async goLive(
+    name: OwnedName,
+    cid: CID,
+    { isUndo, ...keeping }: Omit<NextLiveVersion, 'root'> & { readonly isUndo?: boolean } = {},
+  ): Promise<LiveVersion> {
     const { account, monitor, edges, steps } = this
     const { network, allowEarlierEdges = false } = this.#options
     const { label } = name
     const root = formatCid(cid)
-    const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges)
+    const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
     const kept = await keepVersions(this, name, { ...keeping, root })
-    const { blockNumber, hasZone, ...pointed } = await steps.step(`${label} points to the new content`, () =>
-      pointName(account, name, cid),
+    const { blockNumber, hasZone, ...pointed } = await steps.step(
+      `${label} points to the ${isUndo ? 'last version again' : 'new content'}`,
+      () => pointName(account, name, cid),
     )
     const host = `${label}.${network.suffix}`
     const onWait = (): Promise<void> => requirePointed(account, label, cid)

@@ -1,24 +1,34 @@
 // Publishes a folder as a site that every live edge serves. The order makes it safe to stop at any time: hash the
-// files, own the name, upload missing blocks, wait until two edges store all of them, try the functions, change the
+// files, own the name, upload missing blocks, wait until two edges store all of them, run the smoke test, change the
 // chain, wait until every live edge answers with the new root. Another run continues where the last one stopped.
 
-import { type FolderRequest, type FolderSummary, type StoredCode, storeFolder } from './hash-and-upload.ts'
-import type { LiveVersion } from './publication-session.ts'
+import type { DataChanges } from '../databases/data-changes.ts'
+import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
+import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
+import { localTree } from './read-local-folder.ts'
 import type { StoredSite } from './store-copies.ts'
-import { goLiveIfWorking } from './try-version.ts'
 
 export type PublishRequest = FolderRequest
 
-export interface Publication extends FolderSummary, StoredSite, StoredCode, LiveVersion {}
+export interface Publication extends FolderSummary, StoredSite, StoredCode, TestedVersion {}
 
-/** Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable. */
-export async function publishFolder(request: PublishRequest): Promise<Publication> {
+/**
+ * `changes` receives the migrations that `onStored` applies. Faults: name/*, config/unreadable, content/*, publish/*,
+ * chain/*, net/unreachable.
+ */
+export async function publishFolder(request: PublishRequest, changes?: DataChanges): Promise<Publication> {
   const { source, dropEarlier, newKey } = request
   await using stack = new AsyncDisposableStack()
-  const { session, owned, imported, summary } = await storeFolder(request, true, stack)
-  const version = { ...summary, name: owned, hasFunctions: imported.hasFunctions }
-  const live = await goLiveIfWorking(session, version, request, () =>
-    session.goLive(owned, imported.root, { source, dropEarlier: dropEarlier || newKey }),
-  )
+  const { session, owned, imported, grant, upload } = await prepareUpload(request, true, stack)
+  const { root } = imported
+  const next = { name: owned, root, get: localTree(imported).get, grant, isEncrypted: !!request.siteKey }
+  using test = new PublicationTest(session, request, next)
+  const summary = await upload()
+  const live = await test.deploy({
+    holders: summary.holders,
+    changes,
+    prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
+    goLive: () => session.goLive(owned, root, { source, dropEarlier: dropEarlier || newKey }),
+  })
   return { ...summary, ...live }
 }

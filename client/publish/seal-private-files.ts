@@ -11,6 +11,7 @@ import { sizeText, utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readBytes, writeWhole } from '../../base/io/file.ts'
+import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import {
   type FolderScan,
@@ -45,7 +46,7 @@ export interface PrivateFiles {
 }
 
 /** Edges read these files before they have the key. */
-const alwaysPublic = new Set<string>([...ruleFiles, routesFile, policyFile])
+const alwaysPublic = new Set<string>([...ruleFiles, routesFile, policyFile, smokeTestFile])
 
 /** The site must have functions. Faults: config/invalid, config/unreadable, bytes/too-large. */
 export async function sealPrivateFiles(

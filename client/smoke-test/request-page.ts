@@ -4,7 +4,7 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, DeadlineError, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
+import { smokeTestFields } from '../../base/smoke-test-paths.ts'
 
 export interface PageAnswer {
   /** Null if the edge did not answer. */
@@ -23,8 +23,6 @@ const bytesMax = 256 * 1024
 /** An edge needs up to `origin.connectMs` to report a silent origin. */
 export const pageMs = 15_000
 const connectMs = 10_000
-/** A cache forwards a request with If-Match (RFC 9111 §4.3.2), so no stored copy hides a broken origin. */
-const fields = { accept: 'text/html,*/*', 'user-agent': smokeTestAgent, 'if-match': '*' }
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&ndash;': '–',
@@ -45,7 +43,7 @@ export async function requestPage(
 ): Promise<PageAnswer> {
   const client = createHttpClient({ connectionsMax: 1 })
   try {
-    const sent = { host, ...fields, ...(cookie !== '' && { cookie }) }
+    const sent = { host, ...smokeTestFields, ...(cookie !== '' && { cookie }) }
     const request = { headers: sent, bytesMax, connectMs, totalMs: pageMs, ...options }
     let response = await requestEdge(edge, path, request, client)
     // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.

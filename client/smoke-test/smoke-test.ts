@@ -24,6 +24,8 @@ export interface SmokeTarget {
   readonly budgetMs?: number
   /** Replaces the request, for a version that is not live yet. */
   readonly visit?: (edge: EdgeEndpoint, page: Page) => Promise<PageAnswer>
+  /** Does not ask again for a page without an answer, because `visit` has tried every edge. */
+  readonly skipsSilent?: boolean
   readonly clock?: Pick<Clock, 'now' | 'after'>
 }
 
@@ -45,31 +47,38 @@ const pausesMs = [250, 750, 2000]
 const namedMax = 10
 
 /** A block, a password and a maintenance page are what the owner wants. */
-export const works = ({ status, isMaintenance }: PageAnswer): boolean =>
+const works = ({ status, isMaintenance }: PageAnswer): boolean =>
   status !== null && (status < 500 || isMaintenance === true)
 
 const isMissing = ({ status }: PageAnswer): boolean => status === 404 || status === 410
 
-/** Returns what visitors get now. A page must work twice, so that a flaky one raises no alarm later. Never throws. */
-export function visitPages(target: SmokeTarget): Promise<PageResult[]> {
+/** Returns the pages that a change could break. */
+export const workingPages = (results: readonly PageResult[]): PageResult[] =>
+  results.filter(page => works(page) && !page.isMaintenance)
+
+/**
+ * Returns what visitors get now. A page must work twice, so that a flaky one raises no alarm later; the second visit
+ * is made as `again` says. Never throws.
+ */
+export function visitPages(target: SmokeTarget, again = target): Promise<PageResult[]> {
   let turn = 0
   return withinBudget(target, target.pages, async page => {
     const firstTurn = turn
     let first = await visitAt(target, firstTurn, page)
     if (first.status === null && !first.isLate && target.edges.length > 1)
       first = await visitAt(target, (turn = firstTurn + 1), page)
-    return works(first) ? visitAt(target, turn, page) : first
+    return works(first) ? visitAt(again, turn, page) : first
   })
 }
 
 /** Visits the pages that worked `before` again. Never throws. */
 export async function comparePages(target: SmokeTarget, before: readonly PageResult[]): Promise<Comparison> {
-  const worked = before.filter(page => works(page) && !page.isMaintenance && !isMissing(page))
+  const worked = workingPages(before)
   const results = await withinBudget(target, worked, page => confirmed(target, page))
   const isUntested = ({ status, isLate }: PageResult) => status === null && !isLate && !target.testsEdge
   return {
     broken: results.filter(page => !works(page) && !isUntested(page)),
-    missing: results.filter(isMissing),
+    missing: results.filter((page, i) => isMissing(page) && !isMissing(worked[i]!)),
     untested: [...results.filter(isUntested), ...worked.slice(results.length)],
   }
 }
@@ -80,6 +89,7 @@ async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
   let result = await visitAt(target, 0, page)
   for (const [i, pauseMs] of pausesMs.entries()) {
     if (works(result) || (result.isLate && i > 0)) break
+    if (target.skipsSilent && result.status === null && !result.isLate) break
     await new Promise<void>(resolve => clock.after(pauseMs, resolve))
     const next = await visitAt(target, i + 1, page)
     if (next.status !== null || (result.status === null && !result.isLate)) result = next
@@ -142,24 +152,34 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
     steps.onPassed?.(comparison)
     return result
   }
+  const isBroken = (page: Page) => broken.some(({ host, path }) => host === page.host && path === page.path)
+  const checked = [...broken, ...workingPages(before).filter(page => !isBroken(page))]
   const subject = steps.what.replace(/^./, letter => letter.toUpperCase())
   try {
     await steps.undo(result)
   } catch (error) {
     if (!isFault(error)) throw error
+    const isReplaced = error.code === 'publish/conflict'
+    const outcome = isReplaced
+      ? 'was not undone, because somebody has changed the site since'
+      : error.code === 'publish/timeout'
+        ? 'may not be undone at every edge'
+        : 'could not be undone'
+    const hasCommand = steps.undoCommand !== undefined && !isReplaced && error.code !== 'publish/timeout'
     throw brokenFault(steps.what, broken, {
-      meaning: `${subject} could not be undone: ${error.message}`,
-      hint: steps.undoCommand ? `To undo it, run: ${steps.undoCommand}` : error.hint,
+      meaning: `${subject} ${outcome}: ${error.message.replace(/\.$/, '')}. ${await stateText(target, checked)}`,
+      hint: hasCommand ? `To undo it, run \`${steps.undoCommand}\`.` : error.hint,
     })
   }
   throw brokenFault(steps.what, broken, {
-    meaning: `${subject} was undone. ${await stateText(target, broken)}`,
+    meaning: `${subject} was undone. ${await stateText(target, checked)}`,
     hint: `${broken.map(originHint).find(Boolean) ?? 'Correct it, and try again.'} To keep it anyway, use --skip-trial.`,
   })
 }
 
 /** Returns a sentence that says whether pages that were broken work at this moment. */
 export async function stateText(target: SmokeTarget, pages: readonly Page[]): Promise<string> {
+  if (pages.length === 0) return 'No page of the live site could be tested.'
   const results = await withinBudget(target, pages.slice(0, namedMax), page => confirmed(target, page))
   const failing = results.filter(page => !works(page))
   if (failing.length === 0) return 'The live site works.'

@@ -9,19 +9,25 @@ import { type PageAnswer, pageMs, requestPage } from './request-page.ts'
 const redirectsMax = 3
 
 /** `overHttps` uses the edge's HTTPS port, if it has one, in place of the connection for commands. Never throws. */
-export async function visitPage(edge: EdgeEndpoint, page: Page, overHttps = false): Promise<PageAnswer> {
-  const { host } = page
-  let { path } = page
-  let isSecure = overHttps
+export function visitPage(edge: EdgeEndpoint, page: Page, overHttps = false): Promise<PageAnswer> {
+  return followRedirects(page, (path, isSecure) =>
+    (overHttps || isSecure) && edge.httpsPort
+      ? requestOverHttps(edge, page.host, path)
+      : requestPage(edge, page.host, path),
+  )
+}
+
+/** Follows redirects within the host. One to the site's own HTTPS address says nothing about the page. */
+export async function followRedirects(
+  { host, path }: Page,
+  request: (path: string, isSecure: boolean) => Promise<PageAnswer>,
+): Promise<PageAnswer> {
+  let isSecure = false
   for (let redirects = 0; ; redirects++) {
-    const answer =
-      isSecure && edge.httpsPort
-        ? await requestOverHttps(edge, host, path)
-        : await requestPage(edge, host, path)
+    const answer = await request(path, isSecure)
     const next = answer.location && URL.parse(answer.location, `http://${host}${path}`)
     if (!next || next.hostname !== host || next.search !== '' || redirects === redirectsMax) return answer
     if (next.pathname !== path && !isSafeToRequest(next.pathname)) return answer
-    // A redirect to the site's own HTTPS address says nothing about the page.
     isSecure ||= next.protocol === 'https:'
     path = next.pathname
   }

@@ -101,7 +101,9 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
 
 /** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
 const isTrial = ({ path }: UncheckedRequest['route']): boolean =>
-  path === publisherApi.tryVersion.path || path === publisherApi.migrateVersion.path
+  [publisherApi.tryVersion, publisherApi.tryPage, publisherApi.migrateVersion].some(
+    route => route.path === path,
+  )
 
 const fixedRoots = {
   statistics: statisticsRoot,

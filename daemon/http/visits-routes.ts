@@ -11,17 +11,13 @@ import {
 } from '../../base/api/smoke-test.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
-import {
-  isSafeToRequest,
-  parseNamedPaths,
-  smokeTestFile,
-  smokeTestFileBytesMax,
-} from '../../base/smoke-test-paths.ts'
+import { isSafeToRequest, parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import type { UsageReader } from '../../base/usage.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { findMissingPages } from '../../edge/sites/missing-pages.ts'
 import {
   decodeGrant,
   statisticsRoot,
@@ -47,6 +43,7 @@ export interface VisitsOptions extends UsageRouteOptions {
 
 const dayMs = 86_400_000
 const readMs = 2000
+const fileBytesMax = 1024 * 1024
 
 export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck): Routes {
   const { sites, collectUsage } = options
@@ -112,21 +109,33 @@ async function visitsOf(options: VisitsOptions, label: string): Promise<SiteVisi
     pages.set(host + path, { ...page, ...counted })
   }
   const visited = [...pages.values()].sort(byImportance).slice(0, visitedPagesMax)
-  return { host: ownHost, named: await namedPaths(options, label), visited }
+  const { named = [], missing = [] } = await readLiveVersion(options, label, visited)
+  return { host: ownHost, named, visited: visited.filter(page => !missing.includes(page)) }
 }
 
-async function namedPaths({ sites, files, isStored }: VisitsOptions, label: string): Promise<string[]> {
+/** Returns the named paths, and the pages that an earlier publication has removed already. */
+async function readLiveVersion(
+  { sites, files, isStored }: VisitsOptions,
+  label: string,
+  visited: readonly VisitedPage[],
+): Promise<{ named?: string[]; missing?: VisitedPage[] }> {
   const site = sites.find(label)
-  if (typeof site === 'string' || !isStored(site.root)) return []
+  if (typeof site === 'string' || !isStored(site.root)) return {}
   const signal = AbortSignal.timeout(readMs)
-  try {
-    const file = await files.resolve(site.root, smokeTestFile, signal)
-    if (file.kind !== 'file' || file.sizeBytes === 0 || file.sizeBytes > smokeTestFileBytesMax) return []
+  const resolve = (path: string) => files.resolve(site.root, path, signal)
+  const read = async (path: string): Promise<Uint8Array | undefined> => {
+    const file = await resolve(path)
+    if (file.kind !== 'file') return undefined
     const end = file.sizeBytes
-    const bytes = await collect(files.read(site.root, file.cid, { start: 0, end }, signal), end)
-    return parseNamedPaths(Buffer.from(bytes).toString()).paths
+    return end === 0
+      ? new Uint8Array()
+      : collect(files.read(site.root, file.cid, { start: 0, end }, signal), fileBytesMax)
+  }
+  try {
+    const { paths } = parseNamedPaths(Buffer.from((await read(smokeTestFile)) ?? []).toString())
+    return { named: paths, missing: await findMissingPages({ resolve, read }, visited) }
   } catch (error) {
     if (!isFault(error) && !signal.aborted) throw error
-    return []
+    return {}
   }
 }

@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { keyBytesMax } from '../../base/api/values.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
+import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
@@ -79,8 +80,10 @@ export function cacheBinding(
     const name = fieldValue(fields, 'cf-cache-namespace')
     const isShort = Buffer.byteLength(url) <= keyBytesMax
     const key = name === undefined && isShort ? url : hash('sha256', JSON.stringify([name, url]))
+    // A stored response must not hide a broken function, and a version that is only tried must not store one.
+    const isSmokeTest = fieldValue(fields, 'user-agent') === smokeTestAgent
     if (method === 'GET') {
-      const found = await find(key)
+      const found = isSmokeTest ? undefined : await find(key)
       return found
         ? answerFromCache(fields, found, now())
         : textResponse(504, '', [['CF-Cache-Status', 'MISS']])
@@ -95,7 +98,8 @@ export function cacheBinding(
     try {
       const response = parseResponse(await collect(body, responseBytesMax))
       const cached = response && toCached(fields, response, now())
-      if (cached !== undefined) await (cached.expiresAt > now() ? store(key, cached) : remove(key))
+      if (cached !== undefined && !isSmokeTest)
+        await (cached.expiresAt > now() ? store(key, cached) : remove(key))
       return { status: 204, fields: [] }
     } catch (error) {
       if (!isFault(error, 'bytes/too-large')) throw error

@@ -1,4 +1,4 @@
-// Applies the migrations of a version that is about to go live, and requests its start page with the secrets and the
+// Applies the migrations of a version that is about to go live, and requests its pages with the secrets and the
 // data of the live site.
 //
 // Whoever may publish can make any code live, so a trial gives no new right. It has a grant of its own, because edges
@@ -7,11 +7,14 @@
 import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
 import type { MissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { migrationRuleOf } from '../../base/databases/operations.ts'
-import { isFault } from '../../base/fault.ts'
+import { pointBefore } from '../../base/databases/undone-migrations.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { smokeTestFields } from '../../base/smoke-test-paths.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { discard, noBody } from '../../edge/semantics/body.ts'
-import type { Field, Handler } from '../../edge/semantics/message.ts'
+import { type Field, fieldValue, type Handler, type IngressResponse } from '../../edge/semantics/message.ts'
+import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
@@ -27,27 +30,44 @@ interface TrialSources {
   readonly rereadSecrets: (label: string) => Promise<unknown>
 }
 
+interface Page {
+  readonly host: string
+  readonly path: string
+}
+
+type PageOutcome = TriedPage & { readonly location?: string }
+
+function outcomeOf({
+  status,
+  fields,
+  failure,
+}: Pick<IngressResponse, 'status' | 'fields' | 'failure'>): PageOutcome {
+  const location = status >= 300 && status < 400 ? fieldValue(fields, 'location') : undefined
+  return { status, ...(status >= 500 && failure && { cause: failure }), ...(location && { location }) }
+}
+
 export function trialRoute(
   host: Host,
   { functions, pipeline, targetOf, rereadSecrets }: TrialSources,
 ): Routes {
   const { settings, sites, tenures, date } = host
 
-  async function statusOf(label: string, root: string): Promise<number> {
+  const startPageOf = (label: string): Page => ({ host: `${label}.${settings['edge.suffix']}`, path: '/' })
+
+  async function request(label: string, root: string, page: Page, signal: AbortSignal): Promise<PageOutcome> {
     const fields: Field[] = [
-      ['Host', `${label}.${settings['edge.suffix']}`],
-      ['Accept', 'text/html,*/*'],
-      ['User-Agent', 'inxt'],
+      ['Host', page.host],
+      ...Object.entries(smokeTestFields),
       ['X-Forwarded-Proto', 'https'],
     ]
-    const { signal } = new AbortController()
     const visit = { method: 'GET', fields, client: '127.0.0.1', signal }
     const table = await functions.find({ label, root }, visit)
-    const match = table?.match([])
+    const match = table?.match(parseTarget('GET', page.path).segments)
+    if (match === 'source') return { status: 404 }
     if (typeof match !== 'object') {
       const file = await pipeline()!({
         ...visit,
-        target: '/',
+        target: page.path,
         version: '1.1',
         secure: true,
         body: noBody,
@@ -56,19 +76,24 @@ export function trialRoute(
         filesOf: { label, root, filesRoot: root },
       })
       discard(file.body)
-      if (file.status !== 404 || !table?.answersRest) return file.status
+      if (file.status !== 404 || !table?.answersRest) return outcomeOf(file)
     }
     const route = typeof match === 'object' ? match.route : '{}'
-    const request = { ...visit, path: '/', body: undefined, upgrade: undefined }
-    const answer = await functions.request({ label, root }, route, request, { isOnlyHere: true })
+    const sent = { ...visit, path: page.path, body: undefined, upgrade: undefined }
+    const answer = await functions.request({ label, root }, route, sent, { isOnlyHere: true })
     discard(answer.body)
-    return answer.status
+    return outcomeOf(answer)
   }
 
   /** The result says no more than the error page that visitors would get. */
-  async function pageOf(label: string, root: string): Promise<TriedPage> {
+  async function pageOf(
+    label: string,
+    root: string,
+    page = startPageOf(label),
+    signal = new AbortController().signal,
+  ): Promise<PageOutcome> {
     try {
-      return { status: await statusOf(label, root) }
+      return await request(label, root, page, signal)
     } catch (error) {
       if (!isFault(error) || !['function/failed', 'function/limited'].includes(error.code)) throw error
       return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
@@ -83,6 +108,7 @@ export function trialRoute(
     })
     const appliedMigrations: string[] = []
     const missingMigrations: MissingMigrations[] = []
+    const restorePoints: { database: string; id: string }[] = []
     const target = targetOf(label)
     const onLog: MigrationTarget['onLog'] = line => {
       target.onLog(line)
@@ -91,15 +117,41 @@ export function trialRoute(
     }
     for (const database of Object.values(options?.databases ?? {})) {
       if (database.migrations === undefined) continue
+      const appliedBefore = appliedMigrations.length
       const rule = migrationRuleOf(database, false)
       const missing = await applyMigrations(database, rule, { ...target, onLog }).catch(error => {
         if (!isFault(error)) throw error
         return { database: database.name, cause: error.message }
       })
       if (missing !== undefined) missingMigrations.push(missing)
+      if (appliedMigrations.length > appliedBefore)
+        restorePoints.push(...(await pointBefore(target.access, database.name)))
     }
-    return { appliedMigrations, missingMigrations }
+    return { appliedMigrations, missingMigrations, restorePoints }
   }
+
+  function logFailure(label: string, root: string, path: string, { status }: TriedPage): void {
+    const text = `the trial of version ${root} ended with status ${status} for ${path}`
+    if (status >= 500) sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
+  }
+
+  const pages = serve(publisherApi.tryPage, host.publishers, async call => {
+    const { version, ...page } = call.body
+    const label = call.caller.grant.name
+    requireAdmitted(host, label)
+    // Any other host could be that of another site, or of the edge's own interface.
+    if (page.host !== startPageOf(label).host && sites.labelOf(page.host) !== label)
+      throw new Fault('input/invalid', `${page.host} is not a host of ${label}`)
+    if (version === 'live') {
+      const root = sites.rootOf(label)
+      return root === undefined ? { status: 404 } : pageOf(label, root, page, call.signal)
+    }
+    const root = formatCid(parseCid(call.params.root))
+    await rereadSecrets(label)
+    const tried = await pageOf(label, root, page, call.signal)
+    logFailure(label, root, page.path, tried)
+    return tried
+  })
 
   const migration = serve(publisherApi.migrateVersion, host.publishers, ({ caller: { grant }, params }) => {
     requireAdmitted(host, grant.name)
@@ -130,11 +182,8 @@ export function trialRoute(
         missingMigrations,
       }
     const tried = await pageOf(label, root)
-    if (tried.status >= 500) {
-      const text = `the trial of version ${root} ended with status ${tried.status}`
-      sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
-    }
+    logFailure(label, root, '/', tried)
     return { tried, ...facts }
   })
-  return { ...migration, ...trial }
+  return { ...migration, ...pages, ...trial }
 }

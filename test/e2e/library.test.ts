@@ -24,7 +24,7 @@ describe('the library', () => {
     `${(await fetchSite(team.edges[0]!, `shop.${team.suffix}`, '/')).body}`
 
   before(async () => {
-    team = await startTeamNetwork(1, stack, [['origin.privateNetworks=127.0.0.1/32']])
+    team = await startTeamNetwork(1, stack, [['origin.privateNetworks=127.0.0.1/32', 'origin.ports=1-65535']])
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = at('ada')
     await team.json('ada', `network join ${team.invitation} --as ada`)
     await team.json('server', `network role ada administrator --data ${team.edges[0]!.data}`)
@@ -132,6 +132,90 @@ describe('the library', () => {
       meaning: /tried got the migrations 1\.sql/,
     })
     assert.equal(await page(), 'second')
+  })
+
+  test('a migration that breaks a visited page fails, and names its restore point', async () => {
+    const name = 'till'
+    const request = { network, site: name }
+    const files = [{ name: '1.sql', sql: 'CREATE TABLE sales (a)' }]
+    const publish = async (table: string) => {
+      const database = { name: 'main', migrations: { table: 'd1_migrations', files }, migratesLive: true }
+      await writeWhole(at('till/_functions.json'), JSON.stringify({ databases: { DB: database } }))
+      await writeWhole(
+        at('till/_worker.js'),
+        `export default { fetch: async ({ url }, { DB }) =>
+          new Response(url.endsWith('/sales') ? await DB.prepare('SELECT count(*) n FROM ${table}').first('n') : 'till') }`,
+      )
+      return inxt.publish(at('till'), name, { network })
+    }
+    const status = async () => (await fetchSite(team.edges[0]!, `${name}.${team.suffix}`, '/sales')).status
+    const restoreAfter = async (change: Promise<unknown>): Promise<void> => {
+      const fault = await change.then(
+        () => assert.fail('the change has succeeded'),
+        (error: Record<'code' | 'message' | 'meaning' | 'hint', string>) => error,
+      )
+      assert.equal(fault.code, 'publish/broken')
+      assert.match(fault.message, /\/sales answers 500/)
+      assert.match(fault.meaning, /The live site is broken now/)
+      assert.equal(await status(), 500, 'nothing was restored')
+      const point = /inxt db restore till --database main --to (\S+)$/.exec(fault.hint)![1]!
+      await inxt.restoreDatabase({ ...request, point, ask })
+      assert.equal(await status(), 200)
+    }
+    await publish('sales')
+    assert.deepEqual([await status(), await status()], [200, 200])
+    files.push({ name: '2.sql', sql: 'ALTER TABLE sales RENAME TO orders' })
+    await restoreAfter(publish('sales'))
+    await writeWhole(at('till-migrations/3.sql'), 'DROP TABLE sales')
+    await restoreAfter(inxt.migrateDatabase({ ...request, database: 'main', folder: at('till-migrations') }))
+    files[1] = { name: '4.sql', sql: 'ALTER TABLE sales RENAME TO receipts' }
+    await publish('receipts')
+    assert.equal(await status(), 200, 'only the replaced code needed the old name')
+  })
+
+  test('a site keeps its version if an origin or a password would break it, and a move names lost pages', async () => {
+    await using origin = createServer((_, response) =>
+      response.setHeader('cache-control', 'max-age=600').end('old'),
+    )
+    await once(origin.listen(0, '127.0.0.1'), 'listening')
+    const { port } = origin.address() as AddressInfo
+    const name = 'moved'
+    const warnings: string[] = []
+    const options = { network, ask, onWarning: (text: string) => void warnings.push(text) }
+    let versions = 0
+    const folderWith = async (files: Record<string, string>): Promise<string> => {
+      const folder = at(`moved-${++versions}`)
+      for (const [path, text] of Object.entries(files)) await writeWhole(join(folder, path), text)
+      return folder
+    }
+    const publish = async (files: Record<string, string>) =>
+      inxt.publish(await folderWith(files), name, options)
+    const visit = async (path: string) =>
+      `${(await fetchSite(team.edges[0]!, `${name}.${team.suffix}`, path)).body}`
+    const _redirects = `/* http://127.0.0.1:${port}/:splat 200`
+    await publish({ 'index.html': 'static' })
+    await publish({ _redirects })
+    for (const path of ['/pricing', '/about', '/team', '/app.css', '/logout'])
+      for (let i = 0; i < 3; i++) assert.equal(await visit(path), 'old')
+
+    await assert.rejects(publish({ _redirects: `/pricing http://127.0.0.2:${port}/ 200\n${_redirects}` }), {
+      message: /breaks a page .*\nmoved\.\S+\/pricing answers 502/,
+      meaning: 'It was not made live.',
+    })
+    const access = [{ path: '/about', passwordSecret: 'UNSET' }]
+    await assert.rejects(publish({ _redirects, '_proxy.json': JSON.stringify({ access }) }), {
+      message: /\/about answers 503/,
+      meaning: 'The new version was undone. The live site works.',
+    })
+    assert.equal(await visit('/about'), 'old')
+
+    const files = { 'index.html': 'new', 'about.html': 'new', _redirects: '/team /about 301' }
+    const removed = [{ host: `${name}.${team.suffix}`, path: '/pricing', requests: 3 }]
+    assert.deepEqual((await inxt.planPublish(await folderWith(files), name, options)).removedPages, removed)
+    warnings.length = 0
+    assert.deepEqual((await publish(files)).removedPages, removed)
+    assert.match(warnings.join(), /removes 1 page .*\/pricing \(3 requests\)/)
+    assert.deepEqual((await publish({ ...files, 'index.html': 'newer' })).removedPages, [])
   })
 
   test('only a deployment migrates live data', async () => {

@@ -90,7 +90,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
           checked={settings.skipTrial}
           onChange={event => change({ ...settings, skipTrial: event.currentTarget.checked })}
         />
-        Skip the trial: go live even if the start page fails
+        Skip the smoke test: go live even if pages fail
       </label>
       <div class="fields">
         {text('countries', 'Only edges in', 'Countries, separated by spaces. Empty: everywhere.', 'DE AT CH')}

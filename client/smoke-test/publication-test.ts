@@ -1,0 +1,302 @@
+// The smoke test of a publication or promotion: visit the live version, migrate, try the new version, make it live,
+// visit again, and return to the last version if a page has broken.
+//
+// A version of plain files cannot fail, so it is only searched for removed pages, while it is uploaded.
+
+import type { CID } from 'multiformats/cid'
+import type { SiteVisits, VisitedPage } from '../../base/api/smoke-test.ts'
+import { within } from '../../base/concurrency/within.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { counted } from '../../base/text/counted.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { DataChanges } from '../databases/data-changes.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import { createSteps } from '../progress.ts'
+import {
+  cidOf,
+  contenthashOf,
+  type OwnedName,
+  ownName,
+  pointName,
+  requirePointed,
+} from '../publish/point-name.ts'
+import type { LiveVersion, Session, SessionOptions } from '../publish/publication-session.ts'
+import { choosePages, type Page, readVisits } from './choose-pages.ts'
+import {
+  findRemovedPages,
+  type RemovedPage,
+  removedPagesText,
+  summed,
+  withoutAssets,
+} from './removed-pages.ts'
+import { originHint } from './request-page.ts'
+import {
+  brokenFault,
+  comparePages,
+  type PageResult,
+  type SmokeTarget,
+  stateText,
+  visitPages,
+  withSmokeTest,
+  workingPages,
+} from './smoke-test.ts'
+import { traitsOf, type VersionTraits, versionFiles } from './version-files.ts'
+import { VersionTrial } from './version-trial.ts'
+import { visitPage } from './visit-page.ts'
+
+export interface TestedVersion extends LiveVersion {
+  /** Pages that had visitors during the last day, and have status 404 or 410 now. */
+  readonly removedPages: readonly RemovedPage[]
+}
+
+export interface NextVersion {
+  readonly name: OwnedName
+  readonly root: CID
+  readonly get: GetBlock
+  /** The grant of the upload. */
+  readonly grant: string
+  /** Whether the paths of its files say nothing about its pages. */
+  readonly isEncrypted?: boolean
+}
+
+export interface Deployment {
+  /** Addresses of the edges that store the version. */
+  readonly holders: readonly string[]
+  /** Runs when the live version has been judged. It may change live data, and then records that in `changes`. */
+  readonly prepare?: () => Promise<void> | undefined
+  readonly changes?: DataChanges | undefined
+  readonly goLive: () => Promise<LiveVersion>
+}
+
+/** How long the search for removed pages may outlast the upload, if an edge is slow. */
+const graceMs = 2000
+const confirmedMax = 10
+const what = 'the new version'
+
+export class PublicationTest implements Disposable {
+  readonly #session: Session
+  readonly #options: SessionOptions
+  readonly #next: NextVersion
+  readonly #trial: VersionTrial
+  readonly #ended = new AbortController()
+  readonly #traits: Promise<VersionTraits>
+  readonly #visits: Promise<SiteVisits>
+  readonly #removed: Promise<VisitedPage[] | undefined>
+  /** Pages that the edges have answered with 404 or 410 since the version is live. */
+  #missing: readonly Page[] = []
+
+  /** Starts to read what visitors have requested. */
+  constructor(session: Session, options: SessionOptions, next: NextVersion) {
+    this.#session = session
+    this.#options = options
+    this.#next = next
+    this.#trial = new VersionTrial(session, next.name.label, formatCid(next.root))
+    const files = versionFiles(next.get, next.root)
+    this.#traits = traitsOf(files)
+    this.#visits = this.#readVisits()
+    this.#removed = this.#visits
+      .then(({ visited }) => (next.isEncrypted ? [] : findRemovedPages(files, visited)))
+      .catch(withoutFault)
+    // Their errors are thrown where they are awaited, which a failed upload prevents.
+    void Promise.allSettled([this.#traits, this.#removed])
+  }
+
+  /** Faults: publish/broken, wallet/*, and those of `prepare` and `goLive`. */
+  async deploy(deployment: Deployment): Promise<TestedVersion> {
+    const { name } = this.#next
+    const { holders, changes = new DataChanges() } = deployment
+    const { hasFunctions, needsTest } = await this.#traits
+    this.#trial.holders = holders
+    const isTested = needsTest && !this.#options.skipTrial && name.contenthash !== '0x'
+    try {
+      if (isTested && (hasFunctions || !this.#isLiveAlready))
+        return await this.#withRemovedPages(await this.#deployTested(deployment, changes))
+      await deployment.prepare?.()
+      if (hasFunctions && !name.isNew) await this.#trial.migrate(changes, false)
+      return await this.#withRemovedPages(await deployment.goLive())
+    } catch (error) {
+      throw changes.explained(error, name.label)
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#ended.abort()
+  }
+
+  get #isLiveAlready(): boolean {
+    return this.#next.name.contenthash === contenthashOf(this.#next.root)
+  }
+
+  async #readVisits(): Promise<SiteVisits> {
+    const { name } = this.#next
+    return readVisits({
+      edges: this.#trial.edges,
+      label: name.label,
+      suffix: this.#options.network.suffix,
+      authorization: await this.#grantForVisits(),
+      signal: this.#ended.signal,
+    })
+  }
+
+  async #grantForVisits(): Promise<string | undefined> {
+    const { name, grant } = this.#next
+    const { needsTest, hasFunctions } = await this.#traits
+    if (name.contenthash === '0x' || (this.#isLiveAlready && !hasFunctions)) return undefined
+    if (this.#session.account.chain.addresses.builtIn !== undefined) return grant
+    // A warning alone is not worth another question from an external wallet.
+    const isWorthSigning = this.#options.openWallet === undefined || (needsTest && !this.#options.skipTrial)
+    return isWorthSigning ? this.#trial.grant() : undefined
+  }
+
+  async #deployTested(deployment: Deployment, changes: DataChanges): Promise<LiveVersion> {
+    const trial = this.#trial
+    const pages = choosePages({ ...(await this.#visits), named: (await this.#traits).named })
+    const target: SmokeTarget = { edges: trial.edges, pages }
+    // The trial also sees what a password or a maintenance page hides.
+    const ofLive: SmokeTarget = {
+      ...target,
+      async visit(edge, page) {
+        const answer = await trial.visit('live', edge, page)
+        return answer.status === null && !answer.isLate ? visitPage(edge, page) : answer
+      },
+    }
+    const before = await visitPages(target, ofLive)
+    const withLiveState = async <T>(action: () => Promise<T>): Promise<T> => {
+      try {
+        return await action()
+      } catch (error) {
+        if (!changes.isEmpty) changes.liveState = await stateText(ofLive, workingPages(before))
+        throw error
+      }
+    }
+    await withLiveState(async () => {
+      await deployment.prepare?.()
+      await this.#session.steps.step('the new version is tested', async rename =>
+        rename(await this.#tryVersion(target, before, changes)),
+      )
+    })
+    const goLive = () => withLiveState(deployment.goLive)
+    return this.#isLiveAlready ? goLive() : this.#goLiveOrUndo(target, before, goLive)
+  }
+
+  /** Finds what no trial shows, such as an access rule whose secret is missing. */
+  #goLiveOrUndo(
+    target: SmokeTarget,
+    before: readonly PageResult[],
+    goLive: Deployment['goLive'],
+  ): Promise<LiveVersion> {
+    let serving = target.edges
+    const afterwards = {
+      pages: target.pages,
+      get edges() {
+        return serving
+      },
+    }
+    return withSmokeTest(afterwards, {
+      what,
+      before,
+      change: async () => {
+        const live = await goLive()
+        serving = this.#servingEdges(live)
+        return live
+      },
+      undo: async () => {
+        serving = this.#servingEdges(await this.#undo())
+      },
+      undoCommand: `inxt rollback ${this.#next.name.label}`,
+      onWarning: text => this.#warn(text),
+      onPassed: ({ missing }) => {
+        this.#missing = missing
+      },
+    })
+  }
+
+  /** Migrates, and returns the title of the step. Fault publish/broken. */
+  async #tryVersion(
+    target: SmokeTarget,
+    before: readonly PageResult[],
+    changes: DataChanges,
+  ): Promise<string> {
+    const trial = this.#trial
+    const { hasFunctions } = await this.#traits
+    if (hasFunctions) await trial.migrate(changes, !this.#isLiveAlready)
+    if (this.#isLiveAlready && changes.isEmpty) return 'this version is live already'
+    const worked = workingPages(before)
+    if (worked.length === 0) return 'note: no page of the live version works, so the new one is not tested'
+    const visit: SmokeTarget['visit'] = (edge, page) => trial.visit('new', edge, page)
+    const { broken, untested } = await comparePages({ ...target, visit, skipsSilent: true }, before)
+    if (broken.length > 0) throw this.#refusal(broken)
+    const tested = worked.length - untested.length
+    if (tested > 0) return `the new version is tested with ${counted(tested, 'page')}`
+    if (this.#isLiveAlready) {
+      const { broken } = await comparePages(target, before)
+      if (broken.length > 0) throw this.#refusal(broken)
+      return 'the migrations are tested'
+    }
+    const outcome = hasFunctions ? await trial.tryAtEarlierEdges(changes) : 'untested'
+    if (typeof outcome === 'object')
+      throw this.#refusal([{ ...outcome, host: (await this.#visits).host, path: '/' }])
+    return outcome === 'passed'
+      ? 'the new version is tested with its start page'
+      : 'note: no edge can test the version, so it is tested when it is live'
+  }
+
+  #refusal(broken: readonly PageResult[]): Error {
+    const { label } = this.#next.name
+    const cause =
+      broken.map(originHint).find(Boolean) ?? `\`inxt logs ${label}\` shows the errors of functions.`
+    if (this.#isLiveAlready)
+      return brokenFault('the migration', broken, { meaning: 'This version was live already.', hint: cause })
+    return brokenFault(what, broken, {
+      meaning: 'It was not made live.',
+      hint: `${cause} To make the version live anyway, use --skip-trial.`,
+    })
+  }
+
+  /** Points the name back, unless somebody else has changed it since. Faults: publish/*, chain/*, wallet/*. */
+  async #undo(): Promise<LiveVersion | undefined> {
+    const session = this.#session
+    const { account } = session
+    const { name, root } = this.#next
+    await requirePointed(account, name.label, root)
+    // The consent to the cost of the publication does not cover a second transaction.
+    await ownName(account, name.label, name.contenthash, session.confirm, createSteps())
+    const present = { label: name.label, contenthash: contenthashOf(root), isClearedFirst: false }
+    const last = cidOf(name.contenthash)
+    if (last !== undefined) return session.goLive(present, parseCid(last), { isUndo: true })
+    // The name followed a source.
+    await pointName(account, present, name.contenthash)
+    return undefined
+  }
+
+  #servingEdges(live: LiveVersion | undefined): NetworkEdge[] {
+    const { edges } = this.#trial
+    const hasVersion = ({ address }: NetworkEdge): boolean =>
+      live?.edges.some(edge => edge.address === address) === true && !live.refusedBy.includes(address)
+    return edges.some(hasVersion) ? edges.filter(hasVersion) : edges
+  }
+
+  async #withRemovedPages(live: LiveVersion): Promise<TestedVersion> {
+    const byFiles = (await within(realClock, graceMs, this.#removed)) ?? []
+    const visited = this.#missing.length > 0 ? withoutAssets((await this.#visits).visited) : []
+    const byVisits = visited.filter(page =>
+      this.#missing.some(one => one.host + one.path === page.host + page.path),
+    )
+    // A rule of the site may redirect the page.
+    const edge = this.#servingEdges(live)[0]
+    const answers = edge
+      ? await Promise.all(byFiles.slice(0, confirmedMax).map(page => visitPage(edge, page)))
+      : []
+    const isStillServed = (i: number): boolean => (answers[i]?.status ?? 404) < 400
+    const removedPages = summed([...new Set([...byFiles.filter((_, i) => !isStillServed(i)), ...byVisits])])
+    if (removedPages.length > 0) this.#warn(removedPagesText(removedPages))
+    return { ...live, removedPages }
+  }
+
+  #warn(text: string): void {
+    if (this.#options.onWarning) this.#options.onWarning(text)
+    else void this.#session.steps.note(text)
+  }
+}

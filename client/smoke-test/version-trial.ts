@@ -1,0 +1,150 @@
+// Has edges run a version before it is live, with the secrets and the data of the live site.
+
+import { publisherApi } from '../../base/api/publisher.ts'
+import { refuseMissingMigrations } from '../../base/databases/missing-migrations.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { DeadlineError } from '../../base/io/http-client.ts'
+import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { DataChanges } from '../databases/data-changes.ts'
+import { missingFeature } from '../edge-features.ts'
+import type { NetworkEdge } from '../network-profile.ts'
+import type { Session } from '../publish/publication-session.ts'
+import { signGrant } from '../publish/upload-missing-blocks.ts'
+import { edgeReports } from '../status.ts'
+import type { Page } from './choose-pages.ts'
+import type { PageAnswer } from './request-page.ts'
+import { followRedirects } from './visit-page.ts'
+
+type TrialSession = Pick<Session, 'account' | 'monitor' | 'steps'>
+
+const edgesAsked = 8
+const migrationMs = 120_000
+/** An edge may have to load a large program first. */
+const pageMs = 30_000
+/** More than one, because an edge may be busy. */
+const failuresMax = 2
+
+export class VersionTrial {
+  readonly #session: TrialSession
+  readonly #label: string
+  readonly #root: string
+  /** Edges that do not run trials: those up to release 0.5.0, and those that the site does not admit. */
+  readonly #refusing = new Set<NetworkEdge>()
+  #grant: Promise<string | undefined> | undefined
+  /** Addresses of the edges that store the version. */
+  holders: readonly string[] = []
+
+  constructor(session: TrialSession, label: string, root: string) {
+    this.#session = session
+    this.#label = label
+    this.#root = root
+  }
+
+  /** The live edges; first those that store the version. */
+  get edges(): NetworkEdge[] {
+    const stores = ({ address }: NetworkEdge): number => Number(this.holders.includes(address))
+    return this.#session.monitor
+      .live()
+      .toSorted((a, b) => stores(b) - stores(a))
+      .slice(0, edgesAsked)
+  }
+
+  /** Asks the wallet once. Undefined if the owner is a contract that cannot sign. Faults: wallet/*. */
+  grant(): Promise<string | undefined> {
+    const { wallet } = this.#session.account
+    this.#grant ??= signGrant(wallet, this.#label, trialRoot + this.#root).catch(error => {
+      if (!wallet.print || !isFault(error, 'wallet/refused')) throw error
+      return undefined
+    })
+    return this.#grant
+  }
+
+  /** Access rules do not apply. Without an edge that can run the trial, the status is null. Faults: wallet/*. */
+  visit(version: 'live' | 'new', first: { readonly address: string }, page: Page): Promise<PageAnswer> {
+    const isFirst = ({ address }: NetworkEdge): number => Number(address === first.address)
+    return followRedirects(page, async path => {
+      const authorization = await this.grant()
+      for (const edge of this.edges.sort((a, b) => isFirst(b) - isFirst(a))) {
+        if (authorization === undefined || this.#refusing.has(edge)) continue
+        const call = {
+          ...this.#callTo(edge, authorization, pageMs),
+          body: { version, host: page.host, path },
+        }
+        try {
+          const { status, cause = '', location } = await callEdge(edge, publisherApi.tryPage, call)
+          return { status, about: cause, ...(location !== undefined && { location }) }
+        } catch (error) {
+          if (!isFault(error)) throw error
+          if (error.cause instanceof DeadlineError) return { status: null, about: '', isLate: true }
+          this.#refusing.add(edge)
+        }
+      }
+      return { status: null, about: 'no edge can run the trial' }
+    })
+  }
+
+  /**
+   * Applies the migrations of the version. Missing ones are refused if `isStrict`, and noted otherwise. Edges up to
+   * release 0.5.0 lack the route, and migrate at the first query instead. Faults: publish/broken, wallet/*.
+   */
+  async migrate(changes: DataChanges, isStrict: boolean): Promise<void> {
+    const { account, steps } = this.#session
+    const label = this.#label
+    // A printed transaction may never be sent.
+    const authorization = account.wallet.print && !isStrict ? undefined : await this.grant()
+    if (authorization === undefined) return
+    const { edges } = this
+    for (const edge of edges) {
+      const call = this.#callTo(edge, authorization, migrationMs)
+      const answer = await callEdge(edge, publisherApi.migrateVersion, call).catch(withoutFault)
+      if (answer === undefined) continue
+      changes.add(answer.appliedMigrations, answer.restorePoints)
+      for (const line of answer.appliedMigrations) await steps.note(line)
+      if (isStrict) refuseMissingMigrations(label, answer.missingMigrations)
+      for (const { database, cause, isUndone } of answer.missingMigrations) {
+        const command = `\`inxt db migrate ${label} --database ${database}\``
+        await steps.note(isUndone ? `${cause}, so none was applied` : `${cause}. Run ${command}`)
+      }
+      return
+    }
+    if (missingFeature(await edgeReports({ edges }), 'deployment-migrations') === undefined)
+      await steps.note(
+        `no edge could check the migrations. \`inxt logs ${label}\` names any that are missing`,
+      )
+  }
+
+  /**
+   * Runs the trial of releases 0.4.0 and 0.5.0, which migrates and compares the start pages. Returns the answer of the
+   * new version if only that one fails. Faults: publish/broken for missing migrations, wallet/*.
+   */
+  async tryAtEarlierEdges(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
+    const authorization = await this.grant()
+    if (authorization === undefined) return 'untested'
+    const failures: PageAnswer[] = []
+    let liveWorks = false
+    const waiting = this.edges
+    while (waiting.length > 0 && failures.length < failuresMax) {
+      const edge = waiting.shift()!
+      const call = this.#callTo(edge, authorization, migrationMs)
+      const answer = await callEdge(edge, publisherApi.tryVersion, call).catch(withoutFault)
+      if (answer === undefined) continue
+      changes.add(answer.appliedMigrations ?? [])
+      refuseMissingMigrations(this.#label, answer.missingMigrations ?? [])
+      if (answer.tried.status < 500) return 'passed'
+      liveWorks ||= answer.live !== undefined && answer.live.status < 500
+      failures.push({ status: answer.tried.status, about: answer.tried.cause ?? '' })
+      waiting.push(edge)
+    }
+    return liveWorks ? failures[0]! : 'untested'
+  }
+
+  #callTo(edge: NetworkEdge, authorization: string, timeoutMs: number) {
+    return {
+      authorization,
+      params: { root: this.#root },
+      timeoutMs,
+      signal: this.#session.monitor.signalOf(edge),
+    }
+  }
+}
