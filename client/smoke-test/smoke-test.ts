@@ -4,7 +4,7 @@
 //   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo })
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { type Clock, realClock } from '../../base/io/clock.ts'
+import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { Page } from './choose-pages.ts'
@@ -85,7 +85,7 @@ export async function comparePages(target: SmokeTarget, before: readonly PageRes
 
 /** Returns the first answer that works, or else the most telling failure. */
 async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
-  const { clock = realClock } = target
+  const { clock = keepAliveClock } = target
   let result = await visitAt(target, 0, page)
   for (const [i, pauseMs] of pausesMs.entries()) {
     if (works(result) || (result.isLate && i > 0)) break

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Usage } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { emptyResponse } from '../../edge/semantics/message.ts'
+import { emptyResponse, type Field } from '../../edge/semantics/message.ts'
 import { TrafficCounter } from './traffic-counter.ts'
 import { TrafficDetails } from './traffic-details.ts'
 
@@ -27,6 +27,13 @@ function counting() {
     visit(path: string, times: number, status = 200, cacheStatus = 'INXT; hit', site = 'mysite') {
       for (let i = 0; i < times; i++)
         counter.count(site, emptyResponse(status, [['Cache-Status', cacheStatus]]), 0, '192.0.2.1', path)
+      counter.report()
+    },
+    send(line: string, client: string, status = 200, fields: Field[] = []) {
+      const [method, target] = line.split(' ') as [string, string]
+      const response = emptyResponse(status, [])
+      for (let i = 0; i < 2; i++)
+        counter.count('mysite', response, 0, client, target.split('?')[0]!, { method, target, fields })
       counter.report()
     },
     collected(betweenSteps = (): void => {}) {
@@ -60,6 +67,25 @@ test('counts by hour, status, cache result and path, and names no path of a sing
   assert.deepEqual(collected(), {})
   visit('/reset/token', 1)
   assert.equal(collected()['path /reset/token'], undefined, 'each day begins anew')
+})
+
+test('a smoke test learns only of plain GETs that worked, and is no visitor itself', () => {
+  const { send, collected } = counting()
+  for (const line of ['GET /a', 'GET /b', 'POST /order', 'GET /search?q=1', 'GET /logout']) send(line, '192.0.2.1')
+  send('GET /b', '192.0.2.2')
+  send('GET /broken', '192.0.2.1', 500)
+  send('GET /private', '192.0.2.1', 200, [['Authorization', 'Basic YQ==']])
+  send('GET /a', '192.0.2.3', 200, [['User-Agent', 'inxt-smoke-test']])
+  const sums = collected()
+  assert.deepEqual(
+    Object.entries(sums).filter(([unit]) => /^(worked|shared) /.test(unit)),
+    [
+      ['worked mysite/a', 2],
+      ['worked mysite/b', 4],
+      ['shared mysite/b', 1],
+    ],
+  )
+  assert.equal(sums['path /a'], 2)
 })
 
 test('a scan adds few rows, and does not hide a page that becomes popular after it', () => {

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
+import { choosePages } from './choose-pages.ts'
+import type { PageAnswer } from './request-page.ts'
+import { comparePages, type SmokeTarget, visitPages, withSmokeTest } from './smoke-test.ts'
+
+type Answer = number | null | PageAnswer
+const host = 'shop.inxt'
+
+/** Each page gives its answers in turn, and then repeats the last one. */
+function siteWith(answers: Record<string, Answer[]>): SmokeTarget {
+  let now = 0
+  return {
+    edges: [{ address: '192.0.2.1', httpPort: 80 }],
+    pages: Object.keys(answers).map(path => ({ host, path })),
+    async visit(_, { path }) {
+      const waiting = answers[path]!
+      const answer = waiting.length > 1 ? waiting.shift()! : waiting[0]!
+      return typeof answer === 'object' && answer !== null ? answer : { status: answer, about: '' }
+    },
+    clock: {
+      now: () => now,
+      after(delayMs, action) {
+        now += delayMs
+        action()
+        return () => {}
+      },
+    },
+  }
+}
+
+const pathsOf = (pages: readonly { path: string }[]): string[] => pages.map(({ path }) => path)
+
+test('only a page that worked and now fails every time is broken', async () => {
+  const target = siteWith({
+    '/broken': [200, 200, 500],
+    '/hangs': [200, 200, { status: null, about: '', isLate: true }],
+    '/was-missing': [404, 404, 500],
+    '/failed-before': [500],
+    '/flaky-before': [200, 500],
+    '/flaky-after': [200, 200, 502, 502, 502, 200],
+    '/blocked': [200, 200, 403],
+    '/password': [200, 200, 401],
+    '/maintenance': [200, 200, { status: 503, about: '', isMaintenance: true }],
+    '/removed': [200, 200, 404],
+    '/edge-died': [200, 200, null],
+  })
+  const { broken, missing, untested } = await comparePages(target, await visitPages(target))
+  assert.deepEqual(pathsOf(broken), ['/broken', '/hangs', '/was-missing'])
+  assert.deepEqual(pathsOf(missing), ['/removed'])
+  assert.deepEqual(pathsOf(untested), ['/edge-died'])
+})
+
+test('the error says what has become of the change and of the site', async () => {
+  const attempt = (afterUndo: number, failure?: Fault) =>
+    withSmokeTest(siteWith({ '/': [200, 200, 500, 500, 500, 500, afterUndo] }), {
+      what: 'the version',
+      change: async () => {},
+      undo: async () => failure && Promise.reject(failure),
+      undoCommand: 'inxt rollback shop',
+    })
+  await assert.rejects(attempt(200), {
+    code: 'publish/broken',
+    message: 'the version breaks a page that worked before:\nshop.inxt/ answers 500',
+    meaning: 'The version was undone. The live site works.',
+  })
+  await assert.rejects(attempt(500), { meaning: /was undone\. The live site is broken now/ })
+  await assert.rejects(attempt(500, new Fault('chain/unreachable', 'no endpoint answers')), {
+    meaning: /could not be undone: no endpoint answers\. The live site is broken now/,
+    hint: /inxt rollback shop/,
+  })
+  await assert.rejects(attempt(200, new Fault('publish/conflict', 'shop has changed', { hint: 'Ask.' })), {
+    meaning: /was not undone, because somebody has changed the site/,
+    hint: 'Ask.',
+  })
+})
+
+test('a visit has no credentials, bypasses caches, and follows only harmless redirects of the site', async () => {
+  const targets: Record<string, string> = { '/a': '/b', '/b': '/logout', '/c': 'https://example.org/' }
+  const seen: string[] = []
+  await using server = createServer(({ method, url, headers }, response) => {
+    seen.push([method, url, headers['user-agent'], headers['if-match'], headers.cookie].join(' ').trim())
+    response.writeHead(302, { location: targets[url!]! }).end()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
+  await visitPages({ edges, pages: ['/a', '/c'].map(path => ({ host, path })) })
+  assert.deepEqual(
+    [...new Set(seen)].sort(),
+    ['/a', '/b', '/c'].map(path => `GET ${path} inxt-smoke-test *`),
+  )
+})
+
+test('pages precede assets, and named paths replace both', () => {
+  const paths = ['/app.js', ...Array.from({ length: 20 }, (_, i) => `/${i}`)]
+  const visited = paths.map(path => ({ host: 'shop.example', path, requests: 5, hasSeveralVisitors: true }))
+  const chosen = choosePages({ host, named: [], visited }).map(page => page.host + page.path)
+  assert.deepEqual(chosen.slice(0, 3), ['shop.inxt/', 'shop.example/', 'shop.example/0'])
+  assert.equal(chosen.length, 10)
+  assert.deepEqual(choosePages({ host, named: ['/up'], visited }), [{ host: 'shop.example', path: '/up' }])
+})
