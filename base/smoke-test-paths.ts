@@ -32,8 +32,12 @@ export function parseNamedPaths(text: string): { paths: string[]; errors: string
 }
 
 /** Applications often change something on a GET of these, although RFC 9110 §9.2.1 forbids it. */
-const actions =
-  /^(wp-)?((log|sign)[-_]?(out|off)|delete|destroy|remove|drop|clear|flush|purge|reset|restart|shutdown|(un)?subscribe|confirm|verify|(de)?activate|approve|cancel|toggle|vote|cron|webhooks?|callback|trigger|run|send|seed|migrate|install)(\.\w+)?$/
+const actionWords = [
+  '(log|sign)[-_]?(out|off)|(un)?subscribe|confirm|verify|(de)?activate|approve|cancel|toggle|vote|send',
+  'delete|destroy|remove|drop|clear|flush|purge|reset|restart|shutdown',
+  'cron|webhooks?|callback|trigger|run|seed|migrate|install',
+]
+const actions = new RegExp(`^(wp-)?(${actionWords.join('|')})(\\.\\w+)?$`)
 /** What scanners ask for. A site that answers every path with its start page has none of these. */
 const probes = /^(\.|xmlrpc\.php|wp-(login|admin|config)|phpmyadmin|phpinfo|cgi-bin)|\.(env|bak|sql|ini|old)$/
 /** A long run of letters and digits, or a UUID. */

@@ -124,7 +124,8 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/trial/<root>',
     summary:
-      'Requests the start pages of the live version and of this one, for commands up to release 0.5.0. The root of the grant is `trial` and the CID.',
+      'Requests the start pages of the live version and of this one, for commands up to release 0.5.0. ' +
+      'The root of the grant is `trial` and the CID.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',

@@ -36,7 +36,7 @@ export class DataChanges {
     const way =
       points.length === 0
         ? `\`${command}\` lists the restore points.`
-        : `Nothing was restored. To return to the restore point before the migration, and lose later writes:${restores.join('')}`
+        : `To return to the restore point before the migration, and lose later writes:${restores.join('')}`
     return new Fault(error.code, error.message, {
       meaning: `${meaning} ${this.liveState}`.trim(),
       hint: `${error.hint} ${way}`,

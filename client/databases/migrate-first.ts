@@ -80,7 +80,8 @@ export class MigrationRun {
     for (const { database, migrations, rule } of steps) {
       const { pending, isDue } = await database.migrate(migrations, rule)
       if (!isDue) continue
-      const line = `the ${this.#isPreview ? 'preview ' : ''}database ${database.name} got the migrations ${pending.join(', ')}`
+      const kind = this.#isPreview ? 'preview database' : 'database'
+      const line = `the ${kind} ${database.name} got the migrations ${pending.join(', ')}`
       this.#onNote(line)
       this.changes.add([line], await pointBefore(access, database.name))
     }

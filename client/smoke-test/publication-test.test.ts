@@ -10,7 +10,12 @@ import { hashFiles } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { PublicationTest } from './publication-test.ts'
 
-const visited = ['/', '/about'].map(path => ({ host: 'shop.inxt', path, requests: 7, hasSeveralVisitors: true }))
+const visited = ['/', '/about'].map(path => ({
+  host: 'shop.inxt',
+  path,
+  requests: 7,
+  hasSeveralVisitors: true,
+}))
 
 /** Starts the test of a version at an edge that gives `answers` for its routes, and 200 for pages. */
 async function publishing(t: TestContext, texts: Record<string, string>, answers: Record<string, object>) {
@@ -25,7 +30,13 @@ async function publishing(t: TestContext, texts: Record<string, string>, answers
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const edge = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
   const files = new Map(Object.entries(texts).map(([path, text]) => [path, generatedFile(path, utf8(text))]))
-  const imported = await hashFiles({ root: { path: '', entries: files }, files, bytes: 0, skipped: [], sourcesElsewhere: [] })
+  const imported = await hashFiles({
+    root: { path: '', entries: files },
+    files,
+    bytes: 0,
+    skipped: [],
+    sourcesElsewhere: [],
+  })
   const session = {
     account: { wallet: { sign: async () => `0x${'1'.repeat(130)}` }, chain: { addresses: { builtIn: {} } } },
     monitor: { live: () => [edge], signalOf() {} },
@@ -53,7 +64,9 @@ test('a static site costs one request, which runs during the upload', async t =>
 
 test('an edge of release 0.5.0 still stops a version whose start page fails', async t => {
   const appliedMigrations = ['the database shop got the migrations 2.sql']
-  const answers = { '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations } }
+  const answers = {
+    '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
+  }
   const { requests, deploy } = await publishing(t, { '_functions.json': '{}', '_worker.js': '' }, answers)
   await assert.rejects(deploy(), {
     code: 'publish/broken',

@@ -171,9 +171,10 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
       hint: hasCommand ? `To undo it, run \`${steps.undoCommand}\`.` : error.hint,
     })
   }
+  const remedy = broken.map(originHint).find(Boolean) ?? 'Correct it, and try again.'
   throw brokenFault(steps.what, broken, {
     meaning: `${subject} was undone. ${await stateText(target, checked)}`,
-    hint: `${broken.map(originHint).find(Boolean) ?? 'Correct it, and try again.'} To keep it anyway, use --skip-trial.`,
+    hint: `${remedy} To keep it anyway, use --skip-trial.`,
   })
 }
 
@@ -208,7 +209,8 @@ export function brokenFault(
 
 export function untestedText(pages: readonly Page[]): string {
   const count = pages.length === 1 ? 'one page' : `${pages.length} pages`
-  return `The smoke test got no answer for ${count}, such as ${pages[0]!.host}${pages[0]!.path}. Open the site to check it.`
+  const { host, path } = pages[0]!
+  return `The smoke test got no answer for ${count}, such as ${host}${path}. Open the site to check it.`
 }
 
 const failureText = ({ host, path, status }: PageResult): string =>

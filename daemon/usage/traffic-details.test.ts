@@ -71,7 +71,8 @@ test('counts by hour, status, cache result and path, and names no path of a sing
 
 test('a smoke test learns only of plain GETs that worked, and is no visitor itself', () => {
   const { send, collected } = counting()
-  for (const line of ['GET /a', 'GET /b', 'POST /order', 'GET /search?q=1', 'GET /logout']) send(line, '192.0.2.1')
+  for (const line of ['GET /a', 'GET /b', 'POST /order', 'GET /search?q=1', 'GET /logout'])
+    send(line, '192.0.2.1')
   send('GET /b', '192.0.2.2')
   send('GET /broken', '192.0.2.1', 500)
   send('GET /private', '192.0.2.1', 200, [['Authorization', 'Basic YQ==']])

@@ -144,7 +144,8 @@ describe('the library', () => {
       await writeWhole(
         at('till/_worker.js'),
         `export default { fetch: async ({ url }, { DB }) =>
-          new Response(url.endsWith('/sales') ? await DB.prepare('SELECT count(*) n FROM ${table}').first('n') : 'till') }`,
+          new Response(url.endsWith('/sales')
+            ? await DB.prepare('SELECT count(*) n FROM ${table}').first('n') : 'till') }`,
       )
       return inxt.publish(at('till'), name, { network })
     }
