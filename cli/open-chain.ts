@@ -7,7 +7,13 @@
 import { Fault, isFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
-import { addressesOf, type Network, type NetworkEdge, readNetwork } from '../client/network-profile.ts'
+import {
+  addressesOf,
+  type Network,
+  type NetworkEdge,
+  readNetwork,
+  withOwnRpc,
+} from '../client/network-profile.ts'
 import { projectFileName } from '../client/project/project-file.ts'
 import type { OpenChain, OpenWallet, Patience } from '../client/wallet/chain-access.ts'
 import { offerWalletFile } from '../registry-contract/built-in/io/offer-keys.ts'
@@ -62,15 +68,15 @@ async function withOptions(options: NetworkOptions): Promise<Network> {
     const addresses = await addressesOf({ addressesFile: options.addresses })
     const { suffix } = addresses
     const network =
-      options.rpc === undefined ? await findProfile(options) : unknownNetwork(options.rpc, options.knownEdges)
-    return { ...network, suffix, addresses, rpc: options.rpc ?? network.rpc }
+      options.rpc === undefined ? await findProfile(options) : unknownNetwork(options.knownEdges)
+    return { ...withOwnRpc(network, options.rpc), suffix, addresses }
   }
   const network = await findProfile(options)
-  return options.rpc === undefined ? network : { ...network, rpc: options.rpc }
+  return withOwnRpc(network, options.rpc)
 }
 
-function unknownNetwork(rpc: string, edges: readonly NetworkEdge[] = []): Network {
-  return { version: 1, suffix: '', rpc, addressesFile: '', walletFile: '', edges, chainPid: 0 }
+function unknownNetwork(edges: readonly NetworkEdge[] = []): Network {
+  return { version: 1, suffix: '', rpc: '', addressesFile: '', walletFile: '', edges, chainPid: 0 }
 }
 
 async function findProfile(options: NetworkOptions & Pick<AccountOptions, 'wallet'>): Promise<Network> {

@@ -44,10 +44,10 @@ function checkNamed(
 /** Judges the status that a running edge reports. `isLeftOut` is what most other edges say about it. */
 export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut = false): CheckResult[] {
   const { problems = [] } = status
-  const { healthy, height } = status.chain
+  const { healthy, height, namesFrom } = status.chain
   return [
     ok('edge', `runs, version ${status.version}`),
-    healthy
+    healthy && namesFrom === undefined
       ? ok('chain', `block ${height}`)
       : warning('chain', `not followed since block ${height}`, 'The edge serves the names that it knows.'),
     ...problems.map(one =>

@@ -41,6 +41,8 @@ export interface Network {
   readonly suffix: string
   /** Comma-separated Ethereum endpoints, or edges of a private network. Empty if each user supplies an endpoint. */
   readonly rpc: string
+  /** Endpoints of the published profile, which the user may have replaced in `rpc`. */
+  readonly publishedRpc?: string | undefined
   /** Contract addresses from `inxt network deploy`. Devnets of earlier versions have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
@@ -60,6 +62,11 @@ export interface Network {
 
 export const knownBlock = v.object({ number: wholeNumber, hash: hex(32) })
 
+/** Returns the network with the user's own endpoints, if there are any. */
+export function withOwnRpc(network: Network, rpc: string | undefined): Network {
+  return rpc === undefined ? network : { ...network, rpc, publishedRpc: network.publishedRpc ?? network.rpc }
+}
+
 /** Name of the profile in a devnet's data folder. */
 export const profileName = 'network.json'
 
@@ -74,11 +81,12 @@ export function profileOf(network: PublicNetwork): object {
   return { version: 1, suffix: addresses.suffix, rpc, addresses, edges: ports, ...(faucet && { faucet }) }
 }
 
-export type OwnNetwork = PublicNetwork & Pick<Network, 'walletFile' | 'block'>
+export type OwnNetwork = PublicNetwork & Pick<Network, 'walletFile' | 'block' | 'publishedRpc'>
 
 /** Returns a profile for this machine, which may name a wallet. */
-export function ownProfileText({ walletFile, block, ...network }: OwnNetwork): string {
-  return `${JSON.stringify({ ...profileOf(network), ...(walletFile !== '' && { walletFile }), block }, null, 2)}\n`
+export function ownProfileText({ walletFile, block, publishedRpc, ...network }: OwnNetwork): string {
+  const own = { ...profileOf(network), ...(walletFile !== '' && { walletFile }), block, publishedRpc }
+  return `${JSON.stringify(own, null, 2)}\n`
 }
 
 export function writeProfile(file: string, network: PublicNetwork, modes: Modes = {}): Promise<void> {
@@ -109,6 +117,7 @@ const profile = v.object({
   version: v.literal(1, 'must be 1, the only format that this inxt reads'),
   suffix: v.pipe(v.string(), v.minLength(1)),
   rpc: v.string(),
+  publishedRpc: v.optional(v.string()),
   addresses: v.optional(v.unknown()),
   addressesFile: v.optional(v.string(), ''),
   walletFile: v.optional(v.string(), ''),

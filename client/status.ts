@@ -14,6 +14,14 @@ export interface EdgeReport {
 
 const timeoutMs = 3000
 
+export const stalledHint =
+  'Unless the chain itself has stopped, their operators must add working endpoints to chain.rpc. `inxt doctor` shows ' +
+  'the problem of each edge.'
+
+export function hasProblem({ problems }: Pick<EdgeStatus, 'problems'>, kind: ProblemKind): boolean {
+  return problems?.some(problem => problem.kind === kind) ?? false
+}
+
 /** Requests the status of every edge of the network, all at the same time. */
 export function edgeReports({ edges }: Pick<Network, 'edges'>): Promise<EdgeReport[]> {
   return Promise.all(
@@ -37,10 +45,10 @@ export function requireLive(
   reports: readonly EdgeReport[],
 ): (EdgeReport & { readonly status: EdgeStatus })[] {
   const live = reports.flatMap(({ edge, status }) => (status === undefined ? [] : [{ edge, status }]))
-  const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean =>
-    status.problems?.some(problem => problem.kind === kind) ?? false
+  const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean => hasProblem(status, kind)
   const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
-  const refusesUploads = (report: (typeof live)[number]) => has('disk', report) || has('endpoint', report)
+  const refusesUploads = (report: (typeof live)[number]) =>
+    has('disk', report) || has('endpoint', report) || has('stalled', report)
   const statuses = live.map(({ status }) => status)
   const ranks = new Map(
     fit.map(one => [

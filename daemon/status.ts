@@ -47,7 +47,7 @@ export function createStatus(
   const rates = createRateMeter(edgeContext)
   const missing = missingAddOns()
   return () => {
-    const { height, healthy, behindMs, endpoints } = follower.status()
+    const { height, healthy, behindMs, endpoints, pace } = follower.status()
     const { blocks, bytes, pinnedBytes, bytesMax } = content.store.usage()
     const siteBytesMax = edgeContext.settings['content.siteBytesMax']
     return {
@@ -67,7 +67,7 @@ export function createStatus(
         isOld: parts.hasOldChain(),
         namesFrom: namesFrom(edgeContext.settings, network.standing),
         ...parts.changes(),
-        healthy,
+        healthy: healthy && pace !== 'stalled' && !network.standing.missesEvents,
         behindMs: Number.isFinite(behindMs) ? Math.round(behindMs) : null,
         endpoints: endpoints.map(({ host, state, height }) => ({ host, state, height })),
       },

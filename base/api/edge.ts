@@ -68,6 +68,7 @@ export const problemKinds = [
   'split',
   'stale',
   'endpoint',
+  'stalled',
   'edge',
   'space',
   'limit',

@@ -1,11 +1,12 @@
 // Finds out whether readers are served and changes can be made, for `inxt doctor` and `inxt status`.
 
-import { type Fault, isFault } from '../../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { CheckResult } from '../check-result.ts'
 import { isDevnet, type Network } from '../network-profile.ts'
 import { type EdgeReport, edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { frozenEndpoint } from './chain-progress.ts'
 import { checkTargets } from './check-targets.ts'
 import {
   type ChosenHosts,
@@ -54,11 +55,19 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     const { edge } = live.find(({ edge, status }) => status!.serving.includes(edge.address)) ?? live[0] ?? {}
     return edge && { ...edge, address: reachedAt(viewpoint, edge.address) }
   })
-  const [reports, helper, parent, hosts] = await Promise.all([
+  const [reports, helper, parent, hosts, frozen] = await Promise.all([
     reporting,
     helping,
     isDelegable(suffix, edges) ? path.parentOf(suffix, helping) : undefined,
     reporting.then(reports => chooseHosts(options, reports)),
+    reporting.then(reports =>
+      isFault(chain)
+        ? undefined
+        : frozenEndpoint(
+            chain,
+            reports.flatMap(({ status }) => status ?? []),
+          ).catch(withoutFault),
+    ),
   ])
   const serving = reports.flatMap(({ status }) => status?.serving ?? [])
   const needsPage = site !== undefined
@@ -86,7 +95,8 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     isFault(hosts) && isPrivate && helper !== undefined
       ? [unknown('readers', 'sites', `could not be listed: ${hosts.message}`, hosts.hint)]
       : []
-  const changes = checkChanges(reports, isPrivate)
+  const changes =
+    frozen === undefined ? checkChanges(reports, isPrivate) : changesFail('chain', frozen.what, frozen.hint)
   const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
   const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
   return {

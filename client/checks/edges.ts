@@ -6,6 +6,7 @@ import { type CheckResult, ok, warning } from '../check-result.ts'
 import { unsupportedEdges } from '../edge-features.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
+import { laggingEdges, type Obstacle } from './chain-progress.ts'
 import { isLeftOut } from './named-edges.ts'
 import { changesFail, readersFail, summarise } from './verdict.ts'
 
@@ -71,13 +72,13 @@ export function checkChanges(reports: readonly EdgeReport[], isPrivate: boolean)
   const name = 'changes'
   const live = statusesOf(reports)
   if (live.length === 0) return changesFail(name, 'no edge accepts changes', 'Start the edges first.')
-  const obstacle = isPrivate ? chainObstacle(live) : followerObstacle(live)
+  const obstacle = isPrivate
+    ? chainObstacle(live)
+    : (laggingEdges(live, copiesNeeded(reports.length)) ?? followerObstacle(live))
   const { what, hint } = obstacle ?? storageObstacle(live, reports) ?? {}
   if (what === undefined) return ok(name, 'a publication would be stored and confirmed')
   return changesFail(name, printableText(what), printableText(hint!))
 }
-
-type Obstacle = { readonly what: string; readonly hint: string }
 
 const problemOf = ({ problems }: EdgeStatus, kind: string) => problems?.find(one => one.kind === kind)
 

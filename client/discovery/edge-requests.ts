@@ -8,7 +8,7 @@ import { discoveryApi, type ServicesResponse } from '../../services/discovery/ap
 import { recordText } from '../../services/discovery/record-text.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { whenRegistered } from '../publish/upload-missing-blocks.ts'
+import { whenRegistered } from '../publish/await-registration.ts'
 
 const timeoutMs = 3000
 

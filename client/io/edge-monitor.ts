@@ -4,10 +4,12 @@
 // seconds, or when it cannot follow the chain.
 // A failed edge stays out until the publication ends.
 
-import { edgeApi } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { hasProblem, stalledHint } from '../status.ts'
 
 export interface EdgeMonitor extends Disposable {
   /** Edges that have not failed. */
@@ -20,6 +22,8 @@ export interface EdgeMonitor extends Disposable {
   signalOf(edge: NetworkEdge): AbortSignal
   /** Size of all content on the edges: it grows while they fetch a site from each other. */
   storedBytes(): number
+  /** Throws Fault chain/unreachable if the endpoints of all live edges have stalled, so that waiting is pointless. */
+  requireBlocks(): void
 }
 
 const intervalMs = 1000
@@ -29,14 +33,29 @@ const refusalsMax = 2
 export function monitorEdges(edges: readonly NetworkEdge[]): EdgeMonitor {
   const ended = new AbortController()
   const stored = new Map<NetworkEdge, number>()
+  const stalled = new Set<NetworkEdge>()
   const failures = new Map(edges.map(edge => [edge, new AbortController()]))
   for (const [edge, failure] of failures) {
-    void untilFailure(edge, ended.signal, bytes => stored.set(edge, bytes)).then(() => {
+    const onStatus = (status: EdgeStatus): void => {
+      stored.set(edge, status.content.bytes)
+      if (hasProblem(status, 'stalled')) stalled.add(edge)
+      else stalled.delete(edge)
+    }
+    void untilFailure(edge, ended.signal, onStatus).then(() => {
       if (!ended.signal.aborted) failure.abort(new Error('the edge does not answer any more'))
     })
   }
+  const live = (): NetworkEdge[] => edges.filter(edge => !failures.get(edge)!.signal.aborted)
   return {
-    live: () => edges.filter(edge => !failures.get(edge)!.signal.aborted),
+    live,
+    requireBlocks() {
+      if (stalled.size === 0 || !live().every(edge => stalled.has(edge))) return
+      throw new Fault('chain/unreachable', 'the Ethereum endpoints of the edges deliver no new blocks', {
+        meaning:
+          'What was sent to the chain takes effect when they do. Until then, visitors get what they got before.',
+        hint: stalledHint,
+      })
+    },
     hasFailed: address => edges.some(edge => edge.address === address && failures.get(edge)!.signal.aborted),
     storedBytes: () => [...stored.values()].reduce((sum, bytes) => sum + bytes, 0),
     giveUp: edge => failures.get(edge)!.abort(new Error('the edge is behind the others')),
@@ -48,7 +67,7 @@ export function monitorEdges(edges: readonly NetworkEdge[]): EdgeMonitor {
 async function untilFailure(
   edge: NetworkEdge,
   ended: AbortSignal,
-  onStored: (bytes: number) => void,
+  onStatus: (status: EdgeStatus) => void,
 ): Promise<void> {
   let answeredAt = performance.now()
   let refusals = 0
@@ -56,9 +75,9 @@ async function untilFailure(
     await delay(intervalMs, ended)
     try {
       const request = { timeoutMs: silenceMaxMs / 2, signal: ended }
-      const { content, chain } = await callEdge(edge, edgeApi.status, request)
-      if (chain.isOld) return
-      onStored(content.bytes)
+      const status = await callEdge(edge, edgeApi.status, request)
+      if (status.chain.isOld) return
+      onStatus(status)
       answeredAt = performance.now()
       refusals = 0
     } catch (error) {

@@ -16,6 +16,7 @@ import {
   parseProfile,
   profileName,
   readNetwork,
+  withOwnRpc,
 } from '../network-profile.ts'
 
 /** Path at which a domain publishes its network's profile (RFC 8615). */
@@ -104,7 +105,7 @@ export async function addNetwork(
   { name: wanted, rpc }: { readonly name?: string; readonly rpc?: string },
 ): Promise<{ name: string; network: Network; token: PayingToken }> {
   const profile = await readSource(source)
-  const network = { ...profile, rpc: rpc ?? profile.rpc }
+  const network = withOwnRpc(profile, rpc ?? profile.rpc)
   const addresses = await addressesOf(network)
   const name = requireNetworkName(wanted ?? network.suffix)
   if (addresses.suffix !== network.suffix) {
@@ -237,7 +238,8 @@ export async function readProfile(nameOrPath: string): Promise<Network> {
   const found = added ?? (await findLocal(nameOrPath))
   if (found?.addresses?.builtIn !== undefined)
     return { ...found, walletFile: found.walletFile || memberKeyFile(found.addresses) }
-  if (found !== undefined) return found
+  // Release 0.5.0 did not save whether the endpoints are the user's own.
+  if (found !== undefined) return added === undefined ? found : { publishedRpc: '', ...found }
   const names = await listNetworks()
   throw new Fault('config/unreadable', `there is no network ${nameOrPath}`, {
     meaning: 'This user has added no network of that name, and there is no such file.',

@@ -12,9 +12,9 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { admittedEdges } from '../edges-of-site.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import { registrationWaiter } from './await-registration.ts'
 import { cidOf } from './point-name.ts'
 import type { Session } from './publication-session.ts'
-import { whenRegistered } from './upload-missing-blocks.ts'
 
 /** Time for the home edges of a site to learn of its new name, or to be replaced if they are down. */
 const awaitHomes = { withinMs: 20_000, pauseMs: 200, pauseMsMax: 2000 }
@@ -31,6 +31,7 @@ export function sendCodeKey(
     const { zonehash } = await readName(chain.reader, chain.addresses, name)
     const { edges, isOpen } = await admittedEdges(chain, session.monitor.live(), name, cidOf(zonehash))
     await using channel = await PrivateEdges.open(chain)
+    const whenRegistered = registrationWaiter(session.monitor, name)
     const send = async ({ addresses: [address = ''], httpPort }: RegisteredEdge): Promise<void> => {
       const { peer } = await channel.prove({ address })
       const call = { authorization, body: sealBox(key, publicKeyOf(peer), codeKeyPurpose) }

@@ -35,7 +35,8 @@ interface Change {
 /**
  * Polls each edge until `isCurrent` returns true, and leaves out edges that fail meanwhile or that DNS does not name
  * for the site. `onWait` is called about every second, and may throw to end the wait. Fault publish/timeout with the
- * edges that answer otherwise at the deadline, net/unreachable if all edges fail.
+ * edges that answer otherwise at the deadline, net/unreachable if all edges fail, chain/unreachable if all
+ * get no blocks.
  */
 export function awaitEdges(
   { monitor, steps, deadlineMs }: Delivery,
@@ -64,6 +65,7 @@ export function awaitEdges(
         if (await isCurrent(edge).catch(withoutFault)) return true
         if (performance.now() >= checkedAt + checkMs) {
           checkedAt = performance.now()
+          if (current.length === 0) monitor.requireBlocks()
           await onWait?.()
           await giveUpLate()
         }

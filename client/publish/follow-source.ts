@@ -16,10 +16,11 @@ import { PinningKey, permitText, pinSource } from '../../registry-contract/signe
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { liveEdges } from '../status.ts'
+import { registrationWaiter } from './await-registration.ts'
 import { awaitEdges, hasReadChange } from './confirm-by-dns.ts'
 import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
-import { signGrant, whenRegistered } from './upload-missing-blocks.ts'
+import { signGrant } from './upload-missing-blocks.ts'
 
 export interface FollowRequest extends SessionOptions {
   /** Name without the suffix. */
@@ -125,6 +126,7 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
   const authorization = await signGrant(account.wallet, name.label, sourceRoot(source))
   const call = { params: { name: name.label }, body: { source, note }, authorization }
   const edges = await steps.step('the edges have the current version', async () => {
+    const whenRegistered = registrationWaiter(monitor, name.label)
     const preparing = monitor
       .live()
       .map(edge => whenRegistered(() => callEdge(edge, followingApi.prepare, call)))

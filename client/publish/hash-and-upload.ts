@@ -6,11 +6,12 @@ import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
+import { requireProgress } from '../checks/chain-progress.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
-import { edgeReports, requireLive } from '../status.ts'
+import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
 import { isCodePrivate, requireSupported } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
@@ -82,10 +83,11 @@ export async function prepareUpload(
   isLive: boolean,
   stack: AsyncDisposableStack,
 ): Promise<PreparedUpload> {
-  const { name, imported, edges } = await importFor(request)
+  const { name, imported, edges, statuses } = await importFor(request)
   if (isLive) await requireSupported(request, localTree(imported).get, imported.root)
   const summary = summaryOf(name, imported)
   const session = stack.use(await openSession(request, edges))
+  if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (isLive) await session.keepProtection(owned, imported)
@@ -128,7 +130,9 @@ export async function importFor(request: FolderRequest) {
       () => isCodePrivate(request),
       () => isTeam(request.network),
     ))
-  return { name, imported, edges: await edgesFor(imported, request) }
+  const reports = await edgeReports(request.network)
+  const statuses = reports.flatMap(({ status }) => status ?? [])
+  return { name, imported, statuses, edges: edgesFor(imported, request, reports) }
 }
 
 async function isTeam(network: Network): Promise<boolean> {
@@ -156,8 +160,12 @@ export function summaryOf(name: string, imported: Imported): FolderSummary {
  * The live edges that accept a site of this size; first those that store its earlier version. Faults: net/unreachable,
  * bytes/too-large.
  */
-async function edgesFor(imported: Imported, request: FolderRequest): Promise<readonly NetworkEdge[]> {
-  const live = requireLive(await edgeReports(request.network))
+function edgesFor(
+  imported: Imported,
+  request: FolderRequest,
+  reports: readonly EdgeReport[],
+): readonly NetworkEdge[] {
+  const live = requireLive(reports)
   warnIfUndelegated(live, request)
   const stores = ({ status }: (typeof live)[number]): number =>
     Number(status.content.holds.some(root => root === imported.earlier?.root))

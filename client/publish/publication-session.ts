@@ -186,7 +186,7 @@ export class Session implements Delivery, AsyncDisposable {
     return {
       ...pointed,
       // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
-      ...(await collectReceipts(network.edges, label, root)),
+      ...(await collectReceipts(network.edges, label, root, live)),
       unnamedEdges: await findUnnamed(live, label),
       edges: resolutions,
       failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),

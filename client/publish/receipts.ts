@@ -25,17 +25,19 @@ export interface Receipts {
   readonly refusedBy: readonly string[]
 }
 
-const timeoutMs = 3000
+const timeoutMs = { live: 3000, other: 1000 }
 
-/** Queries every edge, also those that did not answer before. */
+/** Queries every edge, but waits only briefly for those that are not `live`. */
 export async function collectReceipts(
   edges: readonly NetworkEdge[],
   name: string,
   root: string,
+  live: readonly NetworkEdge[] = edges,
 ): Promise<Receipts> {
   const asked = edges.map(async edge => {
     try {
-      const receipt = await callEdge(edge, edgeApi.receipt, { params: { name }, timeoutMs })
+      const call = { params: { name }, timeoutMs: live.includes(edge) ? timeoutMs.live : timeoutMs.other }
+      const receipt = await callEdge(edge, edgeApi.receipt, call)
       return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
     } catch (error) {
       if (!isFault(error)) throw error

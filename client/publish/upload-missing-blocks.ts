@@ -6,15 +6,15 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { retry } from '../../base/io/poll.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { grantLifeMsMax } from '../../registry-contract/signed/upload-grant.ts'
+import { decodeGrant, grantLifeMsMax } from '../../registry-contract/signed/upload-grant.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
 import { signedGrant } from '../signed-grant.ts'
+import { registrationWaiter } from './await-registration.ts'
 import { readBlocks, type SiteBlocks } from './hash-folder.ts'
 import { type Delivery, type StoredSite, storeCopies } from './store-copies.ts'
 
@@ -23,8 +23,6 @@ const streamBytes = 4 * 1024 * 1024
 /** One stream is in flight while the edge stores the end of the other and responds. */
 const streamsMax = 2
 const uploadTimeoutMs = 600_000
-/** Time allowed for an edge to read the block with a new registration. */
-const registrationDelayMaxMs = 60_000
 
 /** `grant` is the value of the Authorization header. Throws the Faults of `storeCopies`. */
 export function uploadMissingBlocks(
@@ -32,8 +30,9 @@ export function uploadMissingBlocks(
   imported: SiteBlocks,
   grant: string,
 ): Promise<StoredSite> {
+  const whenRegistered = registrationWaiter(delivery.monitor, decodeGrant(grant, Date.now()).name)
   return storeCopies(delivery, formatCid(imported.root), edge =>
-    new Upload(delivery, edge, imported, grant).run(),
+    new Upload(delivery, edge, imported, grant, whenRegistered).run(),
   )
 }
 
@@ -42,8 +41,16 @@ class Upload {
   readonly #edge: NetworkEdge
   readonly #imported: SiteBlocks
   readonly #call: { authorization: string; signal: AbortSignal; timeoutMs: number }
+  readonly #whenRegistered: ReturnType<typeof registrationWaiter>
 
-  constructor({ monitor, steps }: Delivery, edge: NetworkEdge, imported: SiteBlocks, authorization: string) {
+  constructor(
+    { monitor, steps }: Delivery,
+    edge: NetworkEdge,
+    imported: SiteBlocks,
+    authorization: string,
+    whenRegistered: ReturnType<typeof registrationWaiter>,
+  ) {
+    this.#whenRegistered = whenRegistered
     this.#steps = steps
     this.#edge = edge
     this.#imported = imported
@@ -91,7 +98,7 @@ class Upload {
     const missing = new Set<string>()
     for (let i = 0; i < cids.length; i += askedCidsMax) {
       const call = { ...this.#call, body: { cids: cids.slice(i, i + askedCidsMax) }, timeoutMs: 60_000 }
-      const answer = await whenRegistered(() => callEdge(this.#edge, publisherApi.missing, call))
+      const answer = await this.#whenRegistered(() => callEdge(this.#edge, publisherApi.missing, call))
       for (const cid of answer.missing) if (this.#imported.blocks.has(cid)) missing.add(cid)
     }
     return missing
@@ -124,12 +131,6 @@ class Upload {
     await flush()
     await Promise.all(sending)
   }
-}
-
-/** Repeats a request that needs a registered name until the edge has read the block with the registration. */
-export function whenRegistered<T>(ask: () => Promise<T>): Promise<T> {
-  const rules = { withinMs: registrationDelayMaxMs, pauseMs: 50, pauseMsMax: 1000 }
-  return retry(rules, ask, error => isFault(error, 'name/invalid'))
 }
 
 /** Authorizes the upload of `root` for a name of the wallet. */

@@ -22,9 +22,9 @@ import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { lastPublication } from '../live-publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { registrationWaiter } from './await-registration.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
 import type { Delivery } from './store-copies.ts'
-import { whenRegistered } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
 type NoteSession = Delivery & { readonly account: Account }
@@ -180,6 +180,7 @@ export async function sendNote(
   let refusal: Fault | undefined
   const expiries = new Map<NetworkEdge, number | undefined>()
   const live = monitor.live()
+  const whenRegistered = registrationWaiter(monitor, name)
   const sending = live.map(async edge => {
     const call = { params: { name }, body: { ...note, signature }, timeoutMs, signal: monitor.signalOf(edge) }
     try {

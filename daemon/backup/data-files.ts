@@ -67,6 +67,7 @@ const rebuildable = [
   'registry.bin',
   'changes.bin',
   'proved-names.json',
+  'missed-events.json',
   'teams.json',
   'access-rules.json',
   'checkpoint',

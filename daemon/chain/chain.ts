@@ -17,6 +17,7 @@ import type { EdgeContext, StorageContext } from '../edge-context.ts'
 import type { Standing } from '../names/lag-watch.ts'
 import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
 import type { BuiltIn } from './built-in-chain.ts'
+import { createFaultLog } from './fault-log.ts'
 import { OpenTeamFollower } from './follow-open-teams.ts'
 import { TeamFollower } from './follow-team.ts'
 import { ChainTurns } from './take-turns.ts'
@@ -94,6 +95,7 @@ export async function openChain(
     claims = follower.registry.claims()
     if (claims !== before) onChanges({ labels: [], edges: false, claims: true, gaps: 0 })
   }
+  const faultLog = createFaultLog(log, realClock.now)
   const follower: Follower = await followChain({
     rpc: teams?.endpoint(reportClaims) ?? endpoints,
     claimsAt: teams && (height => teams.at(height).claims()),
@@ -114,14 +116,16 @@ export async function openChain(
       if (block === undefined) return
       changeBlocks.add(block, labels)
       if (changes.teams) turns?.changed(block)
+      if (labels.length > 0 || changes.edges || changes.claims || changes.teams) turns?.confirm(block)
     },
     async afterRound(head) {
       // The registry sees no log of a private team, and reader threads must drop what the old rights allowed.
       if (teams?.hasChangedAt(head.number)) reportTeams()
       await openTeams?.catchUp(head)
+      faultLog.onRead()
     },
     onProgress: createProgressLog(log, addresses),
-    onFault: fault => log.warn({ code: fault.code, what: fault.message }, 'the chain'),
+    onFault: faultLog.onFault,
     onRecovered: () => log.info('names are saved to disk again'),
     onWarning: (endpoint, what) => log.warn({ endpoint, what }, 'an Ethereum endpoint has a problem'),
   }).catch(async error => {

@@ -22,7 +22,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import { endpointProblem, leavesDns } from '../names/standing-text.ts'
+import { endpointProblem, leavesDns, stalledProblem } from '../names/standing-text.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Ipv6Presence } from './ipv6-presence.ts'
@@ -166,6 +166,7 @@ export class Health {
     const isFull = isDiskFull(this.#folder, this.problems.has('disk'))
     this.problems.set('disk', isFull ? `the disk of ${this.#folder} is full` : undefined)
     this.problems.set('endpoint', endpointProblem(this.#settings, this.#parts.network.standing))
+    this.problems.set('stalled', stalledProblem(this.#parts.chain.follower.status()))
     const labels = this.#parts.content.versions.unreachableSites().map(({ label }) => label)
     const named = `${labels.slice(0, sitesNamedMax).join(', ')}${labels.length > sitesNamedMax ? ' and more' : ''}`
     this.problems.set(

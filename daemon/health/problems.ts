@@ -52,6 +52,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the Ethereum endpoints have caught up',
     isWarning: true,
   },
+  stalled: {
+    effect: 'this edge serves the names that it knows, and its endpoints deliver no changes',
+    hint: 'Unless the chain itself has stopped, add an endpoint of another provider to chain.rpc.',
+    end: 'the Ethereum endpoints deliver new blocks again',
+    isWarning: true,
+  },
   edge: {
     effect: 'readers depend on the remaining edges',
     hint: 'Check that the server runs and can be reached. `inxt network members` shows all edges.',

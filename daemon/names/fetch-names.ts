@@ -37,7 +37,8 @@ export async function fetchNames(sources: Sources, witness: Witness): Promise<Ma
   return found
 }
 
-async function differences(digests: NameDigests, witness: Witness): Promise<Wanted[]> {
+/** Returns names that the witness has in another state, from some of the buckets that differ. Faults: net/*. */
+export async function differences(digests: NameDigests, witness: Witness): Promise<Wanted[]> {
   const theirs = (await callEdge(witness, witnessApi.digests, { timeoutMs })).digests
   const buckets = (await digests.buckets()).flatMap((digest, bucket) =>
     digest === theirs[bucket] ? [] : bucket,

@@ -18,6 +18,9 @@ function setUp() {
     isQuiet: false,
     slotS: 1,
     spreadS: 0,
+    /** Witnesses that share the frozen endpoint of this edge. */
+    frozen: 0,
+    isRegular: false,
   }
   const own = {
     height: 1000,
@@ -41,6 +44,12 @@ function setUp() {
     status: () => ({
       height: own.height,
       minedAt: 1000 * own.height,
+      pace:
+        !world.isRegular || own.readAt - own.height < 15
+          ? 'fresh'
+          : own.readAt - own.height < 60
+            ? 'late'
+            : 'stalled',
       behindMs: 1000 * (world.second - own.readAt),
       fault: own.fails ? new Fault('chain/unreachable', 'over quota') : undefined,
     }),
@@ -53,9 +62,11 @@ function setUp() {
     async ask({ peer }) {
       seen.asks++
       if (Number(peer) < world.silent) return undefined
+      if (Number(peer) < world.frozen) return { height: own.height, names: namesAt(own.height), claims: '' }
       if (Number(peer) < world.liars) return { height: 1e9, names: 'invented', claims: '' }
       return { height: top(), names: namesAt(top()), claims: world.claims }
     },
+    canAttest: answers => answers >= 4,
     async complete() {
       if (world.hasRecords) own.proved = namesAt(top())
     },
@@ -162,4 +173,46 @@ test('an edge that wakes from a pause denies no name until it has compared its n
     own.isFrozen = false
     await pass(2, current)
   }
+})
+
+for (const [frozen, withinS] of [
+  [4, 35],
+  [5, 80],
+] as const)
+  test(`an edge that is frozen like ${frozen} of 6 witnesses leaves DNS within ${withinS} s`, async () => {
+    const { world, own, pass } = setUp()
+    Object.assign(world, { isRegular: true, frozen, changedAt: 1005, hasRecords: false })
+    own.isFrozen = true
+    assert.deepEqual(await pass(withinS), { ...behind, isIncomplete: true })
+    own.isFrozen = false
+    assert.deepEqual(await pass(2), current)
+  })
+
+test('an edge with an old block leaves DNS before any change if too few witnesses could attest one', async () => {
+  const { world, own, pass } = setUp()
+  Object.assign(world, { isRegular: true, silent: 3 })
+  own.isFrozen = true
+  assert.deepEqual(await pass(25), { ...behind, isIncomplete: true })
+  world.silent = 2
+  assert.deepEqual(await pass(13), behind)
+})
+
+test('if all edges share a frozen endpoint, none withdraws, and none denies a name', async () => {
+  const { world, own, pass } = setUp()
+  Object.assign(world, { isRegular: true, frozen: 6, changedAt: 1005 })
+  own.isFrozen = true
+  await pass(60)
+  await pass(600, { ...current, isCurrent: false })
+})
+
+test('one witness cannot use a short pause of the chain against an edge', async () => {
+  const { world, pass } = setUp()
+  Object.assign(world, { isRegular: true, isQuiet: true, liars: 1 })
+  await pass(59, current)
+})
+
+test('an edge with fresh blocks still compares its names, with one witness in eight seconds', async () => {
+  const { seen, pass } = setUp()
+  await pass(800, current)
+  assert.equal(seen.asks, 100)
 })

@@ -1,7 +1,8 @@
 // Finds out whether the endpoints of this edge lag behind those of other edges, and has its names completed if so.
 //
-// A frozen endpoint looks like a quiet chain, so only a comparison reveals it. One witness is asked at a time, and all
-// only if that one is ahead. No number of witnesses overrules endpoints that deliver blocks of the last seconds.
+// One witness is asked at a time, and all only if that one is ahead. No number of witnesses overrules endpoints that
+// deliver blocks of the last seconds. On a chain with regular blocks, an old block is evidence by itself, so fewer
+// witnesses must be ahead: the others may share the frozen endpoint.
 
 import type { ChainView } from '../../base/api/witness.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
@@ -12,17 +13,21 @@ export interface Standing {
   readonly isCurrent: boolean
   /** Whether other edges have blocks that its endpoints do not deliver. Rights may have changed in them. */
   readonly isBehind: boolean
-  /** Whether it also lacks names or domains that they have. */
+  /** Whether it also lacks names or domains that they have, or could not get the next change from the P-Grid. */
   readonly isIncomplete: boolean
+  /** Whether the cause is that its endpoints have omitted events (missed-events.ts). */
+  readonly missesEvents?: boolean
 }
 
 export interface LagWatchOptions {
-  readonly status: () => Pick<FollowStatus, 'height' | 'behindMs' | 'fault' | 'minedAt'>
+  readonly status: () => Pick<FollowStatus, 'height' | 'behindMs' | 'fault' | 'minedAt' | 'pace'>
   /** Makes the follower read the chain now. */
   readonly wake: () => void
   readonly digests: () => Promise<Digests>
   readonly witnesses: () => readonly Witness[]
   readonly ask: AskWitness
+  /** Whether this many answering witnesses can attest a block. */
+  readonly canAttest: (answers: number) => boolean
   /** Fetches from the P-Grid the names on which this edge and a witness differ. */
   readonly complete: (witness: Witness) => Promise<void>
   readonly onChange: (standing: Standing) => void
@@ -36,6 +41,8 @@ type Report = ChainView & { readonly witness: Witness }
 /** Age up to which a block shows that its endpoint is live: a slot of Ethereum, and time to spread. */
 export const freshBlockMs = 15_000
 export const askMs = 4000
+/** Replaces `askMs` while blocks are fresh, when the answers can only reveal missed events. */
+const freshAskMs = 8000
 /** Time for the endpoints to deliver a block that others have, or to recover from an error. */
 const graceMs = 4000
 /** Replaces `graceMs` while a read is still running. */
@@ -45,15 +52,20 @@ const wakeMs = 20_000
 const dueBlock = { ageMsMin: 12_000, ageMsMax: 30_000, wakeMs: 2000 }
 /** Time to find missing records before the edge leaves DNS. */
 const incompleteMs = 10_000
+/** Interval at which an edge with an old block counts the witnesses that could attest the next change. */
+const recountMs = 12_000
 const triesMax = 3
+/** Witnesses that must be ahead, if that is fewer than half of those that answer. */
+const aheadMin = { fresh: Number.POSITIVE_INFINITY, late: 2, stalled: 1 }
 
 const isSame = (a: Digests, b: Digests): boolean => a.names === b.names && a.claims === b.claims
 
 export class LagWatch {
   readonly #options: LagWatchOptions
-  /** Block that half of the answering witnesses have and this edge lacks, and the start of the lag. */
+  /** Block that enough of the answering witnesses have and this edge lacks, and the start of the lag. */
   #lag: { readonly height: number; readonly since: number } | undefined
   #reports: readonly Report[] = []
+  #lastSurvey = { at: 0, answers: 0 }
   #isBehind = false
   /** Newest block of this edge when it fell behind. */
   #stalledHeight = 0
@@ -72,7 +84,8 @@ export class LagWatch {
 
   /** Compares with all witnesses. Call it before the edge answers its first query. */
   async start(): Promise<void> {
-    if (this.#blockAgeMs() >= askMs) await this.#survey()
+    await this.#survey()
+    if (this.#blockAgeMs() < askMs) this.#endLag()
     this.#report()
   }
 
@@ -92,11 +105,13 @@ export class LagWatch {
     const { status, now, wake, complete } = this.#options
     const resumedAt = this.#resumedAt
     const hasReached = this.#lag !== undefined && status().height >= this.#lag.height
-    if (this.#blockAgeMs() < askMs || (hasReached && this.#blockAgeMs() < freshBlockMs)) this.#endLag()
+    const isFresh = this.#blockAgeMs() < askMs || (hasReached && this.#blockAgeMs() < freshBlockMs)
+    if (isFresh) this.#endLag()
     else if (
       hasReached ||
       resumedAt !== undefined ||
       this.#differsSince !== undefined ||
+      (this.#isFrozen() && now() >= this.#lastSurvey.at + recountMs) ||
       (await this.#isAnyAhead())
     )
       await this.#survey()
@@ -118,6 +133,7 @@ export class LagWatch {
       }
     }
     this.#report()
+    if (isFresh && now() >= this.#askedAt + freshAskMs) await this.#askOne()
     if (!this.#isBehind || this.#differsSince === undefined || this.#reports.length === 0) return
     await complete(this.#reports[this.#turn++ % this.#reports.length]!.witness)
     await this.#compare()
@@ -134,6 +150,10 @@ export class LagWatch {
     return Math.abs(this.#options.date() - (this.#options.status().minedAt ?? 0))
   }
 
+  #isFrozen(): boolean {
+    return this.#isBehind && this.#options.status().pace !== 'fresh'
+  }
+
   #endLag(): void {
     this.#lag = this.#differsSince = undefined
     this.#isBehind = false
@@ -148,17 +168,25 @@ export class LagWatch {
   }
 
   async #isAnyAhead(): Promise<boolean> {
-    const { witnesses, ask, digests, now } = this.#options
+    const { status, digests, now } = this.#options
     if (now() < this.#askedAt + askMs) return false
+    const view = await this.#askOne()
+    if (view === undefined) return false
+    // A witness that shares a frozen endpoint says nothing about the others.
+    if (this.#lag === undefined && status().pace !== 'fresh') return true
+    const own = await digests()
+    return this.#lag === undefined ? this.#isAhead(view, own) : !isSame(view, own)
+  }
+
+  async #askOne(): Promise<ChainView | undefined> {
+    const { witnesses, ask, now } = this.#options
     this.#askedAt = now()
     const all = witnesses()
     for (let tries = Math.min(triesMax, all.length); tries > 0; tries--) {
       const view = await ask(all[this.#turn++ % all.length]!)
-      if (view === undefined) continue
-      const own = await digests()
-      return this.#lag === undefined ? this.#isAhead(view, own) : !isSame(view, own)
+      if (view !== undefined) return view
     }
-    return false
+    return undefined
   }
 
   async #survey(): Promise<void> {
@@ -173,13 +201,14 @@ export class LagWatch {
     const ahead = reports.filter(view =>
       hasReached ? this.#isAhead(view, own) : view.height > status().height,
     )
-    const median = ahead[Math.ceil(reports.length / 2) - 1]
+    const decisive = ahead[Math.min(aheadMin[status().pace], Math.ceil(reports.length / 2)) - 1]
     this.#reports = ahead
-    if (median === undefined) {
+    this.#lastSurvey = { at: now(), answers: reports.length }
+    if (decisive === undefined) {
       if (hasReached || reports.length > 0) this.#endLag()
       return
     }
-    this.#lag = { height: median.height, since: this.#lag?.since ?? now() }
+    this.#lag = { height: decisive.height, since: this.#lag?.since ?? now() }
     await this.#compare()
   }
 
@@ -190,14 +219,16 @@ export class LagWatch {
   }
 
   #report(): void {
-    const { status, now, onChange } = this.#options
-    const { fault, behindMs } = status()
+    const { status, now, canAttest, onChange } = this.#options
+    const { fault, behindMs, pace } = status()
     if (fault === undefined && Number.isFinite(behindMs)) this.#workedAt = now()
-    const isInDoubt = this.#differsSince !== undefined || this.#resumedAt !== undefined
+    const isInDoubt = pace === 'stalled' || this.#differsSince !== undefined || this.#resumedAt !== undefined
+    const lacksNames = this.#isBehind && now() - (this.#differsSince ?? now()) >= incompleteMs
     onChange({
       isCurrent: now() < this.#workedAt + graceMs && !this.#isBehind && !isInDoubt,
       isBehind: this.#isBehind,
-      isIncomplete: this.#isBehind && now() - (this.#differsSince ?? now()) >= incompleteMs,
+      // Resolvers keep its address for a while, so it does not wait for the change that it would miss.
+      isIncomplete: lacksNames || (this.#isFrozen() && !canAttest(this.#lastSurvey.answers)),
     })
   }
 }

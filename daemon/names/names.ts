@@ -16,20 +16,37 @@ import { withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Draws } from '../reputation/read-draw.ts'
 import { fetchNames } from './fetch-names.ts'
-import { LagWatch } from './lag-watch.ts'
+import { LagWatch, type Standing } from './lag-watch.ts'
 import { digestOf, NameDigests } from './name-digests.ts'
 import { createProofs, type Proofs } from './name-proofs.ts'
+import { openMissedEvents } from './open-missed-events.ts'
 import { openPublisher } from './open-publisher.ts'
 import { ProvedNames } from './proved-names.ts'
 import { witnessRoutes } from './witness-routes.ts'
 import {
   type AskWitness,
   type Attest,
+  attestersNeeded,
   createAttestation,
   createWitnessClient,
   drawWitnesses,
   type Witness,
 } from './witnesses.ts'
+
+const edgeFields = [
+  'peerKey',
+  'owner',
+  'operatorKey',
+  'address',
+  'ipv6',
+  'dnsPort',
+  'httpPort',
+  'httpsPort',
+  'overlayPort',
+  'stakeWei',
+] as const
+/** Short, because every answer of a witness has it, and it only says where to look. */
+const edgesDigestLength = 8
 
 export class NameCache {
   /** Validation of records, which the overlay needs before `start`. */
@@ -63,7 +80,10 @@ export class NameCache {
     const claims = memoize(registry.claims, all =>
       digestOf(all.flatMap(one => [one.name, one.owner, one.site])),
     )
-    const ownDigests = async () => ({ names: await digests.root(), claims: claims() })
+    const edges = memoize(registry.edges, all =>
+      digestOf(all.flatMap(edge => edgeFields.map(field => `${edge[field]}`))).slice(0, edgesDigestLength),
+    )
+    const ownDigests = async () => ({ names: await digests.root(), claims: claims(), edges: edges() })
     const proved = await ProvedNames.open(context, {
       network: networkIdOf(addresses),
       registry,
@@ -77,19 +97,42 @@ export class NameCache {
     if (context.settings['chain.attestedHeaders'] === 'on')
       this.#attesters = () => (draw() === noDraw ? [] : drawn()())
     const sources = { addresses, digests, records: overlay.records, ask: this.#ask, attest: this.#attest }
+    let lag: Standing = { ...chain.standing }
+    const updateStanding = (): void => {
+      const missesEvents = missed.wrong() !== undefined
+      const standing = {
+        isCurrent: lag.isCurrent && !missed.isInDoubt(),
+        isBehind: lag.isBehind || missesEvents,
+        isIncomplete: lag.isIncomplete || missed.isLasting(),
+        missesEvents,
+      }
+      if (isDeepStrictEqual(standing, chain.standing)) return
+      Object.assign(chain.standing, standing)
+      network.changed()
+    }
+    const missed = await openMissedEvents(context, chain, digests, {
+      digests: ownDigests,
+      onChange: updateStanding,
+    })
     const watch = new LagWatch({
       status: () => follower.status(),
       wake: () => follower.wake(),
       digests: ownDigests,
       witnesses: () => drawn()(),
-      ask: this.#ask,
+      ask: async witness => {
+        const view = await this.#ask(witness)
+        // The names of an edge that is behind include those of later blocks.
+        if (view !== undefined && !lag.isBehind) await missed.note(witness, view)
+        return view
+      },
+      canAttest: answers =>
+        this.#attesters().length > 0 && answers >= attestersNeeded(this.#attesters().length),
       complete: async witness => {
         if (this.#attesters().length > 0) proved.add(await fetchNames(sources, witness), Date.now())
       },
       onChange(standing) {
-        if (isDeepStrictEqual(standing, chain.standing)) return
-        Object.assign(chain.standing, standing)
-        network.changed()
+        lag = standing
+        updateStanding()
       },
       now: realClock.now,
       date: Date.now,
@@ -112,6 +155,7 @@ export class NameCache {
       ),
     )
     context.stack.defer(startInterval(1000, settle, onBug))
+    context.stack.defer(startInterval(1000, () => missed.check(), onBug))
     return witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher })
   }
 }

@@ -23,7 +23,7 @@ interface Parts {
   readonly chain: ChainPart
   readonly overlay: Pick<Overlay, 'records' | 'sign'>
   readonly digests: NameDigests
-  readonly ownDigests: () => Promise<Pick<ChainView, 'names' | 'claims'>>
+  readonly ownDigests: () => Promise<Pick<ChainView, 'names' | 'claims' | 'edges'>>
   readonly proofs: Proofs
   readonly publisher: NamePublisher
 }

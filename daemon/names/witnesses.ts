@@ -66,13 +66,16 @@ export function createWitnessClient(network: string): AskWitness {
 /** Resolves to whether enough witnesses confirm the block that the record under `key` cites. */
 export type Attest = (key: string, block: BlockRef) => Promise<boolean>
 
+export const attestersNeeded = (witnesses: number): number =>
+  Math.max(witnessesMin, Math.ceil((2 * witnesses) / 3))
+
 export function createAttestation(witnesses: () => readonly Witness[], ask: AskWitness): Attest {
   const attested = new LRUCache<string, true>({ max: 1024, ttl: attestedMs })
   const running = createSingleFlight<boolean>()
   const vote: Attest = (key, { number, hash }) =>
     new Promise((resolve, reject) => {
       const edges = witnesses()
-      let missing = Math.max(witnessesMin, Math.ceil((2 * edges.length) / 3))
+      let missing = attestersNeeded(edges.length)
       const votes = edges.map(async edge => {
         if ((await ask(edge, { key, block: number }))?.hash === hash && --missing === 0) resolve(true)
       })

@@ -39,10 +39,11 @@ export interface CheckpointFileOptions {
 
 export function createCheckpointFile(
   options: CheckpointFileOptions,
-  registry: Pick<Registry, 'head' | 'checkpoint' | 'restore'>,
+  registry: Pick<Registry, 'head' | 'checkpoint' | 'restore'> & Partial<Pick<Registry, 'revision'>>,
 ): CheckpointFile {
   const { file, clock } = options
-  let keptHash: string | undefined
+  const stateOf = (): string => `${registry.head()?.hash} ${registry.revision?.()}`
+  let kept: string | undefined
   let failures = 0
   let dueAt = clock.now() + options.checkpointMs
   const guarded = async (action: (file: string) => Promise<void>): Promise<void> => {
@@ -55,12 +56,12 @@ export function createCheckpointFile(
   }
   const write = (): Promise<void> =>
     guarded(async file => {
-      const hash = registry.head()?.hash
-      if (hash === undefined || hash === keptHash) return
+      const state = stateOf()
+      if (registry.head() === undefined || state === kept) return
       const startedAt = clock.now()
       try {
         await writeWhole(file, registry.checkpoint())
-        keptHash = hash
+        kept = state
         if (failures > 0) options.onRecovered?.()
         failures = 0
       } catch (error) {
@@ -76,10 +77,10 @@ export function createCheckpointFile(
     writeIfDue: () => (clock.now() >= dueAt ? write() : Promise.resolve()),
     read: () =>
       guarded(async file => {
-        const kept = await readBytes(file, checkpointBytesMax)
-        if (kept === undefined) return
-        registry.restore(kept)
-        keptHash = registry.head()?.hash
+        const bytes = await readBytes(file, checkpointBytesMax)
+        if (bytes === undefined) return
+        registry.restore(bytes)
+        kept = stateOf()
       }),
   }
 }

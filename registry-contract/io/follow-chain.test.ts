@@ -12,6 +12,7 @@ import { type Fault, isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { eventTexts, sources } from '../names/event-signatures.ts'
 import { createEdgeKey } from '../names/testing-edge-keys.ts'
+import { wrongParts } from './compare-with-contracts.ts'
 import { startAnvil } from './deployment/anvil.ts'
 import { compiled, type Devchain, startDevchain } from './deployment/testing-chain.ts'
 import { type Follower, type FollowOptions, followChain } from './follow-chain.ts'
@@ -173,6 +174,39 @@ describe('following', () => {
     assert.ok(holds(kept, 'live', first) && !holds(kept, 'meanwhile'))
     await kept.stop()
     await nowhere.close()
+  })
+
+  test('the contracts reveal omitted events, and a new reading adds them to the registry and its file', async () => {
+    let omits = false
+    const rpc: typeof chain.rpc = {
+      ...chain.rpc,
+      request: async (method, params) =>
+        omits && method === 'eth_getLogs' ? { result: [] } : chain.rpc.request(method, params),
+    }
+    const checkpointFile = join(folder, 'omitted.bin')
+    const follower = await follow({ rpc, checkpointFile, checkpointMs: 0 })
+    await follower.caughtUp(30_000)
+    omits = true
+    await alice.register('omitted', { contenthash: first })
+    const key = createEdgeKey(0xe2)
+    const operator = await chain.operator(1)
+    await operator.registerEdge({ ...edge, peerKey: key.peerKey }, bytes => fromHex(key.sign(bytes))!)
+    const height = Number(await chain.rpc.call('eth_blockNumber', []))
+    await eventually('the blocks are read', () => follower.status().height === height)
+    const parts = { labels: ['live', 'omitted', 'unregistered'], hasEntries: true }
+    const wrongAfterReading = async () => {
+      follower.reread('recent')
+      await eventually('the reading ends', () => !follower.isRereading())
+      return wrongParts(rpc, chain.addresses, follower.registry, parts)
+    }
+    assert.deepEqual(await wrongAfterReading(), { labels: ['omitted'], hasEntries: true })
+    omits = false
+    assert.deepEqual(await wrongAfterReading(), { labels: [], hasEntries: false })
+    assert.equal(follower.registry.changedAtBlock(), height)
+    await follower.stop()
+    const restarted = await follow({ checkpointFile })
+    await restarted.stop()
+    assert.ok(holds(restarted, 'omitted', first))
   })
 
   test('a broken checkpoint, or one of other contracts, is rebuilt', async () => {

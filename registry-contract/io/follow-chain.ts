@@ -18,18 +18,22 @@ import { followedContracts, sources } from '../names/event-signatures.ts'
 import { type Changes, createRegistry, type Registry, type RegistryOptions } from '../names/registry.ts'
 import type { BlockRef } from '../names/undo-log.ts'
 import { createBlockTimes } from '../sync/block-times.ts'
+import { ChainPace, type Pace } from '../sync/chain-pace.ts'
 import { createEndpointQuorum, type EndpointQuorum } from '../sync/endpoint-quorum.ts'
-import { RegistrySync, type Snapshots, type SyncProgress } from '../sync/sync-registry.ts'
+import { RegistrySync, type RereadDepth, type Snapshots, type SyncProgress } from '../sync/sync-registry.ts'
 import type { EndpointStatus } from '../sync/vote-on-answer.ts'
 import { createChain } from './chain-endpoint.ts'
 import type { Rpc } from './json-rpc.ts'
+import { minesOnDemand } from './mines-on-demand.ts'
 import { openSavedRegistry, type SavedRegistry } from './saved-registry.ts'
 
 /** Decides when the chain is read again, in place of `pollMs`. */
 export interface PollSchedule {
   readonly pauseMsMax: number
-  /** Called when the registry has reached the newest block, `height`. Never rejects with a Fault. */
-  wait(height: number, signal: AbortSignal): Promise<void>
+  /** Called when the registry has reached the newest block. Never rejects with a Fault. */
+  wait(status: Pick<FollowStatus, 'height' | 'pace'>, signal: AbortSignal): Promise<void>
+  /** Called when a round has failed. */
+  failed(): void
 }
 
 export interface FollowOptions {
@@ -75,6 +79,10 @@ export interface FollowStatus {
   readonly behindMs: number
   /** Timestamp of the newest block at that time. */
   readonly minedAt?: number | undefined
+  /** Whether the newest block was old at the last request, on a chain with regular blocks. */
+  readonly pace: Pace
+  /** Minimum age of that block. */
+  readonly blockAgeMs: number
   /** Hosts of all endpoints. */
   readonly endpoint: string
   readonly endpoints: readonly EndpointStatus[]
@@ -132,12 +140,13 @@ async function checkHistory(chain: EndpointQuorum, { chainId, format, contracts 
   })
 }
 
-function quorumOf(options: Settled): EndpointQuorum {
+function quorumOf(options: Settled, pace: ChainPace): EndpointQuorum {
   const { rpc, addresses, clock } = options
   return createEndpointQuorum({
     endpoints: [rpc].flat().map(createChain),
     need: options.quorum,
     blockMs: knownChain(addresses.chainId).blockMs,
+    stalledMs: () => pace.limits().stalledMs,
     now: clock.now,
     // A monotonic clock stops while the machine sleeps, and all later blocks would seem to be of the future.
     date: Date.now,
@@ -152,12 +161,14 @@ function quorumOf(options: Settled): EndpointQuorum {
  */
 export async function followChain(given: FollowOptions): Promise<Follower> {
   const options = { ...defaults, clock: realClock, onFault: () => {}, ...given }
-  const chain = quorumOf(options)
   const { addresses, depthMax, meter, claimsAt } = options
+  const { name, blockMs } = knownChain(addresses.chainId)
+  const pace = new ChainPace(name === undefined ? undefined : blockMs)
+  const chain = quorumOf(options, pace)
   const seed = randomBytes(4).readInt32LE()
   const registry = createRegistry({ ...followedContracts(addresses), seed, depthMax, meter, claimsAt })
   const saved = await openSavedRegistry({ ...options, file: options.checkpointFile }, registry)
-  return new Follower(options, chain, registry, saved)
+  return new Follower(options, chain, registry, saved, pace)
 }
 
 type Settled = Required<Pick<FollowOptions, 'clock' | 'onFault'>> & FollowOptions & typeof defaults
@@ -186,6 +197,7 @@ export class Follower {
   readonly #saved: SavedRegistry
   readonly #sync: RegistrySync
   readonly #blockTimes = createBlockTimes()
+  readonly #pace: ChainPace
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
   /** Called after each round that reached the newest block or failed. */
@@ -196,12 +208,22 @@ export class Follower {
   #pauseMs = 0
   #latestMinedAt: number | undefined
   #minedAt: number | undefined
+  #request = { askedAt: 0, date: 0 }
+  /** Undefined until an old block raises the question. */
+  #minesOnDemand: boolean | undefined
   #fault: Fault | undefined
   #failures = 0
   #moves = 0
   #isChainChecked = false
 
-  constructor(options: Settled, chain: EndpointQuorum, registry: Registry, saved: SavedRegistry) {
+  constructor(
+    options: Settled,
+    chain: EndpointQuorum,
+    registry: Registry,
+    saved: SavedRegistry,
+    pace: ChainPace,
+  ) {
+    this.#pace = pace
     this.registry = registry
     this.#options = options
     this.#chain = chain
@@ -216,6 +238,8 @@ export class Follower {
       height: this.registry.head()?.number ?? -1,
       behindMs,
       minedAt: this.#minedAt,
+      pace: this.#minesOnDemand === false ? this.#pace.pace() : 'fresh',
+      blockAgeMs: this.#pace.ageMs(),
       endpoint: this.#chain.host,
       endpoints: this.#chain.endpoints(),
       healthy: this.#fault === undefined && behindMs <= this.#pauseMs + missedMax * this.#options.pollMs,
@@ -257,6 +281,20 @@ export class Follower {
     this.#woken.abort()
   }
 
+  /** Reads blocks again whose logs may have been incomplete. Call `endRereading` when the registry is right. */
+  reread(depth: RereadDepth): void {
+    this.#sync.reread(depth)
+    this.wake()
+  }
+
+  isRereading(): boolean {
+    return this.#sync.isRereading()
+  }
+
+  endRereading(): void {
+    this.#sync.endRereading()
+  }
+
   /** Stops and writes the checkpoint. */
   async stop(): Promise<void> {
     this.#stopped.abort()
@@ -272,8 +310,7 @@ export class Follower {
       await this.#saved.save(this.#sync.draft(), true)
       const schedule = this.#fault === undefined && this.#moves === 0 ? this.#options.schedule : undefined
       this.#pauseMs = schedule?.pauseMsMax ?? this.#pauseMs
-      await (schedule?.wait(this.status().height, this.#woken.signal) ??
-        delay(this.#pauseMs, this.#woken.signal))
+      await (schedule?.wait(this.status(), this.#woken.signal) ?? delay(this.#pauseMs, this.#woken.signal))
     }
     await this.#saved.save(this.#sync.draft(), false)
   }
@@ -284,7 +321,10 @@ export class Follower {
     try {
       if (!this.#isChainChecked) await checkChain(this.#chain, addresses)
       this.#isChainChecked = true
+      this.#request = { askedAt: clock.now(), date: Date.now() }
       const outcome = await this.#sync.round()
+      if (this.#pace.pace() === 'fresh') this.#minesOnDemand = undefined
+      else this.#minesOnDemand ??= await minesOnDemand([this.#options.rpc].flat())
       if (outcome === 'level') await this.#options.afterRound?.(this.registry.head()!)
       this.#fault = undefined
       this.#failures = 0
@@ -300,6 +340,7 @@ export class Follower {
       if (this.#stopped.signal.aborted) return 0
       this.#fault = error
       this.#isChainChecked = false
+      this.#options.schedule?.failed()
       onFault(error)
       for (const onRound of [...this.#waiting]) onRound(error)
       return Math.min(pollMs * 2 ** Math.min(this.#failures++, 10), backoffMaxMs)
@@ -315,6 +356,8 @@ export class Follower {
       onLatest: latest => {
         this.#latestMinedAt = latest.minedAt
         this.#blockTimes.note(latest)
+        if (!isPrivateNetwork(addresses))
+          this.#pace.note(latest, { ...this.#request, answeredAt: clock.now() })
       },
       registry: this.registry,
       blockMs: knownChain(addresses.chainId).blockMs,

@@ -18,7 +18,7 @@ export function registryInterface({ format }: Pick<Addresses, 'format'>): Interf
 
 /** Returns the record at any age. Faults: `name/invalid`, `chain/mismatch`, `chain/unreachable`. */
 export async function readName(
-  reader: Reader,
+  reader: Pick<Reader, 'read'>,
   addresses: Addresses,
   label: string,
   block?: number,

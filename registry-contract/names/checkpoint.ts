@@ -78,6 +78,7 @@ export function* encodeCheckpoint(
       claims: table.claims.list(),
       overflow: [...table.rows.overflowParts()],
       sequences: [table.edgeEvents.last, table.claimEvents.last],
+      gapBlock: table.gapBlock,
       journal: { floor, entries: entries.map(({ block, undo }) => ({ block, undo: plainUndo(undo) })) },
     }),
   )
@@ -166,6 +167,7 @@ function partsSchema({ depthMax, namesMax, edgesMax, claimsMax }: Expected, isFi
         // That version counted two values for each row.
         overflow: beside.map(([at, value]) => [4 * Math.floor(at / 2) + (at % 2), value] as const),
         sequences: [0, 0] as const,
+        gapBlock: undefined,
         // Its undo data have another format, so everything is read again after a reorganisation.
         journal: { floor: entries.at(-1)?.block ?? floor, entries: [] },
       })),
@@ -187,6 +189,7 @@ function partsSchema({ depthMax, namesMax, edgesMax, claimsMax }: Expected, isFi
       v.everyItem(([at, value]) => v.is(at % 4 === 2 ? address : hash, value)),
     ),
     sequences,
+    gapBlock: v.optional(wholeNumber),
     journal: v.object({ floor: v.nullable(block), entries: listOf(v.object({ block, undo }), depthMax) }),
   })
 }
@@ -248,6 +251,7 @@ export function parseCheckpoint(
   }
   table.edgeEvents.last = parts.sequences[0]
   table.claimEvents.last = parts.sequences[1]
+  table.gapBlock = parts.gapBlock
   table.takeUndo()
   requireFitting(parts.journal, table)
   return { table, journal: parts.journal }

@@ -137,6 +137,8 @@ export class RegistryState {
   readonly claims: Entries<Claim>
   readonly edgeEvents = new EventOrder()
   readonly claimEvents = new EventOrder()
+  /** First block whose events showed that earlier ones are missing. */
+  gapBlock: number | undefined
   readonly #namesMax: number
   readonly #images = new Map<number, RowImage>()
   /** Sites that have ever had a claim. Most never do, so most transfers have no claim to cancel. */

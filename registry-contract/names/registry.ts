@@ -84,6 +84,8 @@ export interface RefusedEvent {
 export interface Draft extends Registry {
   /** Moves the state of the draft into the registry; the draft must not be used afterwards. */
   install(): Changes
+  /** Whether the registry has applied events that the draft lacks. */
+  lacksEvents(): boolean
 }
 
 const defaults = { seed: 0, depthMax: 64, namesMax: 2_000_000, edgesMax: 100_000, claimsMax: 200_000 }
@@ -142,6 +144,16 @@ function differences(before: RegistryState, after: RegistryState): Changes {
   return { labels, edges: true, claims: true, gaps: 0 }
 }
 
+function lacksEvents(table: RegistryState, other: RegistryState): boolean {
+  for (let row = 0; row < other.rows.count; row++) {
+    const label = other.rows.label(row)
+    if (label === '') continue
+    const own = table.rows.ofLabel(label)
+    if (own < 0 || table.rows.sequence(own) < other.rows.sequence(row)) return true
+  }
+  return table.edgeEvents.last < other.edgeEvents.last || table.claimEvents.last < other.claimEvents.last
+}
+
 /** Keeps one entry for each key: the one whose owner the edge signed last; none without a signature. */
 function signedEdges(all: readonly EdgeRow[]): EdgeRow[] {
   const byKey = new Map<string, EdgeRow>()
@@ -166,6 +178,7 @@ export class Registry {
   #refused: RefusedEvent[] = []
   /** Records of blocks after the head, which hide the rows of the table. */
   #proved: Rows | undefined
+  #revision = 0
 
   constructor(options: RegistryOptions & typeof defaults) {
     const { chainId, contracts } = options
@@ -198,6 +211,30 @@ export class Registry {
     const entry = this.#proved?.lookUp(label) ?? this.#table.rows.lookUp(label)
     return entry !== undefined && now < entry.expiresAt ? entry : undefined
   }
+
+  /** Returns a name as the events describe it, even if it has expired or a proved record hides it. */
+  withoutProof(label: string): NameEntry | undefined {
+    return this.#table.rows.lookUp(label)
+  }
+
+  /** Returns the numbers of the last events of edges and of claims, and whether any sequence has skipped an event. */
+  eventCounts(): { readonly edges: number; readonly claims: number; readonly hasGap: boolean } {
+    const { edgeEvents, claimEvents, gapBlock } = this.#table
+    return { edges: edgeEvents.last, claims: claimEvents.last, hasGap: gapBlock !== undefined }
+  }
+
+  /** Returns a block after which no name, edge or claim has changed: the earliest that the journal can tell. */
+  changedAtBlock(): number {
+    const { floor, entries } = this.#journal.plain()
+    const last = entries.findLast(
+      ({ undo }) =>
+        undo.rows < this.#table.rows.count || undo.images.length + undo.edges.length + undo.claims.length > 0,
+    )
+    return (last?.block ?? floor)?.number ?? 0
+  }
+
+  /** Returns a number that changes when blocks are undone or the table is replaced, although the head may not. */
+  readonly revision = (): number => this.#revision
 
   /** Returns undefined for a node that was never registered. */
   readonly labelOf = (node: string): string | undefined => {
@@ -276,6 +313,7 @@ export class Registry {
     const undo = this.#table.takeUndo()
     gaps += unlabelled(this.#table, undo)
     if (gaps > 0) this.#meter.count('registry.gap', gaps)
+    if (gaps > 0) this.#table.gapBlock ??= block.number
     this.#journal.push({ number: block.number, hash: block.hash }, undo)
     const labels = this.#table.labelsOf(undo)
     const [edges, claims] = [undo.edges.length > 0, undo.claims.length > 0]
@@ -286,6 +324,8 @@ export class Registry {
   rewindTo(number: number): Changes | undefined {
     const undos = this.#journal.rewindTo(number)
     if (!undos) return undefined
+    if (undos.length > 0) this.#revision++
+    if ((this.#table.gapBlock ?? 0) > number) this.#table.gapBlock = undefined
     this.#refused = this.#refused.filter(({ block }) => block <= number)
     const labels = new Set<string>()
     for (const undo of undos) {
@@ -317,9 +357,10 @@ export class Registry {
       this.#table = draft.#table
       this.#journal = draft.#journal
       this.#refused = draft.#refused
+      this.#revision++
       return { ...changes, ...this.#anyTeam() }
     }
-    return Object.assign(draft, { install })
+    return Object.assign(draft, { install, lacksEvents: () => lacksEvents(draft.#table, this.#table) })
   }
 
   /** The journal does not say which blocks have changed a team. */

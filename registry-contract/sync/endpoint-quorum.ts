@@ -10,6 +10,7 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import type { BlockRef } from '../names/undo-log.ts'
+import { blockAgeLimits } from './chain-pace.ts'
 import type { Header, MinedLog } from './parse-answers.ts'
 import { type EndpointStatus, type Vote, Voting, type VotingOptions } from './vote-on-answer.ts'
 
@@ -36,6 +37,8 @@ export interface FollowedChain extends Chain {
 export interface QuorumOptions extends VotingOptions<Chain> {
   /** Block interval; Ethereum's by default. */
   readonly blockMs?: number
+  /** Returns the lag behind another endpoint at which one counts as stalled, if that is less than `blockMs` implies. */
+  readonly stalledMs?: (() => number) | undefined
   /** Wall clock for checking block timestamps. Defaults to `now`, which times pauses. */
   readonly date?: (() => number) | undefined
   /** How far in the future a block's timestamp may be. */
@@ -52,8 +55,6 @@ const futureMsMaxDefault = 15 * 60_000
 const apartMsMax = 36_000
 /** Steps in the search for a common ancestor of forks. */
 const forkSteps = 3
-/** Lag behind another endpoint at which an endpoint counts as stalled: ten Ethereum slots. */
-const staleMs = 120_000
 /** How long a block that an endpoint reported as its head needs no second check there. */
 const shownMs = 1000
 
@@ -109,14 +110,16 @@ interface Shown {
 function createHead(options: QuorumOptions, voting: Voting<Chain>, shown: Map<Chain, Shown>) {
   const { now, date = now, futureMsMax = futureMsMaxDefault } = options
   const apartMax = apartMaxOf(options)
+  const usualMs = blockAgeLimits(options.blockMs ?? 12_000).stalledMs
+  const staleMs = (): number => Math.min(usualMs, options.stalledMs?.() ?? usualMs)
   let reachedHeight = -1
 
   /** If one of two endpoints has stopped, it does not delay the other. */
   const withoutStale = (heads: readonly Header[]): readonly Header[] => {
     if (!voting.isOneEnough) return heads
     const newestAt = Math.max(...heads.map(({ minedAt }) => minedAt))
-    const isFresh = date() - newestAt <= staleMs
-    return heads.filter(({ minedAt }) => !isFresh || newestAt - minedAt <= staleMs)
+    const isFresh = date() - newestAt <= staleMs()
+    return heads.filter(({ minedAt }) => !isFresh || newestAt - minedAt <= staleMs())
   }
 
   /** Marks endpoints that are far from the others. */
@@ -126,7 +129,7 @@ function createHead(options: QuorumOptions, voting: Voting<Chain>, shown: Map<Ch
     const ahead = answer.number - height
     shown.set(member.endpoint, { hash: answer.hash, at: now() })
     member.height = answer.number
-    member.isStale = ahead < -apartMax && date() - answer.minedAt > staleMs
+    member.isStale = ahead < -apartMax && date() - answer.minedAt > staleMs()
     if (ahead < -apartMax) voting.mark(member, 'lagging', `it is ${-ahead} blocks behind the others`)
     else if (ahead > apartMax) voting.mark(member, 'lying', `it is ${ahead} blocks ahead of the others`)
     else voting.mark(member, 'good')

@@ -10,6 +10,8 @@ import type { BlockRef } from '../names/undo-log.ts'
 export interface Header extends BlockRef {
   readonly parentHash: string
   readonly minedAt: number
+  /** Set for a block without transactions. */
+  readonly isEmpty?: true
 }
 
 /** A log with its position; an endpoint lists logs by ascending block and index. */
@@ -60,6 +62,7 @@ export function parseHeader(value: unknown): Header | undefined {
     hash: parseData(block.hash, 'block hash', { bytes: 32 }),
     parentHash: parseData(block.parentHash, 'parent hash', { bytes: 32 }),
     minedAt: parseSeconds(block.timestamp) * 1000,
+    ...(Array.isArray(block.transactions) && block.transactions.length === 0 && { isEmpty: true }),
   }
 }
 

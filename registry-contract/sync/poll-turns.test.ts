@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { describe, test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
 import { PollTurns, type TurnReport, turnsMax } from './poll-turns.ts'
 
@@ -74,4 +74,76 @@ test('an edge that invents changes costs few requests', () => {
 test('an edge that claims every turn delays a change for a limited time', () => {
   const { delayMsMax } = run({ edges: 3, lie: () => ({ block: 0, records: 0, isTurn: true }) })
   assert.ok(delayMsMax > turnMs && delayMsMax < (turnsMax + 1) * turnMs, `${delayMsMax} ms`)
+})
+
+describe('turns of edges with faulty endpoints', () => {
+  const mark = { block: 1, records: 0 }
+  const [turn, futile] = [
+    { ...mark, isTurn: true },
+    { ...mark, isTurn: false, isFutile: true },
+  ]
+  function started() {
+    const sent: TurnReport[] = []
+    const turns = new PollTurns({
+      turnMs,
+      pollMs: 2000,
+      random: seededRandom(1),
+      send: one => void sent.push(one),
+    })
+    turns.end(10, mark, 0)
+    return { turns, sent }
+  }
+
+  test('an edge gives its turn back if it finds an old block or fails, and claims none while the block is old', () => {
+    const { turns, sent } = started()
+    turns.begin(20_000)
+    turns.giveBack()
+    turns.giveBack()
+    turns.begin(40_000)
+    turns.end(10, mark, 40_500, 'late')
+    turns.begin(60_000)
+    assert.deepEqual(
+      sent.map(({ isTurn, isFutile }) => (isTurn ? 'turn' : isFutile && 'futile')),
+      ['turn', 'futile', 'turn', 'futile', 'futile'],
+    )
+  })
+
+  test('a turn that is given back is taken at once, but never before it would have been due', () => {
+    for (const [at, dueAtMin, dueAtMax] of [
+      [19_900, 20_000, 21_000],
+      [3000, 20_000, 20_400],
+    ] as const) {
+      const { turns } = started()
+      turns.receive(turn, 'frozen', at)
+      turns.receive(futile, 'another', at + 100)
+      assert.ok(turns.dueAt() >= at + turnMs)
+      turns.receive(futile, 'frozen', at + 500)
+      assert.ok(turns.dueAt() >= dueAtMin && turns.dueAt() <= dueAtMax, `${turns.dueAt()}`)
+    }
+  })
+
+  test('edges whose endpoints have stalled still take turns with each other', () => {
+    for (const pace of ['fresh', 'late', 'stalled'] as const) {
+      const { turns } = started()
+      turns.end(10, mark, 1000, pace)
+      turns.receive(futile, 'stalled', 19_000)
+      assert.equal(turns.dueAt() > 39_000, pace === 'stalled', pace)
+    }
+  })
+
+  test('a reporter is heard again when its report proves true, or the frozen endpoint recovers', () => {
+    for (const pace of ['fresh', 'late'] as const) {
+      const { turns } = started()
+      const isHeard = (block: number): boolean => {
+        turns.receive({ block, records: 0, isTurn: false }, 'honest', 10_000)
+        return turns.dueAt() < 20_000
+      }
+      assert.ok(isHeard(12))
+      for (const now of [2000, 4000, 6000]) turns.end(10, mark, now, pace)
+      assert.ok(!isHeard(20))
+      if (pace === 'fresh') turns.confirm(12)
+      else turns.end(15, mark, 8000)
+      assert.ok(isHeard(20))
+    }
+  })
 })

@@ -335,6 +335,34 @@ describe('sync', () => {
     }
   })
 
+  test('reading again loses no events, and reaches as far back as the first attempt', async () => {
+    for (const [missedAt, depth] of [
+      [90, 'recent'],
+      [20, 'history'],
+    ] as const) {
+      const chain = createFakeChain()
+      let omits: (log: MinedLog) => boolean = log => log.blockNumber === missedAt
+      const logsBetween: Chain['logsBetween'] = async (...range) =>
+        (await chain.view.logsBetween(...range)).filter(log => !omits(log))
+      const { registry, sync, changed } = createSynced({ ...chain.view, logsBetween })
+      for (let i = 1; i <= 100; i++)
+        chain.mine(i === missedAt || i === 95 ? registration(`name${i}`, owner) : [])
+      await untilLevel(sync, 2)
+      omits = () => true
+      for (const attempt of ['recent', 'history', 'recent'] as const) {
+        for (let i = 0; i < 100; i++) chain.mine()
+        sync.reread(attempt)
+        await untilLevel(sync, 3)
+        assert.deepEqual([changed, sync.isRereading()], [['name95'], false])
+      }
+      omits = () => false
+      sync.reread(depth)
+      await untilLevel(sync, 2)
+      assert.deepEqual(facts(registry), facts(chain.folded()))
+      assert.deepEqual(changed, ['name95', `name${missedAt}`])
+    }
+  })
+
   describe('missing logs', () => {
     const node = childNode(contracts.suffixNode, 'gappy')
     const change = (sequence: number): Log =>

@@ -7,8 +7,9 @@
 // Without a common ancestor (a deeper reorganisation, another chain, the first start), a second registry is filled
 // from the deployment block while the first one stays in use, and replaces it in one step when it is complete. That can
 // take hours, so the caller can save the second one after each range, and pass it in again after a restart. Missing
-// logs are read again in the same two ways (missing-logs.ts).
+// logs are read again in the same two ways (missing-logs.ts), or into a copy when the caller asks for it.
 
+import { concatBytes } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Changes, Draft, Registry } from '../names/registry.ts'
 import type { Chain, FollowedChain } from './endpoint-quorum.ts'
@@ -66,6 +67,9 @@ export interface SyncProgress {
   readonly latest: number
 }
 
+/** `recent` begins with the oldest block that could be undone at the first request, `history` at the deployment. */
+export type RereadDepth = 'recent' | 'history'
+
 const defaults = { depthMax: 64, rangeMax: 50_000, now: () => 0, onRange: async () => {}, behindMax: 30 }
 /** Width of the first range. Those that follow are wider or narrower, depending on how long each took. */
 const firstRange = 2_000
@@ -99,6 +103,9 @@ export class RegistrySync {
   #draft: Draft | undefined
   /** Draft from another edge, to be verified before use. */
   #unchecked: Draft | undefined
+  #wanted: RereadDepth | undefined
+  /** Checkpoint from the first request to read again. It reaches back far enough, however long the fault lasts. */
+  #rereadFrom: Uint8Array | undefined
 
   constructor(options: SyncOptions) {
     this.#options = { ...defaults, ...options }
@@ -113,12 +120,30 @@ export class RegistrySync {
     return this.#draft === this.#unchecked ? undefined : this.#draft
   }
 
+  /** Makes the next round read blocks again. The registry stays in use until the result is complete. */
+  reread(depth: RereadDepth): void {
+    this.#wanted = depth
+  }
+
+  isRereading(): boolean {
+    return this.#wanted !== undefined || this.#draft !== undefined
+  }
+
+  /** Frees the copy that further attempts would begin with. */
+  endRereading(): void {
+    this.#wanted = this.#rereadFrom = undefined
+  }
+
   /** Returns `level` if the registry has the newest block, and `moved` if the chain changed meanwhile. */
   async round(): Promise<'level' | 'moved'> {
     const { chain, registry, deployedAtBlock } = this.#options
     const latest = await chain.block('latest')
     if (!latest) throw new Fault('chain/unreachable', 'The endpoint has no latest block.')
     this.#options.onLatest?.(latest)
+    if (this.#wanted !== undefined)
+      await this.#beginReread(this.#wanted).finally(() => {
+        this.#wanted = undefined
+      })
     if (!this.#draft && (registry.head()?.hash === latest.hash || this.#isBehind(latest))) return 'level'
     if (latest.number < deployedAtBlock)
       throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
@@ -207,6 +232,16 @@ export class RegistrySync {
     return undone !== undefined
   }
 
+  async #beginReread(depth: RereadDepth): Promise<void> {
+    const { registry } = this.#options
+    if (this.#draft !== undefined || registry.head() === undefined) return
+    if (depth === 'history') return void ((await this.#takeOver()) ?? (await this.#beginDraft()))
+    const draft = registry.draft()
+    draft.restore((this.#rereadFrom ??= concatBytes([...registry.checkpoint()])))
+    draft.rewindTo(draft.known().at(-1)!.number)
+    this.#draft = draft
+  }
+
   async #beginDraft(): Promise<Draft> {
     const { registry, confirm, confirmHistory } = this.#options
     await confirm()
@@ -223,13 +258,16 @@ export class RegistrySync {
     return offered
   }
 
-  /** Activates the draft. Returns false if it came from another edge and fails verification. */
+  /** Activates the draft. Returns false if it lacks known events, or came from another edge and fails verification. */
   async #install(draft: Draft, latest: Header): Promise<boolean> {
-    const { registry, snapshots } = this.#options
+    const { chain, registry, snapshots } = this.#options
+    // On the same chain, fewer events mean that the endpoints have omitted logs.
+    const isWorse = draft.lacksEvents() && (await holds(chain, registry.head()!))
     // The contracts never forget a name.
     const isTrue =
-      draft !== this.#unchecked ||
-      (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest)))
+      !isWorse &&
+      (draft !== this.#unchecked ||
+        (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest))))
     this.#draft = this.#unchecked = undefined
     if (isTrue) this.#notify(registry, [draft.install()])
     return isTrue

@@ -7,8 +7,8 @@ import { json } from 'node:stream/consumers'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 
-/** A `frozen` endpoint answers, but has stopped following the chain. */
-export type EndpointState = 'working' | 'over quota' | 'silent' | 'frozen'
+/** A `frozen` endpoint answers, but has stopped following the chain. One `without events` lists none. */
+export type EndpointState = 'working' | 'over quota' | 'silent' | 'frozen' | 'without events'
 
 export interface FreePlan {
   readonly url: string
@@ -66,6 +66,7 @@ export async function startFreePlan(host: string, chainUrl: string, limits: Limi
     count(method)
     if (state === 'over quota')
       return answer(429, { error: { code: -32_005, message: 'daily request count exceeded' } })
+    if (state === 'without events' && method === 'eth_getLogs') return answer(200, { result: [] })
     if (state === 'frozen') {
       const height = frozenTags.get('latest')
       if (method === 'eth_blockNumber') return answer(200, { result: height })

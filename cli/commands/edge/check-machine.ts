@@ -16,6 +16,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
 import { checkRunning } from '../../../client/check-running-edge.ts'
+import { frozenEndpoint } from '../../../client/checks/chain-progress.ts'
 import { isLeftOut } from '../../../client/checks/named-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -85,7 +86,7 @@ export class MachineCheck {
       ...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
-      ...(await this.#checkChain()),
+      ...(await this.#checkChain(status)),
       checkAddOns(status),
       ...(await checkSandbox(settings, status)),
       await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
@@ -167,11 +168,14 @@ export class MachineCheck {
     return warning(name, `${gib(free)} free`, hint)
   }
 
-  async #checkEndpoint(chain: OpenChain): Promise<CheckResult> {
+  async #checkEndpoint(chain: OpenChain, status: EdgeStatus | undefined): Promise<CheckResult> {
     const { settings } = this.#edge
     const name = 'endpoint'
     const { address, blockNumber } = chain.addresses.contracts.NameRegistry
     const hosts = chain.endpoints.map(({ host }) => host).join(', ')
+    const frozen = await frozenEndpoint(chain, status === undefined ? [] : [status])
+    if (frozen !== undefined)
+      return (chain.endpoints.length > 1 ? warning : failed)(name, frozen.what, frozen.hint)
     if (chain.addresses.format === 1) return ok(name, hosts)
     const [hasHistory, proof] = await Promise.all([
       createChain(chain.rpc).hasLogs(blockNumber, address).catch(withoutFault),
@@ -244,7 +248,7 @@ export class MachineCheck {
     return failed(name, `${operator} has ${balance}`, hint)
   }
 
-  async #checkChain(): Promise<CheckResult[]> {
+  async #checkChain(status: EdgeStatus | undefined): Promise<CheckResult[]> {
     const { chain, settings } = this.#edge
     if (isFault(chain, 'chain/unreachable'))
       return [
@@ -259,7 +263,7 @@ export class MachineCheck {
     if (isFault(chain)) return [failed('endpoint', chain.message, chain.hint)]
     if (isPrivateNetwork(chain.addresses)) return [ok('endpoint', 'the built-in chain answers')]
     return [
-      await attempt('endpoint', () => this.#checkEndpoint(chain)),
+      await attempt('endpoint', () => this.#checkEndpoint(chain, status)),
       await attempt('funds', () => this.checkFunds(chain)),
     ]
   }

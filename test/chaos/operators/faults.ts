@@ -30,6 +30,8 @@ export const faults: Readonly<Record<string, Mistake>> = {
   'endpoint: over quota': endpointIs('over quota'),
   'endpoint: silent': endpointIs('silent'),
   'endpoint: frozen': endpointIs('frozen'),
+  'missed events: the endpoint lists none': endpointIs('without events'),
+  'shared endpoint: frozen': endpointIs('frozen'),
   'front: 502 at port 80': frontAt(80),
   'front: no TLS at port 443': frontAt(443),
   'firewall: HTTP and HTTPS': firewallAt(80, 443),
@@ -59,6 +61,9 @@ export const faults: Readonly<Record<string, Mistake>> = {
     return () => start(originSettings(bed))
   },
 }
+
+/** Four of the seven operators share an endpoint. */
+export const operatorsWith = (name: string): number => (name.startsWith('shared endpoint:') ? 4 : 1)
 
 export const beginsWithRestart = (name: string): boolean => /^(damaged disk|no funds):/.test(name)
 

@@ -18,6 +18,8 @@ export interface Site {
   confirmed: number
   /** Root of the confirmed version. */
   root?: string
+  /** Steps of its publication that took at least two seconds, as the command printed them. */
+  slowSteps?: readonly string[]
 }
 
 export const fileSizes: Readonly<Record<string, number>> = {
@@ -31,6 +33,12 @@ export const fileSizes: Readonly<Record<string, number>> = {
 export function contentOf(name: string, version: number, path: string): Buffer {
   const hash = createHash('shake128', { outputLength: fileSizes[path]! / 2 })
   return Buffer.from(hash.update(`${name} ${version} ${path}`).digest('hex'))
+}
+
+function slowStepsIn(output: string): string[] {
+  return [...output.matchAll(/^ {2}[✔✖] (.+?) +([\d.]+) (s|min)$/gm)]
+    .filter(([, , number, unit]) => unit === 'min' || Number(number) >= 2)
+    .map(([, title, number, unit]) => `${number} ${unit}: ${title}`)
 }
 
 export interface Publisher {
@@ -87,6 +95,7 @@ export async function addPublisher(
       if (code !== 0) return stdout + stderr
       site.confirmed = version
       site.root = /bafy\w{50,}/.exec(stdout)![0]
+      site.slowSteps = slowStepsIn(stdout)
       return undefined
     },
   }

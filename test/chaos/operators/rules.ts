@@ -1,4 +1,4 @@
-// The readers, publishers and careless operators of one run, and its three rules (docs/internals/chaos.md).
+// The readers, publishers and careless operators of one run, and its four rules (docs/internals/chaos.md).
 
 import { delay } from '../../../base/io/clock.ts'
 import { integerBelow, type Random, sample, seededRandom } from '../../../base/random.ts'
@@ -8,7 +8,8 @@ import { Browser, lookUp } from '../../harness/reader.ts'
 import type { Run } from '../../soak/checked-run.ts'
 import { Violation } from '../../soak/model.ts'
 import { apiPath, apiRule } from './api-origin.ts'
-import { beginsWithRestart, faults, type Repair } from './faults.ts'
+import { Durations, type PublicationKind } from './durations.ts'
+import { beginsWithRestart, faults, operatorsWith, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
 
@@ -25,8 +26,9 @@ type Observer = Pick<Run, 'log' | 'report'>
 export class Rules {
   readonly sites: Site[] = []
   readonly counts = { judged: 0, inGrace: 0, excused: 0, publications: 0, faults: 0 }
-  /** Longest times from a fault to a failed read, for a publication, and from a repair to the edge's return. */
-  readonly longestMs = { failure: 0, publication: 0, return: 0 }
+  /** Longest times from a fault to a failed read, and from a repair to the edge's return. */
+  readonly longestMs = { failure: 0, return: 0 }
+  readonly durations = new Durations()
   readonly #network: OpenNetwork
   readonly #browser: Browser
   readonly #observer: Observer
@@ -52,19 +54,27 @@ export class Rules {
     await Promise.all(visits)
   }
 
-  /** Rule 2. */
-  async publish(publisher: Publisher, site: Site): Promise<void> {
+  /** Rules 2 and 4. */
+  async publish(publisher: Publisher, site: Site, kind: PublicationKind = 'new version'): Promise<void> {
     const startedAt = performance.now()
     const failure = await publisher.publish(site, [apiRule(this.#network.bed)])
     const what = `version ${site.attempted} of ${site.name}`
     if (failure !== undefined)
       return this.#observer.report(new Violation(2, `${what} was not published:\n${failure}`))
     this.counts.publications++
-    this.#observer.log(`published ${what} in ${this.#measure('publication', startedAt)}`)
+    const ms = performance.now() - startedAt
+    const text = `${what} in ${seconds(ms)} (${site.slowSteps!.join('; ')})`
+    this.#observer.log(`published ${text}`)
+    const limitMs = this.durations.add(kind, ms, this.counts.faults > 0)
+    if (ms > limitMs)
+      this.#observer.report(new Violation(4, `published ${text}, instead of at most ${seconds(limitMs)}`))
   }
 
-  /** Gives each fault to another operator, repairs all, and waits for the return of their edges. */
-  async suffer(names: readonly string[], random: Random): Promise<void> {
+  /** Gives each fault to other operators, repairs all, and waits for the return of their edges. */
+  async suffer(drawn: readonly string[], random: Random): Promise<void> {
+    const names = drawn.flatMap((name, i) =>
+      Array<string>(drawn.indexOf(name) === i ? operatorsWith(name) : 1).fill(name),
+    )
     const careless = sample(random, this.#network.operators, names.length)
     const repairs: Repair[] = []
     const begin = async (name: string, i: number): Promise<void> => {
@@ -108,7 +118,7 @@ export class Rules {
           return true
         })
       }
-      this.#observer.log(`${address} is back after ${this.#measure('return', repairedAt)}`)
+      this.#observer.log(`${address} is back after ${this.#measureReturn(repairedAt)}`)
     } catch (error) {
       this.#observer.report(new Violation(3, (error as Error).message))
     }
@@ -135,9 +145,9 @@ export class Rules {
     return this.sites.filter(({ confirmed }) => confirmed > 0)
   }
 
-  #measure(what: 'publication' | 'return', startedAt: number): string {
-    const ms = performance.now() - startedAt
-    this.longestMs[what] = Math.max(this.longestMs[what], ms)
+  #measureReturn(repairedAt: number): string {
+    const ms = performance.now() - repairedAt
+    this.longestMs.return = Math.max(this.longestMs.return, ms)
     return seconds(ms)
   }
 }

@@ -45,6 +45,12 @@ async function live(
   await network.start(originSettings(network.bed))
   await Promise.all(owners.map(({ publisher }) => publisher.addNetwork()))
   await Promise.all(owners.map(({ publisher, site }) => rules.publish(publisher, site)))
+  // Rule 4 compares like with like.
+  const [first, second] = [owners[0]!, owners[1]!]
+  await Promise.all([
+    rules.publish(first.publisher, rules.addSite(), 'new name'),
+    rules.publish(second.publisher, second.site).then(() => rules.publish(second.publisher, second.site)),
+  ])
   const [faultsOver, workOver] = [new AbortController(), new AbortController()]
   stack.defer(() => faultsOver.abort())
   stack.defer(() => workOver.abort())
@@ -54,7 +60,11 @@ async function live(
     for (let turn = i; !faultsOver.signal.aborted; turn++) {
       const isNew = turn % 4 === 0
       if (isNew) own.push(rules.addSite())
-      await rules.publish(publisher, own.at(isNew ? -1 : turn % own.length)!)
+      await rules.publish(
+        publisher,
+        own.at(isNew ? -1 : turn % own.length)!,
+        isNew ? 'new name' : 'new version',
+      )
       await delay(publishPauseMs, faultsOver.signal)
     }
   })
@@ -76,10 +86,11 @@ async function live(
   ])
 }
 
-function summary({ counts, longestMs, sites }: Rules): string {
+function summary({ counts, durations, longestMs, sites }: Rules): string {
   return [
     `${counts.faults} faults; a repaired edge was back after at most ${seconds(longestMs.return)}.`,
-    `${counts.publications} publications of ${sites.length} sites took at most ${seconds(longestMs.publication)}.`,
+    `${counts.publications} publications of ${sites.length} sites.`,
+    ...durations.summary(),
     `${counts.judged} visits had to succeed. Of ${counts.inGrace} more in the first minute of a fault, ` +
       `${counts.excused} met a failure, the last after ${seconds(longestMs.failure)}.`,
   ].join('\n')
