@@ -65,6 +65,9 @@ export const faults: Readonly<Record<string, Mistake>> = {
 /** Four of the seven operators share an endpoint. */
 export const operatorsWith = (name: string): number => (name.startsWith('shared endpoint:') ? 4 : 1)
 
+/** Probes run no code of a site, so an edge learns of such a fault only from the site's visitors. */
+export const failsOnlyApi = (name: string): boolean => name.startsWith('origin:')
+
 export const beginsWithRestart = (name: string): boolean => /^(damaged disk|no funds):/.test(name)
 
 /** Yields names without end. Every kind has its turn before one is repeated. */

@@ -9,12 +9,15 @@ import type { Run } from '../../soak/checked-run.ts'
 import { Violation } from '../../soak/model.ts'
 import { apiPath, apiRule } from './api-origin.ts'
 import { Durations, type PublicationKind } from './durations.ts'
-import { beginsWithRestart, faults, operatorsWith, type Repair } from './faults.ts'
+import { beginsWithRestart, failsOnlyApi, faults, operatorsWith, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
 
 /** Time after the start of a fault in which reads may fail. */
 const graceMs = 60_000
+/** An edge has 60 s to leave DNS once visitors of a site get errors, and resolvers keep its address for 30 s. */
+const apiGraceMs = 90_000
+const apiVisitIntervalMs = 3000
 /** Further duration of a fault: longer than the TTL of addresses, and than the publication of a version. */
 const judgedMs = 60_000
 const returnMs = 180_000
@@ -33,6 +36,8 @@ export class Rules {
   readonly #browser: Browser
   readonly #observer: Observer
   #faultAt = Number.NEGATIVE_INFINITY
+  /** First visit of each site's API at an edge that cannot reach the origin, in the present round. */
+  readonly #apiFailedAt = new Map<Site, number>()
 
   constructor(network: OpenNetwork, observer: Observer) {
     this.#network = network
@@ -87,7 +92,9 @@ export class Rules {
     // A graceful restart takes half a minute, which must not extend the grace of the other fault.
     await Promise.all(names.map((name, i) => beginsWithRestart(name) && begin(name, i)))
     await Promise.all(names.map((name, i) => beginsWithRestart(name) || begin(name, i)))
-    await delay(graceMs + judgedMs)
+    this.#apiFailedAt.clear()
+    const withoutOrigin = careless.filter((_, i) => failsOnlyApi(names[i]!))
+    await this.#visitApis(withoutOrigin, AbortSignal.timeout(graceMs + judgedMs))
     this.#observer.log('the operators repair their edges')
     await Promise.all(
       careless.map(async (operator, i) => {
@@ -95,6 +102,16 @@ export class Rules {
         await this.#requireReturn(operator)
       }),
     )
+  }
+
+  /** Gives every site steady visitors at these edges, so that the time in which they must leave DNS is known. */
+  async #visitApis(operators: readonly Operator[], signal: AbortSignal): Promise<void> {
+    for (; !signal.aborted; await delay(apiVisitIntervalMs, signal))
+      for (const { plan } of operators)
+        for (const site of this.#published()) {
+          if (!this.#apiFailedAt.has(site)) this.#apiFailedAt.set(site, performance.now())
+          void visitAt(plan.address, this.#browser, { site, path: apiPath, scheme: 'https' })
+        }
   }
 
   /** Rule 3. */
@@ -130,9 +147,11 @@ export class Rules {
     const startedAt = performance.now()
     const failures = await visitThrough(pick(this.#network.regions).resolver, this.#browser, visit)
     const sinceMs = startedAt - this.#faultAt
-    this.counts[sinceMs < graceMs ? 'inGrace' : 'judged']++
+    const apiFailedAt = visit.path === apiPath ? this.#apiFailedAt.get(site) : undefined
+    const isInGrace = sinceMs < graceMs || (apiFailedAt !== undefined && startedAt < apiFailedAt + apiGraceMs)
+    this.counts[isInGrace ? 'inGrace' : 'judged']++
     if (failures.length === 0) return
-    if (sinceMs < graceMs) {
+    if (isInGrace) {
       this.counts.excused++
       this.longestMs.failure = Math.max(this.longestMs.failure, sinceMs)
       return

@@ -91,7 +91,7 @@ function summary({ counts, durations, longestMs, sites }: Rules): string {
     `${counts.faults} faults; a repaired edge was back after at most ${seconds(longestMs.return)}.`,
     `${counts.publications} publications of ${sites.length} sites.`,
     ...durations.summary(),
-    `${counts.judged} visits had to succeed. Of ${counts.inGrace} more in the first minute of a fault, ` +
+    `${counts.judged} visits had to succeed. Of ${counts.inGrace} more at the beginning of a fault, ` +
       `${counts.excused} met a failure, the last after ${seconds(longestMs.failure)}.`,
   ].join('\n')
 }
