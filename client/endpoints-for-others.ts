@@ -1,6 +1,13 @@
 // Chooses the Ethereum endpoints for a profile that others get.
 
 import { publicEndpoints, withoutKeys } from '../base/text/endpoint-url.ts'
+import { knownChain } from '../registry-contract/deployment/known-chains.ts'
+import type { Network } from './network-profile.ts'
+
+/** Returns the endpoints that the founder has published, or else the chain's public one. Never the user's own. */
+export function publishedEndpoints({ rpc, publishedRpc, addresses }: Network): string | undefined {
+  return publicEndpoints(publishedRpc ?? rpc) || knownChain(addresses?.chainId ?? 0).publicRpc
+}
 
 /** Leaves out the endpoints with a provider's key, and says so. `publicRpc` is taken as it is. */
 export function endpointsForOthers(

@@ -16,14 +16,13 @@ import { createInterface } from 'node:readline/promises'
 import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
-import { publicEndpoints } from '../../../base/text/endpoint-url.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { publishedEndpoints } from '../../../client/endpoints-for-others.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { knownChain } from '../../../registry-contract/deployment/known-chains.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
@@ -116,7 +115,7 @@ async function changesFor(
       ['http.tlsPort', tlsPort],
       ['overlay.port', options.overlayPort, 4001],
       ['chain.rpc', options.rpc, network?.rpc],
-      ['chain.publicRpc', undefined, network && publicRpcOf(network)],
+      ['chain.publicRpc', undefined, network && publishedEndpoints(network)],
       ['chain.addresses', old['chain.addresses'] || join(folder, 'contracts.json')],
       ['chain.snapshots', undefined, network && snapshotsFrom(network, address)],
       ['chain.wallet', wallet],
@@ -138,11 +137,6 @@ async function createWallet(settings: Settings): Promise<void> {
     await writeWhole(file, `${randomBytes(24).toString('base64url')}\n`, { file: 0o600, folder: 0o700 })
   const passphrase = await readPassphrase({ file }, settings['chain.wallet'])
   await createKeystore({ file: settings['chain.wallet'], passphrase })
-}
-
-/** Passes on the endpoints that the founder has published, and never the operator's own. */
-function publicRpcOf({ rpc, publishedRpc, addresses }: Network): string | undefined {
-  return publicEndpoints(publishedRpc ?? rpc) || knownChain(addresses?.chainId ?? 0).publicRpc
 }
 
 /** Returns the URLs of up to three other edges of the profile. */
