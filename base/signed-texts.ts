@@ -30,6 +30,7 @@ export type Title =
   | 'INXT statements of use'
   | 'INXT statistics'
   | 'INXT stored values'
+  | 'INXT test of a sign-in service'
   | 'INXT trial'
   | 'INXT upload'
   | 'INXT use of keys'

@@ -149,7 +149,7 @@ export const listRules = lazy(rules, 'listRules')
 export const addRule = lazy(rules, 'addRule')
 export const removeRule = lazy(rules, 'removeRule')
 export type { RuleConditions, SiteRule } from '../base/api/rules.ts'
-export type { AddRuleRequest, ChangedRule, ListedRule, SiteRules } from './rules/site-rules.ts'
+export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } from './rules/site-rules.ts'
 
 // ## Members and keys
 

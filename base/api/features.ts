@@ -25,6 +25,7 @@ export const features = {
   'request-log': { release: '0.5.0', phrase: 'a log of past requests' },
   'large-values': { release: '0.5.0', phrase: 'values above 1 MiB' },
   'deployment-migrations': { release: '0.6.0', phrase: 'protection against repeated migrations' },
+  'sign-in-test': { release: '0.6.0', phrase: 'the test of sign-in services' },
   'content-rights': { release: '0.6.0', phrase: 'rights to content' },
   'health-checks': { release: '0.6.0', phrase: 'the states and options of health checks' },
 } as const satisfies Record<string, FeatureRow>

@@ -33,6 +33,7 @@ export type GrantAction =
   | 'secretNames'
   | 'values'
   | 'command'
+  | 'manage'
 
 /** A route that acts for a site names the action that its caller needs (registry-contract/names/rights.ts). */
 type Access =

@@ -21,6 +21,8 @@ export const ruleLimits = {
   siteBytesMax: 4 * 1024 * 1024,
   pageLengthMax: 32 * 1024,
   summaryLengthMax: 300,
+  /** Time that a sign-in service gets for its test. An application may have to start first. */
+  signInTestMs: 30_000,
 } as const
 
 /** In the order of evaluation. */
@@ -64,6 +66,8 @@ const conditions = fields({
   ),
 })
 
+const serviceUrl = text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL')
+
 const common = {
   when: about(v.optional(conditions), 'The rule applies if each of these lists has an entry that matches.'),
   unless: about(v.optional(conditions), 'The rule does not apply if any entry of these lists matches.'),
@@ -101,7 +105,7 @@ export const siteRule = v.variant('action', [
   }),
   fields({
     action: v.literal('auth'),
-    url: about(text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL'), 'Service that authorizes each request.'),
+    url: about(serviceUrl, 'Service that authorizes each request.'),
     copyHeaders: anyOf(fieldName, 20, 'Fields of its response that are added to the request.'),
     servicePath: about(v.optional(line(500)), 'Paths that begin with it go to the service itself.'),
     signIn: about(v.optional(line(2000)), 'A 401 redirects here, with the URL of the page appended.'),
@@ -138,6 +142,27 @@ export const ruleApi = defineRoutes({
     bytesMax: ruleLimits.ruleBytesMax,
     body: ruleChange,
     response: v.object({}),
+  },
+  testSignIn: {
+    method: 'POST',
+    path: '/inxt/rules/<name>/sign-in-test',
+    summary: 'Asks a sign-in service about one GET without credentials, as an `auth` rule of the site would.',
+    caller: 'publisher',
+    action: 'manage',
+    rate: { perS: 1, burst: 20 },
+    bytesMax: 8192,
+    body: v.object({
+      url: about(serviceUrl, 'The `url` of the rule.'),
+      host: about(text(/^[a-z0-9_.-]{1,253}$/, 'a host name in lower case'), 'Host of the page.'),
+      path: about(text(/^\/[!-~]{0,2000}$/, 'a path'), 'Path of the page.'),
+    }),
+    response: v.object({
+      status: about(
+        wholeNumber,
+        'Status of the refusal or the error page; 200 if the service admits the request.',
+      ),
+      cause: about(v.optional(v.string()), 'Why the service gave no response.'),
+    }),
   },
 })
 

@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { Fault } from '../../base/fault.ts'
 import { collect, example, onChain, withWallet } from './options.ts'
-import { publishing, siteWords } from './publishing.ts'
+import { publishing, siteWords, skipTrialOption } from './publishing.ts'
 
 const proxies = () => import('../commands/proxy.ts')
 const purges = () => import('../commands/purge.ts')
@@ -45,6 +45,7 @@ export function addProxy(program: Command): void {
     .option('--rules <file>', 'new _proxy.json; - is standard input')
     .option('--error-page <file>', 'HTML page for visitors while the origin fails; "" removes it')
     .optionsGroup('Options:')
+    .option(...skipTrialOption)
 
   example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')
     .description('put an existing web server behind the edges; without one, print or change the settings')

@@ -41,7 +41,7 @@ function selecting(command: Command): Command {
     .option(...repeatable('--include <path>', 'always publish this file or folder'))
 }
 
-const skipTrialOption = [
+export const skipTrialOption = [
   '--skip-trial',
   'go live without the smoke test, even if pages that work now then fail',
   false,

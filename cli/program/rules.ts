@@ -9,6 +9,11 @@ const rules = () => import('../commands/rule/rule.ts')
 
 const nameWords = ['<name>', 'name of the site, without suffix'] as const
 const yesOption = ['--yes', 'accept less protection without a prompt', false] as const
+const skipTrialOption = [
+  '--skip-trial',
+  'keep the change even if it breaks pages that worked',
+  false,
+] as const
 
 export function addRules(program: Command): void {
   const rule = program
@@ -49,6 +54,7 @@ export function addRules(program: Command): void {
     .option('--expires <duration>', 'expire the rule after this time, such as 30m, 2h or 7d', durationMs)
     .option('--note <text>', 'reason for the rule, for `inxt rule list`')
     .option('--allow-earlier-edges', 'add the rule even if edges of an earlier release ignore it', false)
+    .option(...skipTrialOption)
     .option(...yesOption)
 
   const actions = 'allow, block, maintenance, redirect, limit, password or auth'
@@ -69,6 +75,7 @@ export function addRules(program: Command): void {
     .description('remove a rule from every edge')
     .argument(...nameWords)
     .argument('<rule>', 'id from `inxt rule list`, or the action of the only such rule')
+    .option(...skipTrialOption)
     .option(...yesOption)
     .action(async (name, id, options) => (await rules()).ruleRemove(name, id, options))
 }

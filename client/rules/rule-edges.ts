@@ -1,14 +1,15 @@
 // Reads the rules of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
+import { hasFeature } from '../../base/api/features.ts'
 import { type RuleChange, ruleApi, ruleLimits } from '../../base/api/rules.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { listed } from '../../base/text/counted.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { logsRoot, signInTestRoot, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import { type MissingFeature, missingFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
@@ -16,9 +17,12 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
 import { readRights, type SiteRights } from '../rights.ts'
 import { signedGrant } from '../signed-grant.ts'
+import { pagesOfSite } from '../smoke-test/choose-pages.ts'
+import type { SmokeTarget } from '../smoke-test/smoke-test.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { mergeChanges } from './rule-changes.ts'
+import type { SignInAnswer } from './sign-in-test.ts'
 
 interface RuleSite {
   readonly chain: OpenChain
@@ -29,6 +33,7 @@ interface RuleSite {
 
 const grantMs = 60_000
 const timeoutMs = 15_000
+const signInTestersMax = 5
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
@@ -37,10 +42,10 @@ export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
   /** The edges whose release ignores rules. */
   readonly outdated: MissingFeature | undefined
+  readonly isPrivate: boolean
   readonly #site: RuleSite
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
-  readonly #isPrivate: boolean
   readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
@@ -49,7 +54,7 @@ export class RuleEdges implements AsyncDisposable {
     this.#site = site
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
-    this.#isPrivate = isPrivateNetwork(site.chain.addresses)
+    this.isPrivate = isPrivateNetwork(site.chain.addresses)
   }
 
   /** Faults: net/unreachable, chain/*. */
@@ -61,10 +66,9 @@ export class RuleEdges implements AsyncDisposable {
 
   /** Returns the last change of each rule, the oldest first. Faults: access/denied, net/unreachable. */
   async read(): Promise<{ changes: RuleChange[]; unanswered: string[] }> {
-    const { wallet, name } = this.#site
+    const { name } = this.#site
     const { holder } = this.#channel
-    const terms = { name, root: logsRoot, untilAt: Date.now() + grantMs, holder }
-    const call = { params: { name }, authorization: await signedGrant(wallet, terms), timeoutMs }
+    const call = { params: { name }, authorization: await this.#grant(logsRoot), timeoutMs }
     const ask = async ({ edge }: EdgeReport): Promise<void> => {
       const answer = await whenRegistered(() => callEdge(this.#channel.encrypted(edge), ruleApi.list, call))
       this.#stored.set(edge, answer.changes)
@@ -74,13 +78,44 @@ export class RuleEdges implements AsyncDisposable {
     )
     if (this.#stored.size === 0 && fault) throw fault
     const isAuthentic = (change: RuleChange): boolean =>
-      this.#isPrivate ||
+      this.isPrivate ||
       (this.rights.refusal(change.by, 'manage') === undefined &&
         signerOfText(ruleChangeText(holder.network, name, change), change.signature) === change.by)
     return {
       changes: mergeChanges([...this.#stored.values()], isAuthentic),
       unanswered: addressesOf(this.#reports.filter(({ edge }) => !this.#stored.has(edge))),
     }
+  }
+
+  /** Returns the edges that enforce rules, and the pages that visitors request. Faults: wallet/*. */
+  async smokeTarget(): Promise<SmokeTarget> {
+    const { chain, name: label } = this.#site
+    const edges = this.#serving().map(({ edge }) => edge)
+    const pages = await pagesOfSite({
+      edges: this.#channel.wayTo(edges).edges,
+      label,
+      suffix: chain.addresses.suffix,
+      authorization: await this.#grant(statisticsRoot),
+    })
+    return { edges, pages }
+  }
+
+  /** Asks a few edges, because their settings may differ. Edges up to release 0.5.0 cannot answer. Faults: wallet/*. */
+  async testSignIn(body: Record<'url' | 'host' | 'path', string>): Promise<SignInAnswer[]> {
+    const testers = this.#serving()
+      .filter(({ status }) => hasFeature(status!, 'sign-in-test'))
+      .slice(0, signInTestersMax)
+    if (testers.length === 0) return []
+    const authorization = await this.#grant(signInTestRoot)
+    const params = { name: this.#site.name }
+    const call = { params, body, authorization, timeoutMs: ruleLimits.signInTestMs + timeoutMs }
+    const ask = async ({ edge }: EdgeReport): Promise<SignInAnswer | never[]> => {
+      const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.testSignIn, call).catch(
+        withoutFault,
+      )
+      return answer === undefined ? [] : { edge: edge.address, ...answer }
+    }
+    return (await Promise.all(testers.map(ask))).flat()
   }
 
   /** Faults: input/invalid, wallet/*. */
@@ -113,7 +148,7 @@ export class RuleEdges implements AsyncDisposable {
     // An owner cannot repair or remove the dead edge of a stranger.
     const statuses = this.#reports.map(({ status }) => status)
     if (
-      !this.#isPrivate &&
+      !this.isPrivate &&
       confirmed.length > 0 &&
       [...faults.keys()].every(one => isLeftOut(one, statuses))
     ) {
@@ -130,6 +165,17 @@ export class RuleEdges implements AsyncDisposable {
       `${count} confirmed ${what}. These did not:${lines.join('')}`,
       change.rule ? {} : { hint },
     )
+  }
+
+  #serving(): EdgeReport[] {
+    const live = this.#reports.filter(({ status }) => status !== undefined)
+    const named = live.filter(({ edge, status }) => status!.serving.includes(edge.address))
+    return named.length > 0 ? named : live
+  }
+
+  #grant(root: string): Promise<string> {
+    const { wallet, name } = this.#site
+    return signedGrant(wallet, { name, root, untilAt: Date.now() + grantMs, holder: this.#channel.holder })
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -18,7 +18,9 @@ import { isProtective } from './lost-protection.ts'
 import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { RuleEdges } from './rule-edges.ts'
+import { addIfWorking, canBreakPages, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
 import { ruleWarnings } from './rule-warnings.ts'
+import { judgeSignIn } from './sign-in-test.ts'
 
 export type NewRule = SiteRule | Omit<Extract<SiteRule, { action: 'password' }>, 'secret'>
 
@@ -42,7 +44,12 @@ export interface SiteRules {
   readonly unanswered: readonly string[]
 }
 
-export interface AddRuleRequest extends SiteRequest {
+export interface RuleRequest extends SiteRequest {
+  /** Keeps the change even if it breaks pages that worked. */
+  readonly skipTrial?: boolean | undefined
+}
+
+export interface AddRuleRequest extends RuleRequest {
   readonly rule: NewRule
   /** For a password rule: lines `user:password`, or a password without a colon. Stored as a secret of the site. */
   readonly password?: string | undefined
@@ -91,7 +98,8 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
 
 /**
  * Adds a rule, and returns when every edge enforces it. The same rule is not added twice, but gets the new password.
- * `ask` must agree to an allow rule. Faults: input/invalid, access/denied, rule/*, secret/refused, net/unreachable.
+ * `ask` must agree to an allow rule. A rule that breaks a page is removed again. Faults: input/invalid, access/denied,
+ * rule/*, publish/broken, secret/refused, net/unreachable.
  */
 export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const { onWarning } = request
@@ -114,18 +122,38 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
+    const host = `${name}.${request.network.suffix}`
+    if (rule.action === 'auth' && !request.skipTrial) {
+      const page = pageOfRule(rule, host)
+      const answers = await edges.testSignIn({ url: rule.url, ...page })
+      const tested = { path: page.path, isPrivate: edges.isPrivate, presentId: same?.id }
+      for (const text of judgeSignIn(answers, tested)) onWarning?.(text)
+    }
+    const sharing = present.filter(
+      one => request.password !== undefined && secretOf(one) === secretOf({ rule }),
+    )
     if (rule.action === 'password') {
-      const sharing = present.filter(one => request.password !== undefined && secretOf(one) === rule.secret)
       requirePasswordExpires(rule, sharing)
       await preparePassword(request, rule.secret)
       for (const one of sharing) onWarning?.(`The new password replaces that of rule ${one.id}.`)
     }
     const others = present.filter(one => one !== same)
-    const site = { host: `${name}.${request.network.suffix}`, isTeam: await keepsPrivate(chain), others }
-    for (const text of ruleWarnings(rule, site)) onWarning?.(text)
-    const id = same?.id ?? randomBytes(4).toString('hex')
-    const change = same ?? (await edges.sign({ id, at: Date.now(), summary, rule }))
-    const confirmed = await edges.send(change, onWarning)
+    for (const text of ruleWarnings(rule, { host, isTeam: await keepsPrivate(chain), others }))
+      onWarning?.(text)
+    const id = same?.id ?? newRuleId()
+    const added = same ?? (await edges.sign({ id, at: Date.now(), summary, rule }))
+    const change = () => edges.send(added, onWarning)
+    const undo = async (): Promise<void> => {
+      await edges.send(await signRemoval(edges, added), onWarning)
+      for (const one of sharing)
+        onWarning?.(`Rule ${one.id} keeps the new password, because nobody can read the former one.`)
+      if (request.password !== undefined) await deletePassword(request, added, (await edges.read()).changes)
+    }
+    const undoCommand = `inxt rule remove ${name} ${id}`
+    const confirmed =
+      same !== undefined || request.skipTrial || !canBreakPages(rule)
+        ? await change()
+        : await addIfWorking(await edges.smokeTarget(), host, { rule, change, undo, undoCommand, onWarning })
     if (onWarning !== undefined) {
       const live = request.network.edges.filter(({ address }) => confirmed.includes(address))
       const { contenthash } = edges.rights.record
@@ -137,27 +165,63 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
 
 /**
  * Removes a rule at every edge. `id` may also be the action of the only such rule, such as `maintenance`. `ask` must
- * agree if the rule protects the site. Faults as `addRule`.
+ * agree if the rule protects the site. If a page breaks, the rule returns with a new id. Faults as `addRule`.
  */
-export function removeRule(request: SiteRequest & { readonly id: string }): Promise<ChangedRule> {
+export function removeRule(request: RuleRequest & { readonly id: string }): Promise<ChangedRule> {
   return withRules(request, 'manage', async (edges, name) => {
     const { changes, unanswered } = await edges.read()
     const found = findRule(changes, request.id, name, unanswered)
-    const { id, summary, rule, at, by } = found
+    const { onWarning } = request
+    const { id, summary, rule } = found
     if (rule && isProtective(rule) && isInForce(found, Date.now()))
       await confirmWeakening(request, [`${name} would lose this rule:`, summary], yesHint)
-    const change = rule ? await edges.sign({ id, at: Date.now(), summary, added: { at, by } }) : found
-    const confirmed = await edges.send(change, request.onWarning)
-    const key = secretOf(found)
-    if (
-      key?.startsWith(secretPrefix) &&
-      !inForce(changes).some(one => one.id !== id && secretOf(one) === key)
-    )
-      await deleteSecret({ ...request, key }).catch(error => {
-        if (!isFault(error)) throw error
-        request.onWarning?.(`The secret ${key} of the rule was not deleted: ${error.message}`)
-      })
+    const change = async () => edges.send(rule ? await signRemoval(edges, found) : found, onWarning)
+    const undo = () => restoreRule(edges, found, onWarning)
+    const confirmed =
+      rule === undefined || !isInForce(found, Date.now()) || request.skipTrial
+        ? await change()
+        : await removeIfWorking(await edges.smokeTarget(), { rule, change, undo, onWarning })
+    await deletePassword(request, found, changes)
     return { id, summary, edges: confirmed }
+  })
+}
+
+const newRuleId = (): string => randomBytes(4).toString('hex')
+
+const signRemoval = (edges: RuleEdges, { id, summary, at, by }: RuleChange): Promise<RuleChange> =>
+  edges.sign({ id, at: Date.now(), summary, added: { at, by } })
+
+/** A removed id never returns (decision 0071), so the rule becomes the newest one. */
+async function restoreRule(
+  edges: RuleEdges,
+  removed: RuleChange,
+  onWarning: SiteRequest['onWarning'],
+): Promise<void> {
+  const [rule, others] = [removed.rule!, inForce((await edges.read()).changes)]
+  const isBack = others.some(one => one.id !== removed.id && isSameRule(one.rule, rule))
+  if (isBack || !isInForce(removed, Date.now())) return
+  const id = newRuleId()
+  await edges.send(await edges.sign({ id, at: Date.now(), summary: removed.summary, rule }), onWarning)
+  onWarning?.(`Rule ${removed.id} is in force again, with the id ${id}.`)
+  const newer = others.filter(one => one.rule.action === 'redirect' && one.at > removed.at)
+  if (rule.action === 'redirect' && newer.length > 0)
+    onWarning?.(
+      `Where they match too, these redirects now come before it: ${listed(newer.map(one => one.id))}`,
+    )
+}
+
+/** Deletes the secret that `addRule` made for a removed rule, unless another rule has it too. */
+async function deletePassword(
+  request: SiteRequest,
+  removed: RuleChange,
+  changes: readonly RuleChange[],
+): Promise<void> {
+  const key = secretOf(removed)
+  if (!key?.startsWith(secretPrefix)) return
+  if (inForce(changes).some(one => one.id !== removed.id && secretOf(one) === key)) return
+  await deleteSecret({ ...request, key }).catch(error => {
+    if (!isFault(error)) throw error
+    request.onWarning?.(`The secret ${key} of the rule was not deleted: ${error.message}`)
   })
 }
 
@@ -177,7 +241,8 @@ async function withRules<T>(
 const inForce = (changes: readonly RuleChange[]) =>
   changes.filter((one): one is RuleChange & { rule: SiteRule } => isInForce(one, Date.now()))
 
-const secretOf = ({ rule }: RuleChange) => (rule?.action === 'password' ? rule.secret : undefined)
+const secretOf = ({ rule }: Pick<RuleChange, 'rule'>) =>
+  rule?.action === 'password' ? rule.secret : undefined
 
 function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
   const needsSecret = given.action === 'password' && !('secret' in given && given.secret !== undefined)

@@ -22,6 +22,8 @@ export interface SmokeTarget {
   readonly testsEdge?: boolean
   /** No page is begun after this time, in each round. The default is 20 s. */
   readonly budgetMs?: number
+  /** Time limit of one request. The default is 15 s. */
+  readonly pageMs?: number
   /** Replaces the request, for a version that is not live yet. */
   readonly visit?: (edge: EdgeEndpoint, page: Page) => Promise<PageAnswer>
   /** Does not ask again for a page without an answer, because `visit` has tried every edge. */
@@ -98,7 +100,12 @@ async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
 }
 
 async function visitAt(target: SmokeTarget, turn: number, { host, path }: Page): Promise<PageResult> {
-  const { edges, overHttps, visit = (edge, page) => visitPage(edge, page, overHttps) } = target
+  const {
+    edges,
+    overHttps,
+    pageMs,
+    visit = (edge, page) => visitPage(edge, page, overHttps, pageMs),
+  } = target
   const edge = edges[turn % edges.length]
   const answer = edge ? await visit(edge, { host, path }) : { status: null, about: 'no edge answers' }
   return { ...answer, host, path }
@@ -213,5 +220,5 @@ export function untestedText(pages: readonly Page[]): string {
   return `The smoke test got no answer for ${count}, such as ${host}${path}. Open the site to check it.`
 }
 
-const failureText = ({ host, path, status }: PageResult): string =>
+export const failureText = ({ host, path, status }: PageResult): string =>
   `${host}${path} ${status === null ? 'does not answer' : `answers ${status}`}`

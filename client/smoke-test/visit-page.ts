@@ -9,11 +9,16 @@ import { type PageAnswer, pageMs, requestPage } from './request-page.ts'
 const redirectsMax = 3
 
 /** `overHttps` uses the edge's HTTPS port, if it has one, in place of the connection for commands. Never throws. */
-export function visitPage(edge: EdgeEndpoint, page: Page, overHttps = false): Promise<PageAnswer> {
+export function visitPage(
+  edge: EdgeEndpoint,
+  page: Page,
+  overHttps = false,
+  totalMs = pageMs,
+): Promise<PageAnswer> {
   return followRedirects(page, (path, isSecure) =>
     (overHttps || isSecure) && edge.httpsPort
-      ? requestOverHttps(edge, page.host, path)
-      : requestPage(edge, page.host, path),
+      ? requestOverHttps(edge, page.host, path, totalMs)
+      : requestPage(edge, page.host, path, '', { totalMs }),
   )
 }
 
@@ -33,14 +38,19 @@ export async function followRedirects(
   }
 }
 
-async function requestOverHttps(edge: EdgeEndpoint, host: string, path: string): Promise<PageAnswer> {
+async function requestOverHttps(
+  edge: EdgeEndpoint,
+  host: string,
+  path: string,
+  totalMs: number,
+): Promise<PageAnswer> {
   const { address, httpPort, httpsPort = 443 } = edge
-  const signal = AbortSignal.timeout(pageMs)
+  const signal = AbortSignal.timeout(totalMs)
   try {
     // Nothing secret is sent, and a private network may have an authority that this machine does not know.
     const options = { servername: host, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }
     const stream = await startTls(await openTcp(address, httpsPort, signal), options, signal)
-    return await requestPage({ address, httpPort }, host, path, '', { stream })
+    return await requestPage({ address, httpPort }, host, path, '', { stream, totalMs })
   } catch (error) {
     return { status: null, about: `HTTPS fails: ${(error as Error).message}` }
   }

@@ -19,6 +19,7 @@ import {
   logsRoot,
   secretsRoot,
   signerOf,
+  signInTestRoot,
   statisticsRoot,
   trialRoot,
   valuesRoot,
@@ -110,6 +111,7 @@ const fixedRoots = {
   logs: logsRoot,
   secretNames: secretsRoot,
   values: valuesRoot,
+  manage: signInTestRoot,
 }
 
 /** Returns the root of the grant if it fits the action of the route. Quotas count by the canonical form of a CID. */

@@ -15,11 +15,12 @@ import { cacheStatus } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'
 import { createKeyUseRoute, type KeyUseRouteOptions } from './key-use-route.ts'
 import { createLogRoute, type LogRouteOptions } from './log-route.ts'
+import { createSignInTestRoute, type SignInTestOptions } from './sign-in-test-route.ts'
 import { createUploadRoutes, type UploadsOptions } from './upload-routes.ts'
 import { createUsageRoute, type UsageRouteOptions } from './usage-route.ts'
 import { createVisitsRoutes, type VisitsOptions } from './visits-routes.ts'
 
-export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions {
+export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRouteOptions, SignInTestOptions {
   readonly access: UploadsOptions['access'] & KeyUseRouteOptions['access']
   readonly status: () => EdgeStatus
   /** Other clients get the `publicStatus`. */
@@ -66,6 +67,7 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...createUsageRoute(options, granted),
     ...createVisitsRoutes({ ...options, ...options.visits }, granted),
     ...createLogRoute(options, granted),
+    ...createSignInTestRoute(options, granted),
     ...createKeyUseRoute(options),
   }
 }

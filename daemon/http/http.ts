@@ -49,6 +49,15 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const { network, content, certificates, subdomains, services, privacy, readers } = sources
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
+  const { group } = readers
+  const pull = openOrigins(context, sources.origins, {
+    openApplication: services.application,
+    connectTunnel: services.connectTunnel,
+    secretsOf: services.functions?.secretsOf,
+    tenureOf: label => sources.tenures.keyOf(label),
+    otherEdges: services.proxy,
+    shared: shareOrigins(group, context, services),
+  })
   const stored = contentFor(context, content)
   const isStored = (root: string): boolean => content.pinnedSites.isComplete(parseCid(root))
   const ownRoutes = createRoutes({
@@ -65,6 +74,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       isStored,
       files: stored,
     },
+    pull,
     status: sources.status,
     seesDetails: request => !sources.isPrivateNetwork || sources.hasLocalSecret(request),
     isStranger: caller => privacy.keys.isStranger(caller),
@@ -122,7 +132,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const served = services.functions?.withGuardedFiles?.(stored) ?? stored
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())
-  const { group } = readers
   const confirmed = shareSites(context, sources, sites)
   const variants = variantsFrom(context)
   const ingress = createIngress({
@@ -130,14 +139,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     suffixes: [settings['edge.suffix']],
     ownHosts,
     sites,
-    pull: openOrigins(context, sources.origins, {
-      openApplication: services.application,
-      connectTunnel: services.connectTunnel,
-      secretsOf: services.functions?.secretsOf,
-      tenureOf: label => sources.tenures.keyOf(label),
-      otherEdges: services.proxy,
-      shared: shareOrigins(group, context, services),
-    }),
+    pull,
     countryOf: sources.countryOfClient.awaited,
     httpsPort: settings['http.tlsPort'],
     hasCertificate: async host => (await certificates?.find(host)) !== undefined,

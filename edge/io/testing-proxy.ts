@@ -184,5 +184,5 @@ export async function startEdge(t: TestContext, site: TestSite) {
     return { status, headers, bytes, text: `${bytes}`, isHit: /; hit/.test(`${headers['cache-status']}`) }
   }
   const purge = (named: Purge, label = 'shop'): void => applyPurge(label, named)
-  return { port, ingress, open, send, purge, counts: meter.read }
+  return { port, ingress, pull, open, send, purge, counts: meter.read }
 }

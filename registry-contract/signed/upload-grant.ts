@@ -48,6 +48,8 @@ export const versionsRoot = 'readversions'
 export const notificationsRoot = 'notifications'
 /** The signer may replace the TLS keys of a private network. The name is `allSites`. */
 export const tlsKeysRoot = 'replacetlskeys'
+/** The signer may let an edge send one request to a sign-in service for the name. */
+export const signInTestRoot = 'testsignin'
 /** Name for a statistics grant that covers all of the signer's sites, so that a wallet is asked only once. */
 export const allSites = '*'
 /** Prefix for the hexadecimal SHA-256 of a request to run a command in one of the name's containers. */
@@ -70,6 +72,7 @@ const titlesOfWords = new Map<string, Title>([
   [versionsRoot, 'INXT read versions'],
   [notificationsRoot, 'INXT notifications'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
+  [signInTestRoot, 'INXT test of a sign-in service'],
 ])
 
 export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signature'>): string {
@@ -91,7 +94,8 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
-  return new RegExp(`^INXT (${kinds}|health|notifications|replace TLS keys|statements of use)\n`).test(text)
+  const more = 'health|notifications|replace TLS keys|statements of use|test of a sign-in service'
+  return new RegExp(`^INXT (${kinds}|${more})\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -135,7 +139,8 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('expires too far in the future: is one of the two clocks wrong?')
   const terms = { name, root, untilAt: untilAt!, signature }
   // No earlier release made such grants, so none may be repeated by whoever sees it.
-  if (holder === undefined) return isForAll || root === valuesRoot ? refuse('has no holder') : terms
+  const needsHolder = isForAll || root === valuesRoot || root === signInTestRoot
+  if (holder === undefined) return needsHolder ? refuse('has no holder') : terms
   if (!isLine(holder?.network) || !isLine(holder.key)) return refuse('has no valid holder')
   return { ...terms, holder: { network: holder.network, key: holder.key } }
 }

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { startInxt } from '../harness/launcher.ts'
+import { freePorts } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
 import { loadPage } from '../harness/reader.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
@@ -144,6 +145,27 @@ describe('a site that is nothing but its origin', () => {
     assert.equal(await statusAt('/b'), '403')
     await json('rule', 'remove', 'front', 'block', '--yes')
     assert.equal(await statusAt('/b'), '200')
+  })
+
+  test('keeps serving through changes of rules and origins that would break it', async () => {
+    const [edge] = shared.network.edges as [NetworkEdge]
+    const dead = `http://127.0.0.1:${await freePorts(1)}`
+    const refusal = async (line: string): Promise<string> => {
+      const { error } = JSON.parse((await run(...line.split(' '), '--json')).stdout)
+      assert.equal(error?.code, 'publish/broken', line)
+      assert.equal((await send(edge, '/', { 'if-match': '*' })).status, 200, line)
+      return `${error.message} ${error.meaning}`
+    }
+    assert.match(
+      await refusal(`rule add front auth ${dead} --path /new/*`),
+      /\/new\/ would answer 502.*not added/s,
+    )
+    const allowed = await json('rule', 'add', 'front', 'allow', '--path', '/', '--yes')
+    await json('rule', 'add', 'front', 'auth', dead, '--skip-trial')
+    assert.match(await refusal(`rule remove front ${allowed.id}`), /front\.inxt\/ answers 502.*was undone/s)
+    for (const action of ['auth', 'allow']) await json('rule', 'remove', 'front', action, '--yes')
+    assert.match(await refusal(`proxy front --url ${dead}`), /front\.inxt\/ answers 502/)
+    assert.deepEqual((await json('proxy', 'front')).origins, [origin])
   })
 
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {

@@ -129,7 +129,7 @@ async function credentialsFor(
     const signature = await wallet.sign(ruleChangeText(channel.holder.network, name, removal))
     return { body: JSON.stringify({ ...removal, signature }) }
   }
-  if (route.action === 'manage') {
+  if (route.action === 'manage' && route.caller === 'signer') {
     const signature = await wallet.sign(recoveryText(channel.holder.network, name, address, at))
     return { body: JSON.stringify({ at, signature }) }
   }
@@ -146,6 +146,7 @@ async function credentialsFor(
     logs: grants.logsRoot,
     secretNames: grants.secretsRoot,
     values: grants.valuesRoot,
+    manage: grants.signInTestRoot,
     command: grants.commandRoot + hash('sha256', body),
   }
   const terms = {

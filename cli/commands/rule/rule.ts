@@ -12,7 +12,11 @@ import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../publication-options.ts'
 import { type RuleOptions, typedRule } from './typed-rule.ts'
 
-type Options = AccountOptions & { readonly json: boolean; readonly yes?: boolean }
+type Options = AccountOptions & {
+  readonly json: boolean
+  readonly yes?: boolean
+  readonly skipTrial?: boolean
+}
 
 async function ruleRequest(typed: string | undefined, options: Options): Promise<SiteRequest> {
   const { yes = false } = options
@@ -33,11 +37,11 @@ export async function ruleAdd(
   value: string | undefined,
   options: Options & RuleOptions & { readonly allowEarlierEdges: boolean },
 ): Promise<void> {
-  const { copies, allowEarlierEdges, secret } = options
+  const { copies, allowEarlierEdges, secret, skipTrial } = options
   const rule = await typedRule(action, value, options)
   const request = await ruleRequest(typed, options)
   const password = action === 'password' && secret === undefined ? await readPassword() : undefined
-  const added = await addRule({ ...request, rule, password, copies, allowEarlierEdges })
+  const added = await addRule({ ...request, rule, password, copies, allowEarlierEdges, skipTrial })
   if (options.json) return printJson({ name: request.site, ...added, expiresAt: rule.expiresAt })
   const end = rule.expiresAt === undefined ? '' : ` until ${timeText(rule.expiresAt)}`
   createTerminal().line(
@@ -49,7 +53,7 @@ export async function ruleAdd(
 
 export async function ruleRemove(typed: string, id: string, options: Options): Promise<void> {
   const request = await ruleRequest(typed, options)
-  const removed = await removeRule({ ...request, id })
+  const removed = await removeRule({ ...request, id, skipTrial: options.skipTrial })
   if (options.json) return printJson({ name: request.site, ...removed })
   createTerminal().line(
     `Rule ${removed.id} was removed from ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`,

@@ -7,6 +7,7 @@ import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { countText } from '../format-text.ts'
 import { ruleCommand, ruleInput } from './rule-form.ts'
+import { skipTrialField } from './skip-trial.ts'
 
 const actions: Record<RuleAction, string> = {
   block: 'Block',
@@ -104,6 +105,7 @@ function RuleFields({ given }: { readonly given: FormValues }) {
         <Field label="Expires" name="expires" choices={Object.entries(durations)} value={given['expires']} />
         <Field label="Note" name="note" />
       </div>
+      <Check {...skipTrialField} />
     </>
   )
 }

@@ -12,6 +12,7 @@ import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
 import { Targets } from './site-health.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
+import { skipTrialField, skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
 interface EditProps extends OriginSettings {
   readonly name: string
@@ -139,14 +140,14 @@ function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: Edi
       operation="origin.change"
       input={(values, shown) => {
         const { url, text } = changeOf(values)
-        return { site: name, url, rules: text === rules ? undefined : text, shown }
+        return { site: name, url, rules: text === rules ? undefined : text, shown, ...skipTrialInput(values) }
       }}
       command={values => {
         const { url, text } = changeOf(values)
         return {
           command: 'proxy',
           arguments: [name],
-          options: { url, rules: text === rules ? undefined : '-' },
+          options: { url, rules: text === rules ? undefined : '-', ...skipTrialOption(values) },
         }
       }}
       done="The settings are live."
@@ -173,6 +174,7 @@ function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: Edi
         <Check name="http2" label="Speak HTTP/2 to the server" isOn={fields.http2} />
         <Check name="shield" label="Let one edge fetch for all others" isOn={fields.shield} />
         <Check name="httpsOnly" label="Redirect visitors to HTTPS" isOn={fields.httpsOnly} />
+        <Check {...skipTrialField} />
       </div>
     </OperationButton>
   )
@@ -188,16 +190,22 @@ function EditRules({ name, rules, digest, reload }: EditProps) {
       review={({ text = '' }) => ({ difference: changedLines(rules, text), digest })}
       onFailure={reload}
       operation="origin.change"
-      input={({ text = '' }, shown) => ({ site: name, rules: text, shown })}
-      command={() => ({
+      input={({ text = '', ...values }, shown) => ({
+        site: name,
+        rules: text,
+        shown,
+        ...skipTrialInput(values),
+      })}
+      command={values => ({
         command: 'proxy',
         arguments: [name],
-        options: { rules: '-' },
+        options: { rules: '-', ...skipTrialOption(values) },
       })}
       done="The rules are live."
     >
       <p>{newVersion} Anyone can read the file, so name secrets in it and never write their values.</p>
       <Field label="Rules" name="text" rows={14} value={rules || '{}'} required />
+      <Check {...skipTrialField} />
     </OperationButton>
   )
 }
@@ -282,16 +290,17 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
       confirm="Connect"
       isDangerous={isReplaced}
       operation="origin.connect"
-      input={({ name = site?.name ?? '', url = '', host }) => ({
+      input={({ name = site?.name ?? '', url = '', host, ...values }) => ({
         site: name.trim().toLowerCase(),
         origin: url.trim(),
         host: host || undefined,
         replace: isReplaced,
+        ...skipTrialInput(values),
       })}
-      command={({ name = site?.name ?? '', url = '', host }) => ({
+      command={({ name = site?.name ?? '', url = '', host, ...values }) => ({
         command: 'proxy',
         arguments: [name.trim().toLowerCase(), url.trim()],
-        options: { host: host || undefined, replace: isReplaced },
+        options: { host: host || undefined, replace: isReplaced, ...skipTrialOption(values) },
       })}
       done={({ name }) => (
         <p>
@@ -311,6 +320,7 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
         placeholder="visitor"
         hint="The server gets the host that the visitor asked for. Write origin for its own."
       />
+      {isReplaced && <Check {...skipTrialField} />}
     </OperationButton>
   )
 }

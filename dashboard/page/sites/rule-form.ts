@@ -2,11 +2,12 @@
 
 import type { InputOf } from '../../server/operations/all-operations.ts'
 import type { CommandRequest } from '../controls/command-line.ts'
+import { skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
 type Values = Readonly<Record<string, string | undefined>>
 
 const hourMs = 3_600_000
-const fieldsWithoutFlag = ['action', 'value', 'password', 'html']
+const fieldsWithoutFlag = ['action', 'value', 'password', 'html', 'skip-trial']
 const singleFields = ['note', 'service-path', 'sign-in', 'status', 'expires', 'copies', 'keep-path']
 
 function flagsOf(values: Values) {
@@ -29,7 +30,8 @@ export function ruleInput(site: string, values: Values): InputOf<'rule.add'> {
     ...(copies && { copies: 1 }),
     ...(values['keep-path'] && { keepPath: true }),
   }
-  return { site, action, value: value?.trim(), options, password, html: html?.trim() || undefined }
+  const rule = { site, action, value: value?.trim(), options, password, html: html?.trim() || undefined }
+  return { ...rule, ...skipTrialInput(values) }
 }
 
 export function ruleCommand(site: string, values: Values): CommandRequest {
@@ -42,6 +44,7 @@ export function ruleCommand(site: string, values: Values): CommandRequest {
       'keep-path': options.keepPath,
       copies: options.copies?.toString(),
       page: html && 'maintenance.html',
+      ...skipTrialOption(values),
     },
   }
 }

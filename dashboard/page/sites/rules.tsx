@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { RuleTexts } from '../../../client/rules/describe-rule.ts'
 import type { ListedRule, SiteRules } from '../../../client/rules/site-rules.ts'
+import { Check } from '../controls/fields.tsx'
 import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Warnings } from '../controls/states.tsx'
@@ -11,6 +12,7 @@ import { useRound } from '../use-polling.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { AddRule } from './add-rule.tsx'
 import type { SiteProps } from './site-state.tsx'
+import { skipTrialField, skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
 const changesShown = 10
 const dayMs = 86_400_000
@@ -104,11 +106,16 @@ function Row({ name, listed }: { readonly name: string; readonly listed: ListedR
           title={`Remove the rule ${id}`}
           isDangerous
           operation="rule.remove"
-          input={() => ({ site: name, id })}
-          command={() => ({ command: 'rule remove', arguments: [name, id] })}
+          input={values => ({ site: name, id, ...skipTrialInput(values) })}
+          command={values => ({
+            command: 'rule remove',
+            arguments: [name, id],
+            options: skipTrialOption(values),
+          })}
           done={({ edges }) => `The rule was removed from ${countText(edges.length, 'edge')}.`}
         >
           <RuleText {...listed} />
+          <Check {...skipTrialField} />
         </OperationButton>
       </td>
     </tr>

@@ -32,7 +32,7 @@ export const ruleOperations = {
     run: (input, { request }) => listRules({ ...input, ...request }),
   }),
   'rule.add': operation({
-    input: { site, action: text(20), value: word, options, password: word, html: word },
+    input: { site, action: text(20), value: word, options, password: word, html: word, skipTrial: flag },
     async run({ action, value, options, html, ...input }, { request }) {
       const typed = await typedRule(action, value, options as Parameters<typeof typedRule>[2])
       const rule = { ...typed, ...(html !== undefined && { page: html }) }
@@ -40,7 +40,7 @@ export const ruleOperations = {
     },
   }),
   'rule.remove': operation({
-    input: { site, id: text(20) },
+    input: { site, id: text(20), skipTrial: flag },
     run: (input, { request }) => removeRule({ ...input, ...request }),
   }),
   'site.readRequests': operation({

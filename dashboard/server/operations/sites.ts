@@ -118,7 +118,7 @@ export const siteOperations = {
   }),
 
   'origin.connect': operation({
-    input: { site, origin: url, host: v.optional(text(300)), replace: flag },
+    input: { site, origin: url, host: v.optional(text(300)), replace: flag, skipTrial: flag },
     run: ({ origin, host, ...input }, { request }) =>
       proxySite({ ...input, ...request, settings: { origin, host } }),
   }),
@@ -130,7 +130,7 @@ export const siteOperations = {
     },
   }),
   'origin.change': operation({
-    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)), shown },
+    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)), shown, skipTrial: flag },
     run: (input, { request }) =>
       changeOrigin({
         ...input,

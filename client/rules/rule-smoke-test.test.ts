@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { SiteRule } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+import type { SmokeTarget } from '../smoke-test/smoke-test.ts'
+import { addIfWorking, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
+import { judgeSignIn } from './sign-in-test.ts'
+
+const auth: SiteRule = { action: 'auth', url: 'https://sso.example/auth', when: { paths: ['/staff/*'] } }
+
+/** Returns the steps that were taken, the warnings and the error. */
+async function attempt(
+  kind: 'add' | 'remove',
+  rule: SiteRule,
+  statusOf: (path: string, isChanged: boolean) => number,
+  failure?: Fault,
+): Promise<string> {
+  const told: string[] = []
+  const after = (_: number, action: () => void) => {
+    action()
+    return () => {}
+  }
+  const site: SmokeTarget = {
+    edges: [{ address: '192.0.2.1', httpPort: 80 }],
+    pages: [{ host: 'shop', path: '/' }],
+    clock: { now: () => 0, after },
+    visit: async (_, { path }) => ({ status: statusOf(path, told.at(-1) === 'change'), about: '' }),
+  }
+  const step = {
+    rule,
+    async change() {
+      told.push('change')
+      if (failure) throw failure
+    },
+    undo: async () => told.push('undo'),
+    onWarning: (text: string) => told.push(text),
+  }
+  await (kind === 'add' ? addIfWorking(site, 'shop', step) : removeIfWorking(site, step)).catch(
+    ({ code, message }: Fault) => told.push(`${code}: ${message}`),
+  )
+  return told.join(' ')
+}
+
+test('a new rule is also tested on a path of its own that nobody has visited', async () => {
+  const answering = (status: number) => (path: string, isChanged: boolean) =>
+    path === '/' ? 200 : isChanged ? status : 404
+  assert.match(
+    await attempt('add', auth, answering(502)),
+    /^change undo publish\/broken.*shop\/staff\/ answers 502/s,
+  )
+  for (const status of [302, 401, 403]) assert.equal(await attempt('add', auth, answering(status)), 'change')
+})
+
+test('a change that an edge has missed is tested all the same', async () => {
+  const unconfirmed = new Fault('rule/unconfirmed', 'one edge is down')
+  assert.equal(
+    await attempt('add', auth, () => 200, unconfirmed),
+    'change rule/unconfirmed: one edge is down',
+  )
+  assert.match(
+    await attempt('add', auth, (_, isChanged) => (isChanged ? 502 : 200), unconfirmed),
+    /^change undo/,
+  )
+})
+
+test('a removal is undone if it breaks a page, but not if it only uncovers a broken one', async () => {
+  const allow: SiteRule = { action: 'allow', when: { paths: ['/'] } }
+  assert.match(await attempt('remove', allow, (_, isChanged) => (isChanged ? 502 : 200)), /^change undo/)
+  assert.match(
+    await attempt('remove', { action: 'block' }, (_, isChanged) => (isChanged ? 502 : 403)),
+    /^change Visitors reach the site again, but shop\/ answers 502/,
+  )
+})
+
+test('the page of a rule fills in its patterns', () => {
+  const pageOf = (when: SiteRule['when']) =>
+    Object.values(pageOfRule({ action: 'block', when }, 'shop')).join('')
+  assert.equal(pageOf(undefined), 'shop/')
+  assert.equal(
+    pageOf({ hosts: ['*.example.com'], paths: ['/:year/bücher/*.pdf'] }),
+    'www.example.com/page/b%C3%BCcher/page.pdf',
+  )
+})
+
+test('a failing sign-in service stops the rule, unless only a minority of other operators fails to reach it', () => {
+  const judge = (isPrivate: boolean, ...statuses: number[]) =>
+    judgeSignIn(
+      statuses.map((status, i) => ({ edge: `192.0.2.${i}`, status, cause: 'its port is not allowed' })),
+      { path: '/', isPrivate },
+    ).join()
+  const refusal = {
+    code: 'publish/broken',
+    message: /\/ would answer 502 at 192\.0\.2\.1/,
+    hint: /origin\.ports/,
+  }
+  assert.throws(() => judge(true, 401, 502, 401), refusal)
+  assert.throws(() => judge(false, 401, 502), refusal)
+  assert.match(judge(false, 401, 502, 401), refusal.message)
+  assert.equal(judge(true, 401, 302), '')
+  assert.match(judge(true, 200), /admits a request/)
+  assert.match(judge(true, 404), /answers 404/)
+  assert.match(judge(true), /No edge could test/)
+})
