@@ -244,7 +244,11 @@ export function addEdge(program: Command): void {
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
     .option('--skip-backup', 'skip the backup', false)
-    .option('--skip-trial', 'do not test the release on a copy of the data first', false)
+    .option(
+      '--skip-trial',
+      'do not test the release on a copy of the data, or load the pages of sites',
+      false,
+    )
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
     )

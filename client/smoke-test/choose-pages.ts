@@ -65,12 +65,17 @@ export async function pagesOfSite(request: VisitsRequest): Promise<Page[]> {
 }
 
 /**
- * Returns the pages of an edge's busiest sites, with the first page of every site before the second of any. It needs
- * `offerEdgeSecret`. Undefined means that the edge does not tell, as up to release 0.5.0.
+ * Returns the pages of an edge's busiest sites. It needs `offerEdgeSecret`. Undefined means that the edge does not
+ * tell, as up to release 0.5.0.
  */
 export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefined> {
   const answer = await callEdge(edge, smokeTestApi.visitsOfEdge, { timeoutMs: 60_000 }).catch(withoutFault)
-  return answer?.sites
+  return answer && pagesOfSites(answer.sites)
+}
+
+/** Returns the first page of every site before the second of any. */
+export function pagesOfSites(sites: readonly SiteVisits[]): Page[] {
+  return sites
     .flatMap(site => choosePages(site).map((page, rank) => ({ page, rank })))
     .sort((a, b) => a.rank - b.rank)
     .map(({ page }) => page)

@@ -145,6 +145,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [...archive, 'daemon'],
     debian: ['systemd-container'],
   },
+  'platforms-upgrade': {
+    summary: 'an upgrade goes back from releases that break HTTPS or origins, but not for a dead origin',
+    ...platform('upgrade'),
+    covers: [...archive, 'client/smoke-test'],
+    debian: ['systemd-container'],
+  },
   'platforms-hardhat': {
     summary: 'a network on Hardhat 3, as an OP chain and with other gas prices; a Safe owns the name',
     ...platform('hardhat'),

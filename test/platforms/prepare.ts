@@ -39,6 +39,7 @@ const preparations: Record<string, () => Promise<void>> = {
   },
   systemd: () => bundle(process.arch),
   restart: () => bundle(process.arch),
+  upgrade: () => bundle(process.arch),
   hosting: () => bundle(process.arch),
   async applications() {
     await bundle(process.arch)

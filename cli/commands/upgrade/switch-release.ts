@@ -2,12 +2,15 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { logHint } from '../edge/systemd-service.ts'
+import type { EdgePages } from './compare-pages.ts'
 
 export interface Switch {
   /** Changes the link and the units, which the next start uses. */
   select(release: 'new' | 'earlier'): Promise<void>
   /** Resolves when the edge is healthy. */
   restart(): Promise<void>
+  /** What visitors got before. Absent if pages are not compared. */
+  readonly pages?: EdgePages | undefined
   stop(): Promise<void>
   /** Whether the data has a format that the earlier release cannot open. */
   isConverted(): Promise<boolean>
@@ -21,8 +24,10 @@ const failureOf = (attempt: Promise<unknown>): Promise<string | undefined> =>
   )
 
 /** Fault edge/not-upgraded says which release is installed in the end. */
-export async function switchRelease({ select, restart, stop, isConverted, backup }: Switch): Promise<void> {
-  const failure = await failureOf(select('new').then(restart))
+export async function switchRelease(steps: Switch, isRepeated = false): Promise<void> {
+  const { select, restart, stop, isConverted, backup, pages } = steps
+  const startNew = () => restart().then(() => pages?.requireWorking())
+  const failure = await failureOf(select('new').then(startNew))
   if (failure === undefined) return
   const fault = (meaning: string, hint: string): Fault =>
     new Fault('edge/not-upgraded', `the new release has not become healthy: ${failure}`, { meaning, hint })
@@ -33,11 +38,15 @@ export async function switchRelease({ select, restart, stop, isConverted, backup
     // systemd keeps starting a failed edge, which may have converted the data until it was stopped.
     if (!(await isConverted())) {
       const second = await failureOf(select('earlier').then(restart))
-      throw second === undefined
-        ? fault('The earlier release runs again, with all data.', logHint)
-        : fault(`Rolling back to the earlier release has failed too: ${second}`, repair)
+      if (second !== undefined)
+        throw fault(`Rolling back to the earlier release has failed too: ${second}`, repair)
+      if (!isRepeated && (await pages?.excuseOrigins())) return switchRelease(steps, true)
+      const state = await pages?.stateText()
+      const meaning = 'The earlier release runs again, with all data.'
+      if (state === undefined) throw fault(meaning, logHint)
+      throw fault(`${meaning} ${state}`, `${logHint} To upgrade although these pages fail, add --skip-trial.`)
     }
-    if ((await failureOf(restart())) === undefined) return
+    if ((await failureOf(startNew())) === undefined) return
   }
   throw fault(
     'The new release stays: it has converted the data, which the earlier release cannot open.',

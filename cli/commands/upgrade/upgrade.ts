@@ -20,6 +20,7 @@ import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
 import { launcherIn } from './assemble-release.ts'
 import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
+import { EdgePages } from './compare-pages.ts'
 import {
   changedFiles,
   edgeUnit,
@@ -38,6 +39,7 @@ import {
 import { propertyOf, runProgram, systemctl } from './run-program.ts'
 import { switchRelease } from './switch-release.ts'
 import { tryRelease } from './trial.ts'
+import { visitsToEdge } from './visits-to-edge.ts'
 
 interface UpgradeOptions {
   backupFolder: string
@@ -156,6 +158,15 @@ async function upgradeService(
   if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
 
   const applications = before ? await runningApplications(service.data, readApplication) : []
+  const pages =
+    before && !options.skipTrial
+      ? await step('the pages of its sites are loaded', async () =>
+          EdgePages.load(await visitsToEdge(own, service.data, settings), {
+            hasApplications: applications.length > 0,
+            onWarning: printWarning,
+          }),
+        )
+      : undefined
   const hostsApplications = (): boolean => succeeds('systemctl', 'is-active', 'inxt-hosting')
   const hostedBefore = hostsApplications()
   let hasStarted = false
@@ -179,18 +190,19 @@ async function upgradeService(
   await step(isStopped ? 'the service uses it' : 'the edge restarts and is healthy', () => {
     if (isStopped) return select('new')
     // An earlier attempt has switched already, so there is nothing to go back to.
-    if (isSelected) return restart()
+    if (isSelected) return restart().then(() => pages?.requireWorking())
     return switchRelease({
       select,
       restart,
       backup,
+      pages,
       stop: async () => void (await systemctl('stop', edgeUnit)),
       // An edge also starts if it cannot write the mark of the format.
       isConverted: async () =>
         release.dataFormat > format && (hasStarted || (await formatOfFolder(service.data)) > format),
     })
   })
-  // No rollback follows: the owner of an application must not be able to keep a server on an old release.
+  // No rollback follows, because their pages work.
   if (applications.length > 0)
     await step('the applications run as before', async () => {
       const failed = await awaitApplications(applications, readApplication)

@@ -1,0 +1,133 @@
+// Applies the smoke test (client/smoke-test/) to an upgrade. After a restart, pages get time for a cold start.
+
+import { Fault } from '../../../base/fault.ts'
+import { type PollRules, poll } from '../../../base/io/poll.ts'
+import type { Page } from '../../../client/smoke-test/choose-pages.ts'
+import {
+  brokenFault,
+  comparePages,
+  failureText,
+  type PageResult,
+  type SmokeTarget,
+  untestedText,
+  visitPages,
+} from '../../../client/smoke-test/smoke-test.ts'
+import { logHint } from '../edge/systemd-service.ts'
+
+interface PagesOptions {
+  readonly hasApplications: boolean
+  readonly onWarning: (text: string) => void
+  readonly time?: PollRules['time']
+}
+
+/** The pages of one protocol. */
+interface Visits {
+  readonly target: SmokeTarget
+  /** The results before the upgrade. */
+  before: readonly PageResult[]
+  /** The results of the pages that the new release has failed to serve. */
+  broken: readonly PageResult[]
+}
+
+const firstVisitMs = 60_000
+const startMs = { functions: 45_000, applications: 180_000 }
+const pauseMs = 2000
+
+const keyOf = ({ host, path }: Page): string => host + path
+const isAmong = (pages: readonly Page[]) => (page: Page) => pages.some(one => keyOf(one) === keyOf(page))
+/** Any other failure that outlasts the way back may be damage that the new release has done. */
+const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
+  isLate === true || [502, 503, 504].includes(status ?? 0)
+
+export class EdgePages {
+  readonly #visits: readonly Visits[]
+  readonly #options: PagesOptions
+
+  private constructor(visits: readonly Visits[], options: PagesOptions) {
+    this.#visits = visits
+    this.#options = options
+  }
+
+  /** Finds out what visitors get before the upgrade. */
+  static async load(targets: readonly SmokeTarget[], options: PagesOptions): Promise<EdgePages> {
+    const visits = targets.map(async target => {
+      const before = await visitPages({ ...target, budgetMs: firstVisitMs })
+      return { target, before, broken: [] }
+    })
+    return new EdgePages(await Promise.all(visits), options)
+  }
+
+  /** Fault edge/not-upgraded names the pages that no longer work. */
+  async requireWorking(): Promise<void> {
+    await Promise.all(
+      this.#visits.map(async visits => {
+        visits.broken = await this.#findBroken(visits.target, visits.before)
+      }),
+    )
+    const broken = this.#broken()
+    if (broken.length === 0) return
+    const advice = { meaning: 'The new release stays.', hint: `Run \`sudo inxt doctor\`. ${logHint}` }
+    throw new Fault('edge/not-upgraded', brokenFault('it', broken, advice).message, advice)
+  }
+
+  /** Call it when the earlier release runs again. Leaves the broken pages out from now on, if all fail there too. */
+  async excuseOrigins(): Promise<boolean> {
+    const broken = this.#broken()
+    if (broken.length === 0 || !broken.every(mayBeOfOrigin)) return false
+    const failing = await this.#findStillBroken('any works')
+    if (failing.length < this.#visits.flatMap(({ broken }) => broken).length) return false
+    if (!failing.every(mayBeOfOrigin)) return false
+    for (const visits of this.#visits) {
+      visits.before = visits.before.filter(page => !isAmong(visits.broken)(page))
+      visits.broken = []
+    }
+    const pages = broken.slice(0, 10).map(failureText).join(', ')
+    this.#options.onWarning(
+      `these pages now fail with the earlier release too, so the upgrade is repeated: ${pages}`,
+    )
+    return true
+  }
+
+  /** Says whether the broken pages work again. Returns undefined if none broke. */
+  async stateText(): Promise<string | undefined> {
+    if (this.#broken().length === 0) return undefined
+    const [failing] = await this.#findStillBroken('all work')
+    return failing ? `But ${failureText(failing)} there too.` : 'These pages work again.'
+  }
+
+  #broken(): PageResult[] {
+    const all = this.#visits.flatMap(({ broken }) => broken)
+    return [...new Map(all.map(page => [keyOf(page), page])).values()]
+  }
+
+  async #findStillBroken(until: Until): Promise<PageResult[]> {
+    const failing = this.#visits.map(({ target, before, broken }) =>
+      this.#findBroken(target, before.filter(isAmong(broken)), until),
+    )
+    return (await Promise.all(failing)).flat()
+  }
+
+  async #findBroken(
+    target: SmokeTarget,
+    before: readonly PageResult[],
+    until: Until = 'all work',
+  ): Promise<PageResult[]> {
+    const { hasApplications, onWarning, time } = this.#options
+    const withinMs = hasApplications ? startMs.applications : startMs.functions
+    let [broken, untested]: [PageResult[], readonly Page[]] = [[], before]
+    await poll({ withinMs, pauseMs, ...(time && { time }) }, async () => {
+      // Pages that fail slowly must not use up the budget of every round.
+      const keys = new Set([...untested, ...broken].map(keyOf))
+      const pending = [...keys].map(key => before.find(page => keyOf(page) === key)!)
+      const found = await comparePages(target, pending)
+      broken = [...broken.filter(isAmong(found.untested)), ...found.broken, ...found.missing]
+      untested = found.untested.filter(page => !isAmong(broken)(page))
+      const left = broken.length + untested.length
+      return left === 0 || (until === 'any works' && left < before.length)
+    })
+    if (broken.length === 0 && untested.length > 0) onWarning(untestedText(untested))
+    return broken
+  }
+}
+
+type Until = 'all work' | 'any works'
