@@ -97,10 +97,19 @@ export function createNetwork(
   let alive: readonly LiveEdge[] | undefined
   let registered: readonly LiveEdge[] | undefined
   const exclusions = createExclusions()
-  const starting = stack.use(
-    new StartingEdges({ clock: realClock, isListening, onReady: () => network.changed() }),
-  )
   const withdrawals = new Withdrawals()
+  const starting = stack.use(
+    new StartingEdges({
+      clock: realClock,
+      async isListening(edge) {
+        const before = withdrawals.of(edge.peer)
+        const isOpen = await isListening(edge, withdrawals)
+        if (withdrawals.of(edge.peer) !== before) network.changed()
+        return isOpen
+      },
+      onReady: () => network.changed(),
+    }),
+  )
   const others: (() => Iterable<string>)[] = []
   const named = createNamedRoots({
     *labels() {

@@ -7,6 +7,7 @@ import { edgeApi } from '../base/api/edge.ts'
 import { isFault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import type { Withdrawals } from '../overlay/health/withdrawals.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { LiveEdge } from './live-edges.ts'
 
@@ -80,10 +81,16 @@ export class StartingEdges {
   }
 }
 
-/** Any answer counts, because edges of earlier releases lack the route. */
-export function isListening(edge: LiveEdge): Promise<boolean> {
+/**
+ * Any answer counts, because edges of earlier releases lack the route. The edge's withdrawals are recorded first, so
+ * that a restart does not lift them.
+ */
+export function isListening(edge: LiveEdge, withdrawals: Pick<Withdrawals, 'set'>): Promise<boolean> {
   return callEdge(edge, edgeApi.condition, { timeoutMs: 2000 }).then(
-    () => true,
+    ({ peer, withdrawal }) => {
+      if (peer === edge.peer) withdrawals.set(peer, withdrawal)
+      return true
+    },
     error => !isFault(error, 'net/unreachable'),
   )
 }

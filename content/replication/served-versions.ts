@@ -87,6 +87,11 @@ export class ServedVersions {
     return this.#decisions.get(label)
   }
 
+  /** Returns the labels for which `pending` returns a promise. */
+  undecidedSites(): string[] {
+    return [...this.#decisions.keys()]
+  }
+
   find(label: string): ServedVersion | undefined {
     const history = this.#follow(label)
     if (history === undefined) return undefined

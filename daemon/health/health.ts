@@ -215,7 +215,7 @@ export class Health {
     const partial = [...denied.partialRoots()].filter(network.named.has)
     const lost = versions
       .unreachableSites()
-      .filter(({ label, isStale }) => !isStale || this.#outdated.has(label))
+      .filter(({ isStale }) => !isStale)
     const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {
@@ -226,7 +226,9 @@ export class Health {
       hasHttp3: this.#hasHttp3,
       lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
-      incompleteSites: [...incomplete, ...this.#unpaidSites].sort().slice(0, withdrawnMax),
+      incompleteSites: [...incomplete, ...this.#outdated.list(), ...this.#unpaidSites]
+        .sort()
+        .slice(0, withdrawnMax),
       unpaidSites: this.#unpaidSites,
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
     }

@@ -130,9 +130,13 @@ function openQuestions(
   })
   return async ({ peer }, check) => {
     const { label, kind, target } = check
-    const answer = await ask(peer, { label, check, root: rootOf(label) }).catch(withoutFault)
+    const isStartPage = kind === 'page' && target === '/'
+    // Edges up to release 0.5.0 refuse a question above 256 bytes.
+    const isImplied = isStartPage && check.host === `${label}.${context.settings['edge.suffix']}`
+    const question = { label, root: rootOf(label), ...(!isImplied && { check }) }
+    const answer = await ask(peer, question).catch(withoutFault)
     if (answer === undefined || answer.outcome !== undefined) return answer?.outcome ?? 'unclear'
-    if (kind !== 'page' || target !== '/') return 'unclear'
+    if (!isStartPage) return 'unclear'
     return answer.works ? 'works' : 'fails'
   }
 }
