@@ -21,7 +21,7 @@ import {
   prepareOpenNetwork,
   suffix,
 } from './bed/open-network.ts'
-import { addPublisher, type Publisher, type Site } from './chaos/operators/publisher.ts'
+import { addPublisher, contentOf, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { writeSite } from './chaos/sites.ts'
 import { until } from './harness/processes.ts'
 import { fetchSite, lookUp } from './harness/reader.ts'
@@ -281,11 +281,10 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
         ),
       )
       assert.equal(await publisher.publish(site), undefined)
-      await until(
-        'it serves the new version',
-        deadlineMs,
-        async () => readVersion().includes(site.root!) || undefined,
-      )
+      await until('it serves the new version', deadlineMs, async () => {
+        const { body } = await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')
+        return body.equals(contentOf(site.name, site.confirmed, 'index.html')) || undefined
+      })
     }
     t.diagnostic(await untilNamed(site.name, true))
   })

@@ -104,7 +104,7 @@ async function checkPaths(edges: readonly NetworkEdge[], name: string): Promise<
     const answer = await callEdge(edge, edgeApi.why, { query: { name }, timeoutMs: 3000 }).catch(withoutFault)
     if (answer?.failingPath === undefined) return []
     const path = printableText(answer.failingPath.slice(0, 100))
-    const hint = `Check that ${edge.address} can reach the origins and run the functions of the site. It returns automatically.`
+    const hint = `Check that ${edge.address} can reach the site's origins and run its functions.`
     return [warning('paths', `${path} fails at ${edge.address} and works at other edges`, hint)]
   }
   return (await Promise.all(edges.slice(0, 8).map(check))).flat()

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { ProviderStats } from '../../content/fetch/provider-stats.ts'
 import { encodeProvider } from '../../overlay/records/value-formats.ts'
@@ -43,4 +46,23 @@ test('content is fetched from near edges, later from overloaded ones and those w
   assert.deepEqual(await order(), [near, next, bad])
   loads.set(near, { load: 2, traffic: 1, price: undefined })
   assert.deepEqual(await order(), [next, near, bad])
+})
+
+test('an edge without gossip fetches from the registered edges that answer over TCP', async t => {
+  let holders: { peer: string; address: string }[] = []
+  const server = createServer((_, response) => response.end(JSON.stringify({ holders })))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const outsider = { peer: near, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const alone = {
+    ...network,
+    liveEdges: () => [],
+    registered: () => edges,
+    outsiders: { answering: () => [outsider] },
+  } as unknown as Network
+  const providers = createProviders(alone, 3, { of: () => ({ score: 1, excluded: false, evidence: [] }) })
+  const found = async () => (await providers.find('root')).map(({ id, isComplete }) => [id, isComplete])
+  assert.deepEqual(await found(), [[near, false]])
+  holders = [next!, 'unregistered'].map(peer => ({ peer, address: '192.0.2.1' }))
+  assert.deepEqual(await found(), [[next, true]])
 })

@@ -213,9 +213,7 @@ export class Health {
     const { network, content } = this.#parts
     const { denied, versions } = content
     const partial = [...denied.partialRoots()].filter(network.named.has)
-    const lost = versions
-      .unreachableSites()
-      .filter(({ isStale }) => !isStale)
+    const lost = versions.unreachableSites().filter(({ isStale }) => !isStale)
     const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {

@@ -4,7 +4,6 @@
 // what no file and no rule does. The files of functions are not sent to readers, and `_headers` does not apply to what
 // functions answer.
 
-import { randomUUID } from 'node:crypto'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { FunctionTable, SiteFunctions } from '../dependencies.ts'
@@ -103,9 +102,9 @@ export function answerByFunction(
 
 /** A function may cache by URL, and a visitor could have put an error or a success there. */
 function uncached(request: IngressRequest): IngressRequest {
-  if (request.check === undefined) return request
+  if (request.checkNonce === undefined) return request
   const separator = request.target.includes('?') ? '&' : '?'
-  return withChanges(request, { target: `${request.target}${separator}inxt-probe=${randomUUID()}` })
+  return withChanges(request, { target: `${request.target}${separator}inxt-probe=${request.checkNonce}` })
 }
 
 function visitOf(context: RequestContext): Visit {

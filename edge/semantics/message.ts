@@ -41,6 +41,8 @@ export interface IngressRequest {
   readonly isForFiles?: boolean
   /** An edge tests the page itself, or only whether its origin answers. No cache answers, and no queue delays it. */
   readonly check?: 'page' | 'origin' | undefined
+  /** Random text that makes the URL of a check new to a function. */
+  readonly checkNonce?: string | undefined
   /** Progress of a visitor whose request a function passes on. The site's rules still protect the file that answers. */
   readonly admission?:
     | { readonly logins?: readonly string[] | undefined; readonly isVersionHost?: boolean | undefined }

@@ -135,7 +135,7 @@ test('a short outage and a single edge cause no request', async () => {
   assert.deepEqual([restarting.requests, single.requests], [0, 0])
 })
 
-test('a restored verdict lasts among silent edges, and ends with a repair or when the path fails everywhere', async () => {
+test('a restored verdict lasts until the path works, or fails everywhere', async () => {
   for (const [answers, withinS] of [
     [() => 'works', 3],
     [() => 'fails', 80],

@@ -1,8 +1,8 @@
 // Finds the sites that have a path which fails at this edge and works at others.
 //
-// Probes run no code of a site, so the errors that real visitors get raise the suspicion. These prove nothing: a visitor
-// can choose a path that fails everywhere, or by chance. The edge therefore makes the request itself, here and at other
-// edges (docs/decisions/0090-an-edge-compares-its-failures.md).
+// Probes run no code of a site, so the errors that real visitors get raise the suspicion. These prove nothing: a
+// visitor can choose a path that fails everywhere, or by chance. The edge therefore makes the request itself, here and
+// at other edges (docs/decisions/0090-an-edge-compares-its-failures.md).
 
 import { type Random, shuffle } from '../../base/random.ts'
 import type { PathCheck } from './path-checks.ts'

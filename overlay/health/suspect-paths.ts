@@ -57,7 +57,10 @@ export class SuspectPaths {
     const site = this.#sites.get(failure.label)
     if (site !== undefined && now - site.lastAt <= recurMs.max) site.lastAt = now
     else this.#sites.set(failure.label, { firstAt: now, lastAt: now, succeededAt: -Infinity })
-    const client = this.#clients.get(failure.client) ?? { suspects: new Map<string, Suspect>(), servedAt: now }
+    const client = this.#clients.get(failure.client) ?? {
+      suspects: new Map<string, Suspect>(),
+      servedAt: now,
+    }
     this.#clients.set(failure.client, client)
     for (const [key, check] of checksFor(failure)) {
       const count = (client.suspects.get(key)?.count ?? 0) + 1

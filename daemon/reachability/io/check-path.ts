@@ -1,6 +1,7 @@
 // Makes one check of overlay/health/path-checks.ts through this edge's pipeline. No HTTP server sees the request, so it
 // is not part of a site's traffic.
 
+import { randomUUID } from 'node:crypto'
 import { Fault } from '../../../base/fault.ts'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
 import { discard, noBody } from '../../../edge/semantics/body.ts'
@@ -40,6 +41,7 @@ export async function checkPath(
       receivedAt: Date.now(),
       signal: ended.signal,
       check: kind,
+      checkNonce: randomUUID(),
       isForFiles: kind === 'origin',
     })
     discard(response.body)
