@@ -57,6 +57,8 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     'wrangler.toml': 'pages_build_output_dir = "public"',
     '.dev.vars': 'KEY=key-of-the-previews-1\nEMPTY=\n',
     'public/index.html': '<title>Club</title>',
+    // A GET of /count changes a value, so smoke tests must not request it.
+    'public/_smoke-test': '/',
     'public/members/index.html': 'members',
     'functions/members/_middleware.js': 'export const onRequest = ({ next }) => next()',
     'functions/count.js': `export async function onRequest({ env }) {
@@ -133,7 +135,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
       assert.match(await read('http://club.inxt/count'), new RegExp(`^200 ${version} `))
     }
     assert.match(await succeed('history'), /live .*--club\.ipfs.*rollback.*First.*fix-menu--club/s)
-    assert.match(await succeed('sites'), /club +http:\/\/club\.localhost/)
+    assert.match(await succeed('sites'), /club +live +http:\/\/club\.localhost/)
     await writeFiles(join(shared.folder, 'club'), {
       'inxt.json': { name: 'club', ignore: ['drafts/'] },
       'public/drafts/a.html': 'a draft',
