@@ -21,8 +21,8 @@ interface SignInRule {
 }
 
 /**
- * Returns warnings. The owner of a site cannot change the edges of other operators, so a minority of those only causes a
- * warning. Fault publish/broken.
+ * Returns warnings. The owner of a site cannot change the edges of other operators, so a minority of those only causes
+ * a warning. Fault publish/broken.
  */
 export function judgeSignIn(
   answers: readonly SignInAnswer[],

@@ -7,7 +7,7 @@ import { wildcardFor } from '../../../base/text/wildcard-names.ts'
 import { type Page, pagesOfEdge, pagesOfSites } from '../../../client/smoke-test/choose-pages.ts'
 import type { SmokeTarget } from '../../../client/smoke-test/smoke-test.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { readSavedVisits } from './earlier-releases/saved-visits.ts'
+import { readSavedVisits } from '../../earlier-releases/saved-visits.ts'
 
 /** The start pages of a hundred sites, and as many further pages. */
 const pagesMax = 200

@@ -5,15 +5,15 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { type SiteVisits, testedSitesMax } from '../../../../base/api/smoke-test.ts'
-import { withoutFault } from '../../../../base/fault.ts'
-import { copyDatabase } from '../../../../base/io/copy-database.ts'
-import { fileLimits, readJson } from '../../../../base/io/file.ts'
-import { isSafeToRequest } from '../../../../base/smoke-test-paths.ts'
-import { readSavedVersions } from '../../../../daemon/content/follow-versions.ts'
-import { isLabel } from '../../../../registry-contract/names/label.ts'
-import { parseConfirmed } from '../../../../resolver/delegation/save-confirmed-domains.ts'
-import { labelOfTenure } from '../../../../services/tenures.ts'
+import { type SiteVisits, testedSitesMax } from '../../base/api/smoke-test.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { copyDatabase } from '../../base/io/copy-database.ts'
+import { fileLimits, readJson } from '../../base/io/file.ts'
+import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import { readSavedVersions } from '../../daemon/content/follow-versions.ts'
+import { isLabel } from '../../registry-contract/names/label.ts'
+import { parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
+import { labelOfTenure } from '../../services/tenures.ts'
 
 interface RequestedPath {
   readonly label: string
@@ -45,7 +45,7 @@ export async function readSavedVisits(data: string, suffix: string): Promise<Sit
   return [...domains.slice(0, domainsMax).map(host => ({ host, named: [], visited: [] })), ...sites]
 }
 
-/** These releases also count paths that have failed. The visit before the upgrade leaves those out. */
+/** Includes paths that have failed. The visit before the upgrade leaves those out. */
 async function readRequestedPaths(data: string): Promise<RequestedPath[]> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-traffic-'))
   const copy = join(folder.path, 'traffic.sqlite')

@@ -10,7 +10,7 @@ import { readSavedVisits } from './saved-visits.ts'
 for (const release of ['0.4.0', '0.5.0'])
   test(`the sites and the busy paths are read from a data folder of release ${release}`, async () => {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-saved-visits-'))
-    const archive = join(import.meta.dirname, '../../../../test/releases', release, 'data.tar.gz')
+    const archive = join(import.meta.dirname, '../../test/releases', release, 'data.tar.gz')
     execFileSync('tar', ['-xzf', archive, '-C', folder.path])
     const data = join(folder.path, 'edge')
     const pages = async (): Promise<string[]> =>
