@@ -79,14 +79,17 @@ export type { SitesRequest } from './team/team-requests.ts'
 // ## Checks and notifications
 
 export const diagnose = lazy(() => import('./checks/diagnose.ts'), 'diagnose')
+export const readHealth = lazy(() => import('./health/read-health.ts'), 'readHealth')
 export const explainAnswer = lazy(() => import('./explain-answer.ts'), 'explainAnswer')
 const notifications = () => import('./team/notifications.ts')
 export const readNotifications = lazy(notifications, 'readNotifications')
 export const changeNotifications = lazy(notifications, 'changeNotifications')
+export type { HealthChange, TargetHealth } from '../base/api/health.ts'
 export type { CheckResult } from './check-result.ts'
 export type { Diagnosis, DiagnosisRequest } from './checks/diagnose.ts'
 export type { Judgement, Verdict } from './checks/verdict.ts'
 export type { ExplainRequest, Explanation } from './explain-answer.ts'
+export type { HealthRequest } from './health/read-health.ts'
 export type { NotificationRequest, NotificationState } from './team/notifications.ts'
 
 // ## Versions and names

@@ -8,6 +8,12 @@ export const cacheSettings = {
     description: 'Whether the rules of a site may make this edge send requests to other hosts.',
     advice: 'Turn it off to serve only the published files of such sites.',
   },
+  'origin.defaultCheck': {
+    ...onOff,
+    description:
+      'Whether the edges of a private network check origins that have no health check of their own.',
+    advice: 'Give all edges the same value. For one origin, set `"check": "none"` in `_proxy.json`.',
+  },
   'origin.connectionsMax': {
     default: 256,
     unit: 'count',

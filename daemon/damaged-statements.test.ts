@@ -17,6 +17,7 @@ import type { Records } from '../overlay/records/records.ts'
 import { pinSource } from '../registry-contract/signed/pinning-key.ts'
 import { discoveryApi } from '../services/discovery/api.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
+import { HealthChecks } from '../services/health/health-checks.ts'
 import type { PublishedApplication } from '../services/hosting/applications.ts'
 import { openStandbyMachines } from '../services/hosting/standby-machines.ts'
 import { PinNotes } from '../services/ipfs/pin-notes.ts'
@@ -116,7 +117,7 @@ test('services are not listed without the private ones', async t => {
   const peers = { records, verify: () => false }
   const { host, repair } = await startDamaged(t, 'statements/services.json', { peers })
   Object.assign(host, { addresses: { announced: [], listening: [] } })
-  const { routes } = await openDiscovery(host, () => false)
+  const { routes } = await openDiscovery(host, () => false, await HealthChecks.open(host))
   const list = () => callRoute(routes, discoveryApi.services, { params: { domain: 'shop.inxt' } })
   await assert.rejects(list(), DamageFault)
   repair()

@@ -30,6 +30,7 @@ import { openDiscovery } from '../services/discovery/discovery.ts'
 import { DomainZones } from '../services/domains/domain-zones.ts'
 import { openDomains } from '../services/domains/domains.ts'
 import { openDomainSockets } from '../services/domains/io/domain-sockets.ts'
+import { HealthChecks } from '../services/health/health-checks.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openPayments } from '../services/payments/payments.ts'
 import { RuleStore } from '../services/rules/rules.ts'
@@ -99,6 +100,7 @@ import { openEdgeSelector } from './selection/select-edges.ts'
 import { openServices } from './services.ts'
 import { SettingFiles } from './setting-files/setting-files.ts'
 import { createStatus } from './status.ts'
+import { checkOrigins } from './targets/check-origins.ts'
 import { healthRoutes } from './targets/health-routes.ts'
 import { Targets } from './targets/targets.ts'
 import { openCountries } from './usage/io/country-database.ts'
@@ -354,14 +356,17 @@ async function openEarlyServices(context: ServiceContext, core: Core) {
   withdraw()
   const admission = openAdmission(context, core, payments.prices)
   const siteRules = await RuleStore.open(host)
-  return { host, payments, siteRules, admission, isUnpaid, discovery: await openDiscovery(host, isUnpaid) }
+  const checks = await HealthChecks.open(host)
+  core.targets.readFrom(() => checks.list())
+  const discovery = await openDiscovery(host, isUnpaid, checks)
+  return { host, payments, siteRules, admission, isUnpaid, checks, discovery }
 }
 
 /** Opens the hosts that this edge answers for: names, domains, their zones and their certificates. */
 async function openNaming(
   context: ServiceContext,
   core: Core,
-  { host, discovery, admission, siteRules }: Early,
+  { host, discovery, admission, siteRules, checks }: Early,
 ) {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
@@ -384,6 +389,7 @@ async function openNaming(
     domains,
     published: ownerZones,
     sockets,
+    checks,
     checkZoneFile:
       chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
   })
@@ -516,10 +522,11 @@ async function openSites(context: ServiceContext, core: Core, early: Early, nami
     host,
     { payments, discovery, domains: naming.domainZones },
     early.siteRules,
+    early.checks,
   )
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
-  return { admission, origins, services, tenures, countryOfClient, logs: host.sites.logs }
+  return { host, admission, origins, services, tenures, countryOfClient, logs: host.sites.logs }
 }
 
 async function followOwners(context: ServiceContext, { events, chain }: Core) {
@@ -578,6 +585,10 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     hasLocalSecret: await openStatusSecret(context),
     services,
     origins: sites.origins,
+    checkOrigins(stored, state) {
+      const parts = { content: stored, state, services, domains, versions: content.versions }
+      core.targets.update = checkOrigins(sites.host, early.checks, parts)
+    },
     tenures: sites.tenures,
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,

@@ -10,6 +10,7 @@ import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
 import { openFunctions } from '../services/functions/functions.ts'
 import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
+import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
 import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
@@ -28,6 +29,7 @@ export async function openServices(
   host: Host,
   { payments, discovery, domains }: EarlyServices,
   rules: RuleStore,
+  checks: HealthChecks,
 ): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
   return combineServices({
@@ -37,7 +39,7 @@ export async function openServices(
     keyValue,
     tunnelOrigins: openTunnelOrigins(host, discovery.carriers),
     functions: await openFunctions(host, keyValue),
-    hosting: await openHosting(host, keyValue.acceptClient),
+    hosting: await openHosting(host, keyValue.acceptClient, checks),
     handover: await openHandover(host),
     proxy: openProxyService(host),
     requestLog: openRequestLog(host),

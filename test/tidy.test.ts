@@ -56,7 +56,6 @@ const mayImport: Record<string, readonly string[]> = {
     'services/key-value',
     'services/payments',
     'services/io',
-    'services/health-reports.ts',
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client', 'dashboard/server'],
   'dashboard/overviews': [...parts, 'client'],
@@ -97,8 +96,8 @@ describe('rules of the source', () => {
     expectNone(findings)
   })
 
-  test('services do not import each other, but functions use the key-value store', () => {
-    const serviceOf = (path: string) => /^services\/(?!io\/)([^/]+)\//.exec(path)?.[1]
+  test('services do not import each other, but all use health checks, and functions use the key-value store', () => {
+    const serviceOf = (path: string) => /^services\/(?!io\/|health\/)([^/]+)\//.exec(path)?.[1]
     const findings = sources.flatMap(({ path, text, folder }) =>
       [...(folder === 'services' ? text.matchAll(relativeImports) : [])].flatMap(([, target]) => {
         const other = normalize(join(dirname(path), target!))

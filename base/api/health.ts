@@ -12,9 +12,9 @@ export type TargetKind = (typeof targetKinds)[number]
 export type HealthState = (typeof healthStates)[number]
 
 const state = knownWord(healthStates, 'not-checked')
-const reason = about(v.string(), 'Why the target fails or is not checked. Empty if it is healthy.')
+const reason = about(v.string(), 'Why the target fails or is not checked. A healthy one may have a remark.')
 
-export const healthChange = v.object({ at: wholeNumber, state, reason })
+const healthChange = v.object({ at: wholeNumber, state, reason })
 
 export const targetHealth = v.object({
   id: about(v.string(), 'The same at all edges, and while the target and its check stay the same.'),
@@ -27,6 +27,7 @@ export const targetHealth = v.object({
   state,
   reason,
   isPending: about(v.optional(v.boolean()), 'True while the first result is awaited.'),
+  isPrivate: about(v.optional(v.boolean()), 'True for a service with an access list.'),
   since: about(wholeNumber, 'Start of the state, in ms since the epoch.'),
   changes: about(v.array(healthChange), 'The last ten changes of the state, newest first.'),
   affectsVisitors: about(v.boolean(), 'True if the target fails, and no other one stands in for it.'),

@@ -5,10 +5,13 @@ import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { counted, listed } from '../../base/text/counted.ts'
+import { readOriginHealth } from '../../client/health/origin-health.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-origin.ts'
+import { parseProxyFile } from '../../edge/sites/proxy-file.ts'
 import { findEdges } from '../open-chain.ts'
+import { printHealth } from '../print-health.ts'
 import { siteLabel } from '../project.ts'
 import { readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
@@ -27,9 +30,9 @@ interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fa
 }
 
 export async function proxy(typed: string, origin: string, options: ProxyOptions): Promise<void> {
-  const { host, tlsName, http2, fallback: fallbacks, healthPath, shield } = options
+  const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield } = options
   const ca = options.ca === undefined ? undefined : await readTextFile(options.ca)
-  const settings = { origin, host, tlsName, ca, http2, fallbacks, healthPath, shield }
+  const settings = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield }
   const files = proxySiteFiles(settings)
   const name = await siteLabel(typed)
   if (options.folder !== undefined) await requireEmpty(options.folder)
@@ -40,9 +43,12 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   const published = await proxySite({ ...request, settings, replace: options.replace })
   if (options.folder !== undefined) await writeFiles(options.folder, files)
   warnOfExpiry(name, published)
-  if (options.json) return printJson({ ...published, origin })
+  const hasCheck = (check ?? healthPath) !== undefined
+  const health = check === 'none' ? [] : await readOriginHealth(request, { isNew: true, hasCheck })
+  if (options.json) return printJson({ ...published, origin, health })
   terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(servingCount(published), 'edge')}`)
   printAddresses(terminal, published.urls, network)
+  printHealth(terminal, health)
   terminal.line(
     options.folder === undefined
       ? '\n  `inxt rule add` protects it. For cache rules, save the settings, edit them, and publish them:\n' +
@@ -65,19 +71,32 @@ export async function originSettings(typed: string | undefined, options: OriginO
   if ((options.url ?? options.rules ?? options.errorPage) === undefined) {
     const settings = await readOrigin(request)
     const { origins, rules } = settings
-    if (options.json) return printJson({ name, ...settings })
+    const health =
+      origins.length === 0
+        ? []
+        : await readOriginHealth(request, { hasCheck: namesCheck(rules) && process.stdin.isTTY })
+    if (options.json) return printJson({ name, ...settings, health })
     // Standard output has the file alone, so that it can be edited and passed to --rules.
     createTerminal(process.stderr).line(
       `${name} has ${origins.length === 0 ? 'no origin' : `the origin ${listed(origins)}`}.`,
     )
+    printHealth(createTerminal(process.stderr), health)
     return terminal.line(rules.trimEnd())
   }
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
   const errorPage = options.errorPage && (await readTextFile(options.errorPage))
   const published = await changeOrigin({ ...request, url: options.url, rules, errorPage })
-  if (options.json) return printJson(published)
+  const hasCheck = namesCheck(rules ?? '')
+  const health = await readOriginHealth(request, { isNew: hasCheck || options.url !== undefined, hasCheck })
+  if (options.json) return printJson({ ...published, health })
+  printHealth(terminal, health)
   terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
+}
+
+function namesCheck(rules: string): boolean {
+  const origins = Object.values(parseProxyFile(rules).settings?.origins ?? {})
+  return origins.some(({ check, healthPath }) => (check ?? healthPath ?? 'none') !== 'none')
 }
 
 async function requireEmpty(folder: string): Promise<void> {

@@ -136,7 +136,10 @@ function writing(command: Command): Command {
     .argument('<data...>', 'data as in a zone file; put text in quotes')
     .option('--ttl <seconds>', 'TTL in seconds (default: 300, or 30 with the next options)', wholeNumber)
     .option('--weight <number>', 'share of the answers that return this server', wholeNumber)
-    .option('--check <check>', 'leave the server out while tcp:PORT or http:PORT/PATH fails')
+    .option(
+      '--check <check>',
+      'leave the server out while this fails: tcp:PORT, "https:/health status=200", …',
+    )
     .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
 }

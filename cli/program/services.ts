@@ -36,7 +36,10 @@ export function addServices(program: Command): void {
     .option(...repeatable('--tag <text>', 'text for clients, such as path=/docs'))
     .option(...repeatable('--subtype <name>', 'subtype, such as _printer'))
     .option('--weight <number>', 'share of the clients among equally near machines', wholeNumber, 1)
-    .option('--check <kind>', 'health check: tcp, udp, http:PATH, script:COMMAND or none (default: tcp)')
+    .option(
+      '--check <kind>',
+      'health check: tcp, udp, "https:/health status=200", script:COMMAND or none (default: tcp)',
+    )
     .option(...allowOption)
     .option('--lease <duration>', 'time until the registration expires, up to 2d (default: 1d)', durationMs)
     .option('--maintenance', 'register the service, but send it no clients yet', false)

@@ -6,7 +6,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, originTunnelName, originType, tcpTunnelName } from '../../services/discovery/api.ts'
-import { heartbeatMs } from '../../services/discovery/choose-instances.ts'
+import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { withRegisteredEdges } from '../registry-from-edges.ts'
 import { type NearestEdge, nearestEdge } from './edge-requests.ts'
@@ -144,7 +144,7 @@ class Tunnel {
     const web = this.#kind.type === originType ? originTunnelName(this.#host) : this.#host
     const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : web
     const target = { host: request.host ?? 'localhost', port: request.port }
-    const check = localCheck(checkOf(request.check ?? 'tcp'), target.host, target.port)
+    const check = localCheck(checkOf(request.check ?? 'tcp', target.port), target.host, target.port)
     const works = (await check?.()) ?? true
     // The registration at another edge has another key, and must not end a maintenance.
     if (this.#hasRegistered || !request.maintenance)

@@ -2,10 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { withoutFault } from '../../base/fault.ts'
+import { isHttp, parseCheck } from '../../base/health/check-definition.ts'
+import { CheckResults, type Thresholds } from '../../base/health/check-results.ts'
 import { delay } from '../../base/io/clock.ts'
+import { probeServer } from '../../base/io/probe-server.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
-import { CheckResults } from '../../services/health-reports.ts'
-import { probe } from '../../services/io/health-check.ts'
 import type { ServiceRequest } from './registered-services.ts'
 import type { Offer, Registrar, ServiceKind } from './registrar.ts'
 
@@ -13,7 +14,9 @@ export interface Keeping {
   readonly leaseMs: number
   readonly record: SignedRecord
   /** Returns whether the service works. */
-  readonly check: (() => Promise<boolean>) | undefined
+  readonly check:
+    | ((() => Promise<boolean>) & Thresholds & { readonly intervalS?: number | undefined })
+    | undefined
   /** Called when the health check removes the service from answers, and when the service recovers. */
   readonly onFailing: (isFailing: boolean) => void
   /** Called with each state that an edge reports. */
@@ -28,8 +31,13 @@ const timeoutMs = 10_000
 /** `check` is the value of --check. */
 export function localCheck(check: string, host: string, port: number): Keeping['check'] {
   if (check === 'none') return undefined
-  if (!check.startsWith(scriptPrefix))
-    return () => probe({ host, port, check }, check.startsWith('http:') ? timeoutMs : intervalMs / 2)
+  if (!check.startsWith(scriptPrefix)) {
+    const parsed = parseCheck(check)
+    const { failures, successes, intervalS } = parsed
+    const patient = isHttp(parsed) ? { timeoutS: timeoutMs / 1000, ...parsed } : parsed
+    const passes = async () => (await probeServer({ address: host, port }, patient)).state !== 'failing'
+    return Object.assign(passes, { failures, successes, intervalS })
+  }
   return () => {
     const child = spawn(check.slice(scriptPrefix.length), {
       shell: true,
@@ -65,12 +73,17 @@ export async function keepRegistered(
   { leaseMs, check, record, onFailing, onState }: Keeping,
   ended: AbortSignal,
 ): Promise<void> {
-  const results = new CheckResults()
+  const results = new CheckResults(check)
+  // The lease is renewed between checks.
+  const pauseMs = Math.min(
+    check?.intervalS ? 1000 * check.intervalS : intervalMs,
+    Math.max(intervalMs, leaseMs / 4),
+  )
   let { state } = offer
   let hasWorked = state !== 'critical'
   let renewedAt = performance.now()
   for (;;) {
-    await delay(check === undefined ? Math.min(leaseMs / 10, 60_000) : intervalMs, ended)
+    await delay(check === undefined ? Math.min(leaseMs / 10, 60_000) : pauseMs, ended)
     if (ended.aborted) break
     const hasPassed = (await check?.()) ?? true
     results.add(hasPassed)

@@ -1,15 +1,19 @@
 // Registers a service of this machine below a site.
 
 import { isIP } from 'node:net'
+import type { TargetHealth } from '../../base/api/health.ts'
 import { Fault } from '../../base/fault.ts'
+import { probeServer } from '../../base/io/probe-server.ts'
 import { addressTowards } from '../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../base/ip-address.ts'
-import { registrationKey } from '../../overlay/records/dns-sd-registration.ts'
+import { earlierServiceCheckPattern, registrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { ServiceEntry } from '../../services/discovery/api.ts'
-import { heartbeatMs } from '../../services/discovery/choose-instances.ts'
-import { probe } from '../../services/io/health-check.ts'
+import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
+import { awaitFirstResults } from '../health/first-results.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
+import { readServices } from './edge-requests.ts'
 import { keepRegistered, localCheck, scriptPrefix, warnOfHealth } from './keep-registered.ts'
 import { typeOf } from './registered-services.ts'
 import type { Offer, ServiceKind } from './registrar.ts'
@@ -41,13 +45,14 @@ export interface RegisteredService {
   /** Number of edges that answered with the service after `tookMs`. */
   readonly confirmedBy: number
   readonly tookMs: number
+  /** The first result of the check that was asked for. Absent with edges of release 0.5.0. */
+  readonly health?: TargetHealth
   readonly notes: readonly string[]
   /** Renews and checks the service until the signal aborts, then withdraws it. Present only with `keep`. */
   readonly keepUntil?: (signal: AbortSignal) => Promise<void>
 }
 
 const leaseMsDefault = 24 * 3_600_000
-const localCheckMs = 1000
 
 /** Registers a service with the key of this machine. Faults: input/invalid, service/refused, net/*, wallet/*. */
 export async function registerService(request: RegistrationRequest): Promise<RegisteredService> {
@@ -57,6 +62,8 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   const hosts = await hostsFor(request.hosts ?? [], nearest.edge, nearest.answer.client)
   const { check, note } = await checkFor(request, hosts[0]!, kind)
   const isScript = check.startsWith(scriptPrefix)
+  if (!isScript && !earlierServiceCheckPattern.test(check))
+    requireFeature(await readFeatures(edges), 'health-checks', { meaning: 'Nothing was registered.' })
   const keeps = request.keep || isScript
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
   // Where they check, a machine that cannot reach its own public address must not remove the service.
@@ -83,6 +90,17 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   const record = await registrar.register(kind, offer, leaseMs)
   const seen = await awaitEdges(edges, kind, request.name, offer.state === 'passing', query)
   const entry = seen[0]?.entry
+  const tookMs = performance.now() - startedAt
+  const readHealth = async () => {
+    const anyState = { ...(await query()), state: 'any' }
+    const { services } = await readServices(seen[0]?.edge ?? nearest.edge, domain, anyState)
+    const isOwn = (one: ServiceEntry): boolean =>
+      one.name === offer.name && one.type === kind.type && one.domain === domain && one.port === offer.port
+    return services.flatMap(one => (isOwn(one) && one.addresses.join() === hosts.join() && one.health) || [])
+  }
+  // The default check has just passed on this machine.
+  const isNamed = request.check !== undefined && offer.check !== 'none'
+  const [health] = isNamed ? await awaitFirstResults(readHealth) : []
   const notes = [note, stateNote(entry?.state), ...addressNotes(hosts, nearest.answer.client)]
   const keeping = { leaseMs, record, check: ownCheck, onFailing: warnOfHealth(request) }
   return {
@@ -92,7 +110,8 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
     address: entry && addressOf(entry, network),
     expiresAt: record.expiresAt,
     confirmedBy: seen.length,
-    tookMs: performance.now() - startedAt,
+    tookMs,
+    ...(health && { health }),
     notes: notes.filter(text => text !== undefined),
     ...(keeps && { keepUntil: signal => keepRegistered(registrar, kind, offer, keeping, signal) }),
   }
@@ -126,10 +145,11 @@ async function checkFor(
   host: string,
   { type }: ServiceKind,
 ): Promise<{ check: string; note?: string }> {
-  if (check !== undefined) return { check: checkOf(check) }
+  if (check !== undefined) return { check: checkOf(check, port) }
   if (!type.endsWith('._tcp')) return { check: 'none' }
-  if ((keep && isPrivateAddress(host)) || (await probe({ host, port, check: 'tcp' }, localCheckMs)))
-    return { check: 'tcp' }
+  const listens = async () =>
+    (await probeServer({ address: host, port }, { protocol: 'tcp' })).state === 'healthy'
+  if ((keep && isPrivateAddress(host)) || (await listens())) return { check: 'tcp' }
   const note = `nothing answers at ${host} port ${port}, so edges do not check it; --check tcp makes them`
   return { check: 'none', note }
 }

@@ -1,6 +1,7 @@
 // The steps that a registration and a tunnel through edges share.
 
 import { withoutFault } from '../../base/fault.ts'
+import { checkText, isHttp, parseCheck, requireFittingPort } from '../../base/health/check-definition.ts'
 import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
@@ -10,6 +11,7 @@ import type { Network, NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import { type NearestEdge, readServices, type ServicesQuery } from './edge-requests.ts'
+import { scriptPrefix } from './keep-registered.ts'
 import { openRegistrar } from './registered-services.ts'
 import { type Registrar, readerQuery, type ServiceKind } from './registrar.ts'
 
@@ -27,7 +29,7 @@ export interface OfferRequest extends SignedRequest {
   readonly weight?: number
   /** Networks whose clients can discover the service; all if omitted. An empty list is rejected. */
   readonly allow?: readonly string[] | undefined
-  /** `tcp`, `udp`, `http:PATH` or `none`. `script:COMMAND` runs in a shell of this machine. */
+  /** Such as `tcp`, `https:/health status=200` or `none`. `script:COMMAND` runs in a shell of this machine. */
   readonly check?: string | undefined
   /** Time after which the registration expires unless renewed. */
   readonly leaseMs?: number | undefined
@@ -57,7 +59,13 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 
-export const checkOf = (text: string): string => (text === 'http' ? 'http:/' : text)
+/** Returns the one spelling of the value of --check. Fault input/invalid. */
+export function checkOf(text: string, port: number): string {
+  if (text === 'none' || text.startsWith(scriptPrefix)) return text
+  const check = parseCheck(text)
+  requireFittingPort(check, check.port ?? port)
+  return checkText(isHttp(check) ? { path: '/', ...check } : check)
+}
 
 /** A single address is a network too. */
 export function networkOf(text: string): string {

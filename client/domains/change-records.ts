@@ -1,12 +1,20 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
 import { Fault } from '../../base/fault.ts'
+import {
+  checkText,
+  invalidCheck,
+  parseCheck,
+  requireFittingPort,
+} from '../../base/health/check-definition.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
-import { checkPattern, type Entry } from '../../resolver/changes/change.ts'
+import type { Entry } from '../../resolver/changes/change.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
+import { awaitFirstResults } from '../health/first-results.ts'
+import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { changeToUndo, removeRecords, setRecords, undoChange } from './edit-records.ts'
@@ -32,7 +40,7 @@ export interface RecordRequest extends ChangeRequest {
   readonly ttlS?: number | undefined
   /** The share of the answers that name this server. */
   readonly weight?: number | undefined
-  /** Health check, `tcp:PORT` or `http:PORT/PATH`. A failing server is left out of answers. */
+  /** Health check, such as `tcp:5432` or `https:443/health status=200`. A failing server is left out of answers. */
   readonly check?: string | undefined
   /** Return this server only while all others are failing. */
   readonly isBackup?: boolean | undefined
@@ -55,13 +63,14 @@ export async function addRecord(
   const { name, type, entries } = await typedSet(session, request)
   const begin = await zoneOpener(session)
   const { insteadOf } = request
-  return await carryOut(session, 'add', request, draft => {
+  const change = await carryOut(session, 'add', request, draft => {
     begin(draft)
     if (insteadOf !== undefined) removeRecords(draft, name, type, typedData(type, insteadOf, draft.log.apex))
     // Without a TTL, the record inherits that of its set.
     const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
   })
+  return await withHealth(session, { name, type, entries }, change)
 }
 
 /** Replaces the records of a name and type. Faults as `addRecord`. */
@@ -69,10 +78,11 @@ export async function setRecord(request: RecordRequest): Promise<RecordChange> {
   await using session = await openDomain(request)
   const set = await typedSet(session, request)
   const begin = await zoneOpener(session)
-  return await carryOut(session, 'set', request, draft => {
+  const change = await carryOut(session, 'set', request, draft => {
     begin(draft)
     setRecords(draft, set)
   })
+  return await withHealth(session, set, change)
 }
 
 /** Removes a record, or without `data` all records of the name and type. Faults as `addRecord`. */
@@ -139,12 +149,34 @@ async function typedSet(session: DomainSession, request: RecordRequest): Promise
   return { name, type, entries }
 }
 
+/** Returns the one spelling of a check, which for a record names its port. Fault input/invalid. */
+function recordCheckOf(text: string): string {
+  const check = parseCheck(text)
+  const port = check.port ?? { http: 80, https: 443, tcp: undefined, udp: undefined }[check.protocol]
+  if (port === undefined) throw invalidCheck(text, `needs a port, as in ${check.protocol}:5432`)
+  requireFittingPort(check, port)
+  return checkText({ ...check, port })
+}
+
+/** Adds the first results of the checks that the change has set. */
+async function withHealth(
+  session: DomainSession,
+  set: RecordSet,
+  change: RecordChange,
+): Promise<RecordChange> {
+  if (change.change === null || set.entries[0]!.check === undefined) return change
+  const { domain, network } = session
+  const { name, type } = set
+  const read = async () => {
+    const all = await readDomainHealth(network.edges, domain)
+    return set.entries.flatMap(entry => healthOfRecord(all, domain, { name, type, ...entry }))
+  }
+  return { ...change, health: await awaitFirstResults(read) }
+}
+
 function choiceOf({ network }: DomainSession, request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
-  const { weight, check, isBackup, near } = request
-  const [, tcp, http] = checkPattern.exec(check ?? '') ?? []
-  const port = Number(tcp ?? http)
-  if (check !== undefined && !(port >= 1 && port <= 65_535))
-    throw new Fault('input/invalid', `--check ${check}: must be tcp:PORT or http:PORT/PATH`)
+  const { weight, isBackup, near } = request
+  const check = request.check === undefined ? undefined : recordCheckOf(request.check)
   if (weight !== undefined && weight > 9999) throw new Fault('input/invalid', '--weight must be at most 9999')
   if (near !== undefined && !network.edges.some(({ address }) => address === near))
     throw new Fault('input/invalid', `--near ${near}: no edge has this address`, {

@@ -1,5 +1,6 @@
 // Changes the records of a domain, and reports the difference and the mistakes that the change brings.
 
+import type { TargetHealth } from '../../base/api/health.ts'
 import type { Write } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
 import { entriesBeyond, type RecordSet } from '../../resolver/changes/record-sets.ts'
@@ -18,6 +19,8 @@ export interface RecordChange {
   /** Edges that did not confirm. An edge that was down fetches the change when it is back. */
   readonly unconfirmed: readonly string[]
   readonly warnings: readonly string[]
+  /** Present if a health check was set: its first results. It is empty if no edge has begun to check. */
+  readonly health?: readonly TargetHealth[]
 }
 
 /** Returns the mistakes that `writes` introduce when they turn the records `before` into `after`. */

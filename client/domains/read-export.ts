@@ -4,7 +4,8 @@
 // equivalent here, and everything that differs afterwards is listed.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { checkPattern, type Entry } from '../../resolver/changes/change.ts'
+import { checkOptionNames, checkText, readCheck } from '../../base/health/check-definition.ts'
+import type { Entry } from '../../resolver/changes/change.ts'
 import {
   choiceText,
   isMadeByEdges,
@@ -207,13 +208,16 @@ function ownSet(line: string, apex: Name, file: string): RecordSet[] {
   }
 }
 
+const checkInComment = new RegExp(`\\scheck=(\\S+(?: (?:${checkOptionNames.join('|')})=\\S+)*)`)
+
 /** Reads the comments of `inxt domain dns export`. */
 function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
   if (!comment.includes('; inxt ')) return {}
-  const [weight, check, near] = ['weight', 'check', 'near'].map(name => wordIn(comment, name))
+  const [weight, near] = ['weight', 'near'].map(name => wordIn(comment, name))
+  const check = readCheck(checkInComment.exec(comment)?.[1] ?? '')
   return {
     ...(/^\d{1,4}$/.test(weight ?? '') && { weight: Number(weight) }),
-    ...(checkPattern.test(check ?? '') && { check }),
+    ...(check?.port !== undefined && { check: checkText(check) }),
     ...(near !== undefined && { near }),
     ...(/; inxt.* backup\b/.test(comment) && { isBackup: true }),
   }

@@ -1,10 +1,12 @@
 // Reads the records of a domain and their history from the edges.
 
+import type { TargetHealth } from '../../base/api/health.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { isMadeByEdges, type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
 import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
+import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
@@ -16,6 +18,8 @@ export interface DnsRecord extends Entry {
   /** The name below the domain. `@` is the domain itself. */
   readonly name: string
   readonly type: string
+  /** Present if the record has a health check: the state of each of its servers that the edges know. */
+  readonly health?: readonly TargetHealth[]
 }
 
 export interface RecordList {
@@ -45,11 +49,14 @@ export async function listRecords(
   const wanted = request.name === undefined ? undefined : typedName(request.name, log.apex)
   const isWanted = (name: string): boolean => name === (wanted ?? name)
   const sets = served.sets.filter(set => set.type !== 'SOA' && isOwn(set) && isWanted(set.name))
-  const records = sortedSets(log, sets).flatMap(({ name, type, entries }) =>
-    entries.map(entry => ({ name, type, ...entry })),
-  )
+  const { domain, network } = session
+  const hasChecks = sets.some(({ entries }) => entries.some(({ check }) => check))
+  const health = (hasChecks && (await readDomainHealth(network.edges, domain).catch(withoutFault))) || []
+  const records = sortedSets(log, sets)
+    .flatMap(({ name, type, entries }) => entries.map(entry => ({ name, type, ...entry })))
+    .map(record => (record.check ? { ...record, health: healthOfRecord(health, domain, record) } : record))
   const siteAt = namesOfSite(session, served).filter(isWanted)
-  return { domain: session.domain, name: wanted, records, siteAt, zoneFile: served.file?.root }
+  return { domain, name: wanted, records, siteAt, zoneFile: served.file?.root }
 }
 
 export interface ZoneExport {

@@ -19,7 +19,7 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
+import { addsNewCheck, type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
@@ -273,6 +273,8 @@ export class RemoteZone {
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
       const bodies = runToEnd(draft.bodies({ author, note, date: Date.now(), abandoned }))
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
+      if (bodies.some(body => body.includes('"fullCheck"')) && draft.writes().some(addsNewCheck))
+        requireFeature(await readFeatures(this.#edges), 'health-checks', { meaning: 'Nothing was changed.' })
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {
         const change = readChange(await draft.signBody(body, author))

@@ -53,6 +53,18 @@ export function readDomainHealth(edges: readonly EdgeEndpoint[], domain: string)
   return askEdges(edges, edge => callEdge(edge, healthApi.ofDomain, { params: { domain }, timeoutMs }))
 }
 
+/** Picks the servers of one record. An ALIAS has one for each address of its target. */
+export function healthOfRecord(
+  all: readonly TargetHealth[],
+  domain: string,
+  { name, type, data, check }: { name: string; type: string; data: string; check?: string | undefined },
+): TargetHealth[] {
+  const host = name === '@' ? domain : `${name}.${domain}`
+  return all.filter(
+    one => one.name === host && one.check === check && (type === 'ALIAS' || one.target === data),
+  )
+}
+
 async function askEdges(
   edges: readonly EdgeEndpoint[],
   ask: (edge: EdgeEndpoint) => Promise<{ readonly targets: readonly TargetHealth[] }>,

@@ -12,6 +12,8 @@ export interface ProxySite {
   readonly http2?: boolean | undefined
   readonly fallbacks?: readonly string[] | undefined
   readonly balance?: boolean | undefined
+  /** A health check such as `http:/health status=200`, or `none`. */
+  readonly check?: string | undefined
   readonly healthPath?: string | undefined
   readonly shield?: boolean | undefined
 }

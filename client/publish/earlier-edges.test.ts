@@ -21,6 +21,7 @@ test('tunnels and "buffer" need edges that are newer than 0.4.0', () => {
     [origin, {}, undefined],
     ['tunnel:home', {}, 'tunnel-origins'],
     [origin, { fallbacks: 'tunnel:home' }, 'tunnel-origins'],
+    [origin, { check: 'http:/up', buffer: true }, 'health-checks'],
     [origin, { buffer: true }, 'origin-buffer'],
   ] as const) {
     const proxy = utf8(JSON.stringify({ origins: { [target]: settings } }))

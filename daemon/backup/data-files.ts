@@ -90,6 +90,7 @@ const rebuildable = [
   'deny-lists',
   'hosting/offer.json',
   // Waiting times and statistics, which begin again
+  'health.json',
   'former-values.json',
   'former-objects.json',
   'hosting/exits.json',

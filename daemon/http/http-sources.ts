@@ -1,11 +1,12 @@
 // The parts of an edge that its HTTP side uses.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import type { Routes } from '../../edge/dependencies.ts'
+import type { Content, Routes } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { Service } from '../../services/host.ts'
@@ -60,6 +61,8 @@ export interface HttpSources {
   readonly tenures: Tenures
   readonly siteRules: RuleStore
   readonly origins: OriginRules
+  /** Starts the health checks of origins, whose results the reader threads share through `state`. */
+  readonly checkOrigins: (content: Content, state: OriginState) => void
   /** Further routes of the edge's own interface, by the name of their part. */
   readonly routes: Readonly<Record<string, Routes | undefined>>
   readonly payments: PaymentPart

@@ -50,13 +50,14 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
   const { group } = readers
+  const originState = shareOrigins(group, context, services)
   const pull = openOrigins(context, sources.origins, {
     openApplication: services.application,
     connectTunnel: services.connectTunnel,
     secretsOf: services.functions?.secretsOf,
     tenureOf: label => sources.tenures.keyOf(label),
     otherEdges: services.proxy,
-    shared: shareOrigins(group, context, services),
+    shared: originState,
   })
   const stored = contentFor(context, content)
   const isStored = (root: string): boolean => content.pinnedSites.isComplete(parseCid(root))
@@ -134,6 +135,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   content.onDenyListChange(() => versions.clear())
   const confirmed = shareSites(context, sources, sites)
   const variants = variantsFrom(context)
+  sources.checkOrigins(stored, originState)
   const ingress = createIngress({
     accessRates: shareAccessRates(group),
     suffixes: [settings['edge.suffix']],

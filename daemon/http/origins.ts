@@ -8,6 +8,7 @@ import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { withBuffering } from '../../edge/proxy/origin-buffering.ts'
 import { createOriginPull, type OriginPull, type OriginPullOptions } from '../../edge/proxy/origin-pull.ts'
+import type { ConnectionSettings } from '../../edge/proxy/origin-server.ts'
 import { allocateOriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import { withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
@@ -63,16 +64,42 @@ export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'te
   readonly shared?: OriginState
 }
 
+/** Returns how this edge reaches the servers that sites name: for visitors, and for health checks. */
+export function originServers(
+  { settings }: Pick<Part, 'settings'>,
+  { guard, refuses }: OriginRules,
+  { openApplication, connectTunnel }: Pick<OriginSources, 'openApplication' | 'connectTunnel'>,
+) {
+  const isOff = settings['origin.proxy'] === 'off'
+  const options = originTimeouts(settings)
+  return {
+    refuses(url: string): string | undefined {
+      if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
+      if (!isOff && connectTunnel !== undefined && tunnelIn(url) !== undefined) return undefined
+      return isOff ? 'this edge does not contact origin servers' : refuses(url)
+    },
+    open(url: string, site: string, connection?: ConnectionSettings): ReturnType<OpenApplication> {
+      const target = applicationIn(url)
+      const isApplication = openApplication !== undefined && target !== undefined
+      const tunnel = tunnelIn(url)
+      const way = tunnel && connectTunnel ? { connect: () => connectTunnel(`${tunnel}.${site}`) } : { guard }
+      return isApplication
+        ? openApplication({ target, site, http2: connection?.http2 ?? false })
+        : createOrigin({ url, ...options, ...connection, ...way })
+    },
+  }
+}
+
 /** Undefined if the operator switched origins off and there are no applications. */
 export function openOrigins(
   context: Part,
-  { guard, refuses }: OriginRules,
+  rules: OriginRules,
   { openApplication, connectTunnel, shared, ...sources }: OriginSources = {},
 ): OriginPull | undefined {
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
   if (isOff && openApplication === undefined) return undefined
-  const options = originTimeouts(settings)
+  const servers = originServers(context, rules, { openApplication, connectTunnel })
   // Sites drop the origins of their earlier settings, so this list must not keep those in memory.
   const opened = new Set<WeakRef<ReturnType<OpenApplication>>>()
   const dropped = new FinalizationRegistry<WeakRef<ReturnType<OpenApplication>>>(one => opened.delete(one))
@@ -105,19 +132,9 @@ export function openOrigins(
       if (refused.has(site) || refused.size < loggedSitesMax) refused.set(site, (refused.get(site) ?? 0) + 1)
       note()
     },
-    refuses(url) {
-      if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
-      if (!isOff && connectTunnel !== undefined && tunnelIn(url) !== undefined) return undefined
-      return isOff ? 'this edge does not contact origin servers' : refuses(url)
-    },
+    refuses: servers.refuses,
     open(url, site, connection) {
-      const target = applicationIn(url)
-      const isApplication = openApplication !== undefined && target !== undefined
-      const tunnel = tunnelIn(url)
-      const way = tunnel && connectTunnel ? { connect: () => connectTunnel(`${tunnel}.${site}`) } : { guard }
-      const origin = isApplication
-        ? openApplication({ target, site, http2: connection?.http2 ?? false })
-        : createOrigin({ url, ...options, ...connection, ...way })
+      const origin = servers.open(url, site, connection)
       const reference = new WeakRef(origin)
       opened.add(reference)
       dropped.register(origin, reference)

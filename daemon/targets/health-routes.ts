@@ -1,6 +1,7 @@
 // Serves the routes of base/api/health.ts.
 
 import { healthApi, type TargetHealth, type TargetKind } from '../../base/api/health.ts'
+import { delay } from '../../base/io/clock.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { type Action, actions } from '../../registry-contract/names/rights.ts'
@@ -11,11 +12,13 @@ import type { Network } from '../live-network.ts'
 import type { Targets } from './targets.ts'
 
 interface RouteParts {
-  readonly targets: Pick<Targets, 'list'>
+  readonly targets: Pick<Targets, 'list' | 'update'>
   readonly access: MemberCheckOptions['access']
   readonly network: Pick<Network, 'may'>
   readonly health: { readonly problems: Pick<Problems, 'list'> }
 }
+
+const updateMs = 2000
 
 const changedBy: Record<TargetKind, Action> = {
   origin: 'publish',
@@ -25,8 +28,12 @@ const changedBy: Record<TargetKind, Action> = {
 }
 
 export function healthRoutes({ targets, access, network, health }: RouteParts): Routes {
-  const maySee = (caller: string, { kind, site }: TargetHealth): boolean =>
-    site !== undefined && (network.may(caller, 'logs', site) || network.may(caller, changedBy[kind], site))
+  const maySee = (
+    caller: string,
+    { kind, site, isPrivate }: Pick<TargetHealth, 'kind' | 'site' | 'isPrivate'>,
+  ): boolean =>
+    site !== undefined &&
+    (network.may(caller, changedBy[kind], site) || (!isPrivate && network.may(caller, 'logs', site)))
   // A key that may not see the targets of its site must not take the site for healthy.
   const failingSites = (caller: string): string[] => {
     const withErrors = health.problems.list().find(({ kind }) => kind === 'errors')?.subjects ?? []
@@ -35,14 +42,18 @@ export function healthRoutes({ targets, access, network, health }: RouteParts): 
       actions.some(action => network.may(caller, action, site)),
     )
   }
+  const members = checkMember({ access, now: Date.now }, healthRoot)
   return {
-    ...serve(healthApi.list, checkMember({ access, now: Date.now }, healthRoot), ({ caller, query }) => ({
-      targets: targets
-        .list()
-        .filter(({ site, domain }) => site === (query.site ?? site) && domain === (query.domain ?? domain))
-        .filter(target => maySee(caller, target)),
-      failingSites: failingSites(caller),
-    })),
+    ...serve(healthApi.list, members, async ({ caller, query }) => {
+      if (maySee(caller, { kind: 'origin', site: query.site }))
+        await Promise.race([targets.update(query.site!), delay(updateMs)])
+      const isWanted = ({ site, domain }: TargetHealth): boolean =>
+        site === (query.site ?? site) && domain === (query.domain ?? domain)
+      return {
+        targets: targets.list().filter(target => isWanted(target) && maySee(caller, target)),
+        failingSites: failingSites(caller),
+      }
+    }),
     ...serve(healthApi.ofDomain, ({ params }) => ({
       targets: targets.list().filter(({ domain }) => domain === params.domain),
     })),

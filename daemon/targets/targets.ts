@@ -1,8 +1,11 @@
-// The health of all origins, records, services and applications, for the parts of an edge that report it.
+// The health of all origins, records, services and applications, for the parts of an edge that report it. They start
+// before the checks do.
 
 import type { TargetHealth } from '../../base/api/health.ts'
 
 export class Targets {
+  /** Brings the targets of a site up to date with its live version. */
+  update: (label: string) => Promise<void> = async () => {}
   #source: () => readonly TargetHealth[] = () => []
 
   /** Returns the state that the edges agree on, failing targets first. It is empty until the checks have started. */

@@ -38,7 +38,9 @@ function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
   const clock = { now: () => now, after }
   const { health } = new OriginState(allocateOriginMemory(1 << 20), clock).of('shop', 'a')
   const options = { ...clock, health, meter: createMeter() }
-  const open = () => new OriginFailover(origins, { balance: false, healthInterval: 5, ...settings }, options)
+  const { balance = false, healthPath: path } = settings
+  const check = path ? ({ protocol: 'http', path, intervalS: 5, timeoutS: 5 } as const) : undefined
+  const open = () => new OriginFailover(origins, { balance, health: check }, options)
   const threads = [open(), open()]
   const pass = async (seconds: number): Promise<void> => {
     for (let i = 0; i < seconds; i++) {

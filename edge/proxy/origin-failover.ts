@@ -1,8 +1,8 @@
 // Several servers as one origin: requests go to the first healthy one, or to each healthy one in turn.
 //
 // A server is unhealthy after a request or a check has failed, until a check succeeds. Checks run in the background, so
-// no visitor waits for a dead server twice. They run only while the site has visitors at this edge. Its threads share
-// the results, and the first one to find a check due runs it.
+// no visitor waits for a dead server twice. While a site has visitors, a thread asks for those checks that the edge's
+// prober (services/health/) has not just made: a standalone server has no prober, and an edge observes few sites.
 
 import type { Clock } from '../../base/io/clock.ts'
 import type { Notes } from '../../base/io/threads/number-notes.ts'
@@ -10,6 +10,7 @@ import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
+import { checkOrigin, defaultOriginCheck, visitFields } from './check-origin.ts'
 import {
   isRepeatable,
   type Origin,
@@ -17,27 +18,24 @@ import {
   type OriginFailure,
   type OriginRequest,
 } from './origin-messages.ts'
+import { ServerState } from './server-states.ts'
 
 export interface FailoverOptions extends Clock {
   readonly meter: Meter
   readonly health: Notes
 }
 
-type Settings = Pick<OriginSettings, 'balance' | 'healthPath' | 'healthInterval'>
+type Settings = Pick<OriginSettings, 'balance' | 'health'>
 type Outcome = OriginAnswer | OriginFailure
 
 interface Server {
   readonly origin: Origin
-  /** Name of the time at which the last check began. */
-  readonly checkedNote: string
-  /** Name of the start of the request that decided the state. The time is negative for an unhealthy server. */
-  readonly knownNote: string
+  readonly state: ServerState
 }
 
 /** Interval between checks of an unhealthy server. */
 const turnMs = 1000
 const timerSlackMs = 20
-const checkTimeoutMs = 5000
 /** Time without requests after which health checks stop. */
 const activeMs = 300_000
 
@@ -54,11 +52,7 @@ export class OriginFailover implements Origin {
 
   constructor(origins: readonly Origin[], settings: Settings, options: FailoverOptions) {
     this.name = origins[0]!.name
-    this.#servers = origins.map((origin, i) => ({
-      origin,
-      checkedNote: `checked ${i}`,
-      knownNote: `known ${i}`,
-    }))
+    this.#servers = origins.map((origin, i) => ({ origin, state: new ServerState(options.health, i) }))
     this.#settings = settings
     this.#options = options
   }
@@ -74,10 +68,10 @@ export class OriginFailover implements Origin {
       const outcome = await server.origin.request(request)
       const isUnsent = 'failure' in outcome && /^(down|refused|busy)$/.test(outcome.failure)
       // One page that fails does not make a server unhealthy.
-      if (isUnsent && !outcome.isOfHost) this.#record(server, false, this.#options.now())
+      if (isUnsent && !outcome.isOfHost) server.state.set(false, this.#options.now())
       const hasFailed = 'failure' in outcome || (outcome.status >= 502 && outcome.status <= 504)
       const next = servers[i + 1]
-      if (next === undefined || !(isUnsent || (hasFailed && this.#isHealthy(next) && isRepeatable(request))))
+      if (next === undefined || !(isUnsent || (hasFailed && next.state.isHealthy && isRepeatable(request))))
         return outcome
       if (!('failure' in outcome)) discard(outcome.body)
       this.#options.meter.count('origin.failovers')
@@ -86,7 +80,7 @@ export class OriginFailover implements Origin {
 
   /** Unhealthy servers are the last resort. */
   #order(): Server[] {
-    const healthy = this.#servers.filter(server => this.#isHealthy(server))
+    const healthy = this.#servers.filter(server => server.state.isHealthy)
     const first = this.#settings.balance ? this.#turn++ % (healthy.length || 1) : 0
     return [
       ...healthy.slice(first),
@@ -96,55 +90,28 @@ export class OriginFailover implements Origin {
   }
 
   #checkDue(): void {
-    const { now, after, health } = this.#options
-    const { healthPath, healthInterval } = this.#settings
+    const { now, after } = this.#options
+    const intervalS = this.#settings.health?.intervalS ?? Number.POSITIVE_INFINITY
     this.#isChecking = now() - this.#usedAt < activeMs
     if (!this.#isChecking) return
     for (const server of this.#servers) {
-      const ageMs = now() - health.get(server.checkedNote)
-      const isDue = healthPath !== undefined && ageMs >= 1000 * healthInterval
-      if (isDue || (!this.#isHealthy(server) && ageMs >= turnMs - timerSlackMs)) void this.#check(server)
+      const pauseMs = server.state.isHealthy ? 1000 * intervalS : turnMs - timerSlackMs
+      if (now() - server.state.checkedAt >= pauseMs) void this.#check(server)
     }
     after(turnMs, () => this.#checkDue())
   }
 
-  /** Never rejects. Without a health check path, any response but a server error passes. */
-  async #check(server: Server): Promise<void> {
-    const { now, after, health } = this.#options
-    const { healthPath } = this.#settings
+  async #check({ origin, state }: Server): Promise<void> {
+    const { now, after } = this.#options
+    const check = this.#settings.health ?? defaultOriginCheck
     const beganAt = now()
-    health.set(server.checkedNote, beganAt)
-    const late = new AbortController()
-    const cancel = after(checkTimeoutMs, () => late.abort())
-    const own = this.#visitorFields.filter(([name]) =>
-      /^(host|x-forwarded-(host|proto)|cdn-loop)$/i.test(name),
-    )
-    const outcome = await server.origin
-      .request({
-        method: healthPath === undefined ? 'HEAD' : 'GET',
-        path: healthPath ?? '/',
-        fields: [...own, ['User-Agent', 'inxt-health-check']],
-        body: undefined,
-        upgrade: undefined,
-        client: '',
-        signal: late.signal,
-      })
-      .catch(() => undefined)
-    cancel()
-    if (outcome !== undefined && 'failure' in outcome && outcome.isOfHost) return
-    const answer = outcome === undefined || 'failure' in outcome ? undefined : outcome
-    discard(answer?.body)
-    const { status = 599 } = answer ?? {}
-    // A server that does not know HEAD answers with 501.
-    this.#record(server, healthPath === undefined ? status < 500 || status === 501 : status < 400, beganAt)
-  }
-
-  #record(server: Server, isHealthy: boolean, at: number): void {
-    const { health } = this.#options
-    if (at >= Math.abs(health.get(server.knownNote))) health.set(server.knownNote, isHealthy ? at : -at)
-  }
-
-  #isHealthy(server: Server): boolean {
-    return this.#options.health.get(server.knownNote) >= 0
+    state.checkedAt = beganAt
+    const passesHost = this.#visitorFields.some(([name]) => /^host$/i.test(name))
+    const fields =
+      check.host === undefined
+        ? this.#visitorFields.filter(([name]) => /^(host|x-forwarded-(host|proto)|cdn-loop)$/i.test(name))
+        : visitFields(check.host, passesHost)
+    const result = await checkOrigin(origin, check, { fields }, after)
+    if (!result.isOfHost) state.addResult(result.state === 'healthy', beganAt, check)
   }
 }

@@ -15,10 +15,7 @@ export function checkProxySettings(
   const errors: string[] = []
   const notes: string[] = []
   if (proxy === undefined) return { errors, notes }
-  for (const [
-    url,
-    { fallbacks, secretHeaders, clientCertificate, tlsName, ca, healthPath },
-  ] of proxy.origins) {
+  for (const [url, { fallbacks, secretHeaders, clientCertificate, tlsName, ca }] of proxy.origins) {
     if (!redirects.origins.includes(url))
       errors.push(`no rule of _redirects points to ${url}: add one such as "/* ${url}/:splat 200"`)
     const plain = [url, ...fallbacks].find(name => name.startsWith('http:'))
@@ -26,8 +23,6 @@ export function checkProxySettings(
       errors.push(`${plain} has no TLS, so clientCertificate, tlsName and ca cannot apply`)
     if (plain !== undefined && Object.keys(secretHeaders).length > 0)
       notes.push(`${plain} has no TLS, so others can read its secretHeaders in transit`)
-    if (healthPath !== undefined && fallbacks.length === 0)
-      notes.push(`the healthPath of ${url} has no effect without fallbacks`)
   }
   if (proxy.file.cache.length > 0 && redirects.origins.length === 0)
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')

@@ -5,7 +5,8 @@
 
 import { X509Certificate } from 'node:crypto'
 import * as v from 'valibot'
-import { withoutFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { checkText, invalidCheck, isHttp, parseCheck } from '../../base/health/check-definition.ts'
 import { parseIpNetwork, parseIpv4 } from '../../base/ip-address.ts'
 import { explain } from '../../base/schema.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
@@ -122,7 +123,29 @@ const paths = v.pipe(
 )
 const names = listOf(matching(/^(?:[^\s*=;&]{1,100}\*?|\*)$/, 'a name, which may end in "*"'))
 
-const origin = fields({
+/** Fault input/invalid. */
+function originCheckOf(text: string): string {
+  if (text === 'none') return text
+  const check = parseCheck(text)
+  if (!isHttp(check) || check.port !== undefined || check.verify !== undefined)
+    throw invalidCheck(text, 'must be like http:/health: protocol, port and trust are those of the origin')
+  return checkText(check)
+}
+
+const originCheck = v.pipe(
+  v.string(),
+  v.rawTransform<string, string>(({ dataset: { value }, addIssue, NEVER }) => {
+    try {
+      return originCheckOf(value)
+    } catch (error) {
+      if (!isFault(error)) throw error
+      addIssue({ message: `is not valid: ${error.message}` })
+      return NEVER
+    }
+  }),
+)
+
+const originFields = fields({
   host: v.optional(parsed(hostOf, '"visitor", "origin" or a host name'), 'visitor'),
   tlsName: v.optional(matching(/^[a-z0-9][a-z0-9.-]{0,252}$/i, 'a host name')),
   ca: v.optional(parsed(certificatesOf, 'certificates in PEM format, without a key')),
@@ -130,6 +153,7 @@ const origin = fields({
   buffer: v.optional(v.boolean()),
   fallbacks: v.optional(v.pipe(listOf(originName), v.maxLength(fallbacksMax)), []),
   balance: v.optional(v.boolean(), false),
+  check: v.optional(originCheck),
   healthPath: v.optional(matching(/^\/[!"$-~]{0,500}$/, 'a path such as "/health"')),
   healthInterval: v.optional(v.pipe(seconds, v.minValue(1)), 5),
   shield: v.optional(
@@ -146,6 +170,14 @@ const origin = fields({
   compress: v.optional(v.boolean()),
   applyHeaders: v.optional(v.boolean(), true),
 })
+
+const origin = v.pipe(
+  originFields,
+  v.check(
+    ({ check, healthPath }) => check === undefined || healthPath === undefined,
+    'has both check and healthPath: keep one of them',
+  ),
+)
 
 const cacheRule = fields({
   path: paths,

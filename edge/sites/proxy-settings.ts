@@ -1,5 +1,6 @@
 // A site's `_proxy.json` in the form that requests use. It is prepared once for each version.
 
+import { type Check, parseCheck } from '../../base/health/check-definition.ts'
 import { RulePaths, readingsOf, type Segments } from '../rules/rule-paths.ts'
 import { createMatcher, type Matcher, type Pattern, parsePattern } from './path-pattern.ts'
 import type { AccessRule, CacheRule, OriginEntry, ProxyFile } from './proxy-file.ts'
@@ -9,6 +10,8 @@ export interface OriginSettings extends OriginEntry {
   readonly id: string
   /** The origin may name itself by these URLs too. */
   readonly otherNames: readonly string[]
+  /** The owner's health check, from `check` or `healthPath`. */
+  readonly health: (Check & { readonly intervalS: number; readonly timeoutS: number }) | undefined
 }
 
 interface NumberedAccessRule extends AccessRule {
@@ -59,7 +62,13 @@ function settingsOf(url: string, entry: OriginEntry): OriginSettings {
   const { host, fallbacks } = entry
   const named = host === 'visitor' || host === 'origin' ? [] : [`${new URL(url).protocol}//${host}`]
   const otherNames = [...fallbacks, ...named].filter(name => URL.canParse(name))
-  return { ...entry, id: JSON.stringify([url, entry]), otherNames }
+  return { ...entry, id: JSON.stringify([url, entry]), otherNames, health: healthOf(entry) }
+}
+
+function healthOf({ check, healthPath, healthInterval }: OriginEntry): OriginSettings['health'] {
+  const defaults = { intervalS: healthInterval, timeoutS: 5 }
+  if (healthPath !== undefined) return { ...defaults, protocol: 'http', path: healthPath }
+  return check === undefined || check === 'none' ? undefined : { ...defaults, ...parseCheck(check) }
 }
 
 const matcherOf = (patterns: readonly Pattern[]): Matcher =>

@@ -11,6 +11,7 @@ import { createHash } from 'node:crypto'
 import * as v from 'valibot'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { readCheck } from '../../base/health/check-definition.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { hex, type Infer } from '../../base/schema.ts'
 import { JsonValue } from './json-value.ts'
@@ -20,6 +21,9 @@ const matching = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
 const passing = (isValid: (text: string) => boolean) => v.pipe(v.string(), v.check(isValid))
 const between = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
+
+/** The checks that release 0.5.0 knows. It refuses a registration with any other one. */
+export const earlierServiceCheckPattern = /^(none|tcp|udp|http:\/[!-~]{0,200})$/
 
 const schema = v.object({
   /** People see this name of the instance. It has 1 to 63 bytes of UTF-8. */
@@ -32,8 +36,8 @@ const schema = v.object({
   subtypes: v.pipe(v.array(matching(/^[!-~]{1,63}$/)), v.maxLength(16)),
   /** TXT record data (length-prefixed strings) in base64url. */
   text: passing(isText),
-  /** Edges check the service by `none`, `tcp`, `udp`, or `http:` with a path. */
-  check: matching(/^(none|tcp|udp|http:\/[!-~]{0,200})$/),
+  /** `none`, or a health check (base/health/check-definition.ts). */
+  check: passing(isCheck),
   /** Only clients in these networks, such as `192.0.2.0/24`, find the service. An empty list allows everybody. */
   allow: v.pipe(v.array(passing(isNetwork)), v.maxLength(8)),
   /** The machine reports this itself. Only `passing` services appear in answers. */
@@ -55,7 +59,7 @@ const problems: Readonly<Record<string, string>> = {
   weight: 'the weight must be 0 to 65535',
   subtypes: 'there can be at most 16 subtypes of 1 to 63 characters',
   text: 'the tags are not the data of a TXT record',
-  check: 'the check must be none, tcp, udp, or http: with a path',
+  check: 'the check must be none, tcp, udp, or http: or https: with a path',
   allow: 'there can be at most 8 networks such as 192.0.2.0/24',
   admission: 'the admission of the key is not valid',
 }
@@ -154,6 +158,10 @@ export function encodeText(strings: readonly Uint8Array[]): string {
   if (long !== undefined) throw new Fault('input/invalid', `a tag has ${long.length} bytes; the limit is 255`)
   const bytes = concatBytes(strings.flatMap(string => [Uint8Array.of(string.length), string]))
   return Buffer.from(bytes).toString('base64url')
+}
+
+function isCheck(text: string): boolean {
+  return earlierServiceCheckPattern.test(text) || (/^[ -~]+$/.test(text) && readCheck(text) !== undefined)
 }
 
 function isNetwork(text: string): boolean {

@@ -13,7 +13,7 @@ import type { ChangeLog, LogContent } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { recordsOfSet } from './record-sets.ts'
 import { withSignedServices } from './signed-services.ts'
-import { isPresigned, type Server, type Surroundings, ZoneRecords } from './zone-records.ts'
+import { type CheckedServer, isPresigned, type Surroundings, ZoneRecords } from './zone-records.ts'
 import { chainedView, plainView, presignedView, type ViewSource } from './zone-view.ts'
 
 export interface BuildOptions {
@@ -29,7 +29,7 @@ export interface BuiltZone {
   /** Hosts that serve a site. The same object for as long as they are unchanged. */
   readonly sites: ReadonlyMap<Name, string>
   /** Servers with a health check. */
-  readonly checked: readonly Server[]
+  readonly checked: readonly CheckedServer[]
   readonly problems: readonly string[]
   /** A presigned or unavailable zone has none. */
   readonly content?: ZoneRecords | undefined

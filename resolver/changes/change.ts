@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
+import { checkLengthMax } from '../../base/health/check-definition.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { readJsonInSteps } from '../../base/json-in-steps.ts'
 import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
@@ -23,19 +24,30 @@ const address = v.pipe(v.string(), v.check(isIpAddress))
 /** RFC 2181 §8 gives a TTL 31 bits. */
 const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
 
-/** Health check: `tcp:PORT` or `http:PORT/PATH`. */
-export const checkPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
+/** The health checks that release 0.5.0 knows. It refuses a whole change for any other `check`. */
+export const earlierCheckPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
 
-const entry = v.object({
+const signedEntry = v.object({
   ttlS,
   /** In zone file syntax, with absolute names. */
   data: v.string(),
   weight: v.optional(v.pipe(wholeNumber, v.maxValue(65_535))),
-  check: v.optional(v.pipe(v.string(), v.regex(checkPattern))),
+  check: v.optional(v.pipe(v.string(), v.regex(earlierCheckPattern))),
+  /** Replaces `check`, which then has the nearest form that earlier releases can read. */
+  fullCheck: v.optional(v.pipe(text(checkLengthMax), v.regex(/^[ -~]+$/))),
   isBackup: v.optional(v.literal(true)),
   /** Address of an edge near the server. */
   near: v.optional(address),
 })
+
+const entry = v.pipe(
+  signedEntry,
+  v.transform((signed): Omit<v.InferOutput<typeof signedEntry>, 'fullCheck'> => {
+    if (signed.fullCheck === undefined) return signed
+    const { fullCheck, ...others } = signed
+    return { ...others, check: fullCheck }
+  }),
+)
 
 const write = v.object({
   /** Relative to the domain, in lower case; `@` for the apex. */
@@ -165,6 +177,27 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
     writes.push(packed(parse(write, one, 'bytes/malformed', 'a write of the change')))
   }
   return { ...content, writes, id: idOfSigned(signed), signed }
+}
+
+const hasNewCheck = ({ check }: Entry): boolean => check !== undefined && !earlierCheckPattern.test(check)
+
+/** Whether a write brings a health check that edges of release 0.5.0 would take for another one. */
+export function addsNewCheck({ after, before = after }: Write): boolean {
+  const isKnown = ({ data, check }: Entry): boolean =>
+    before.some(one => one.data === data && one.check === check)
+  return after.some(entry => hasNewCheck(entry) && !isKnown(entry))
+}
+
+/** Returns a write in the form in which it is signed. */
+export function signedWrite(write: Write): object {
+  const signed = (entry: Entry): object => {
+    if (!hasNewCheck(entry)) return entry
+    const port = /^(?:tcp|https?):(\d{1,5})/.exec(entry.check!)?.[1]
+    return { ...entry, check: port && `tcp:${port}`, fullCheck: entry.check }
+  }
+  const { before, after } = write
+  if (!after.some(hasNewCheck) && !before?.some(hasNewCheck)) return write
+  return { ...write, before: before?.map(signed), after: after.map(signed) }
 }
 
 const none: readonly never[] = []

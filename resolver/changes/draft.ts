@@ -14,6 +14,7 @@ import {
   idOf,
   readChange,
   seriesOf,
+  signedWrite,
   type Write,
 } from './change.ts'
 import type { Author } from './change-key.ts'
@@ -260,7 +261,7 @@ export class Draft {
     const { by, certificate, via } = author
     const sequence = log.count + 1 + part
     const content = { version: 1, sequence, at: date, by, certificate, via, note, writes, ...extras } as const
-    const body = JSON.stringify(content)
+    const body = JSON.stringify({ ...content, writes: writes.map(signedWrite) })
     const refusal = log.refusalOf({ ...content, id: idOf(body) })
     if (refusal !== undefined) throw keyRefused(refusal, log.id.domain)
     return body

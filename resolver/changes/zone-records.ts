@@ -7,7 +7,7 @@ import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { SortedMap } from '../../base/sorted-map.ts'
 import { httpsData } from '../selection/https-record.ts'
 import { classes, types } from '../wire/codes.ts'
-import { childOf, isWithin, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
+import { childOf, isWithin, type Name, nameBytesMax, nameText, parentOf } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
@@ -53,6 +53,13 @@ export interface Surroundings {
 export interface Server {
   readonly address: string
   readonly entry: Entry
+  /** The host whose record has the health check. Absent without a check. */
+  readonly host?: string
+}
+
+export interface CheckedServer extends Server {
+  /** Whether the host has another address of the same family without a check. */
+  readonly hasUncheckedSpare: boolean
 }
 
 export type HostAddresses =
@@ -187,10 +194,15 @@ export class ZoneRecords {
   }
 
   /** Returns the servers that have a health check. */
-  checked(): Server[] {
+  checked(): CheckedServer[] {
     return this.#log.names.marked('check').flatMap(name => {
       const host = this.#ownAddresses(name)
-      return host?.kind === 'servers' ? host.servers.filter(({ entry }) => entry.check !== undefined) : []
+      const servers = host?.kind === 'servers' ? host.servers : []
+      const isIpv6 = ({ address }: Server): boolean => address.includes(':')
+      const spares = servers.filter(({ entry }) => entry.check === undefined).map(isIpv6)
+      return servers
+        .filter(({ entry }) => entry.check !== undefined)
+        .map(server => ({ ...server, hasUncheckedSpare: spares.includes(isIpv6(server)) }))
     })
   }
 
@@ -322,7 +334,11 @@ export class ZoneRecords {
     if (showsClaimedSite(log, name))
       return claimed && sites[claimed] ? { kind: 'site', site: claimed } : undefined
     const own = [...log.entriesOf(name, 'A'), ...log.entriesOf(name, 'AAAA')]
-    const servers = own.map(entry => ({ address: entry.data, entry }))
+    const serverOf = (address: string, entry: Entry): Server =>
+      entry.check === undefined
+        ? { address, entry }
+        : { address, entry, host: nameText(absoluteName(name, log.apex)).slice(0, -1).toLowerCase() }
+    const servers = own.map(entry => serverOf(entry.data, entry))
     const aliases = [...log.entriesOf(name, 'ALIAS'), ...(own.length > 0 ? [] : log.entriesOf(name, 'CNAME'))]
     let isUnknown = false
     for (const alias of aliasesLeft > 0 ? aliases.slice(0, aliasesPerNameMax) : []) {
@@ -333,8 +349,12 @@ export class ZoneRecords {
       )
       if (found?.kind === 'site' && aliases.length + own.length === 1) return found
       isUnknown ||= found?.kind === 'unknown'
-      for (const { address, entry } of found?.kind === 'servers' ? found.servers : [])
-        servers.push({ address, entry: choiceText(alias) === '' ? { ...entry, ttlS: alias.ttlS } : alias })
+      for (const server of found?.kind === 'servers' ? found.servers : [])
+        servers.push(
+          choiceText(alias) === ''
+            ? { ...server, entry: { ...server.entry, ttlS: alias.ttlS } }
+            : serverOf(server.address, alias),
+        )
     }
     if (servers.length === 0) return isUnknown ? (this.#interim.get(name) ?? { kind: 'unknown' }) : undefined
     servers.length = Math.min(servers.length, serversMax)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
-import { FailureReports } from '../health-reports.ts'
+import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
 import { createAcceptance, failureRecord } from './accept-registrations.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
 import type { RegisteredInstance } from './read-registration.ts'
@@ -97,6 +97,9 @@ test('only live edges report failures', () => {
   assert.equal(accept(report(testKey(4)), true), false)
   assert.equal(accept(report(edge), true), true)
   assert.equal(accept(report(edge), true), false)
-  assert.equal(reports.count('00000000000000aa', [edge.id, testKey(4).id]), 1)
+  assert.deepEqual(
+    [edge.id, testKey(4).id].map(peer => reports.has(peer, '00000000000000aa')),
+    [true, false],
+  )
   assert.equal(sent.length, 1)
 })

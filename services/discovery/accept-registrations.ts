@@ -1,13 +1,17 @@
 // Checks the signed records about services that machines and other edges send, applies them, and passes on what is new.
 //
 //   service/…            a registration or its withdrawal, by a key that the owner of the site admitted
-//   observer/failing     the services that fail the checks of an edge; passed between edges only, and not stored
+//   observer/failing     the services that fail the checks of an edge, for release 0.5.0 and earlier; not stored
 
 import { concatBytes, toHex } from '../../base/bytes.ts'
 import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
 import { hasGoodSignature, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { createVerify, type Sign } from '../../overlay/signature.ts'
-import type { FailureReport, FailureReports } from '../health-reports.ts'
+import {
+  type FailureReport,
+  type FailureReports,
+  reportTtlMs,
+} from '../health/earlier-releases/failure-reports.ts'
 import type { ServiceTable } from './instance-table.ts'
 import { type RegisteredInstance, registrationEntry, registrationPlace } from './read-registration.ts'
 import type { Changes } from './wait-for-changes.ts'
@@ -39,7 +43,6 @@ export interface Acceptance {
 }
 
 const reportKey = 'observer/failing'
-const reportTtlMs = 30_000
 const idBytes = 8
 const reportedMax = 3000
 /** Other edges may know a name a second before this one. */

@@ -1,6 +1,7 @@
 // The routes of service discovery.
 
 import * as v from 'valibot'
+import { targetHealth } from '../../base/api/health.ts'
 import { defineRoutes, numberParameter } from '../../base/api/route.ts'
 import { about, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
 
@@ -25,6 +26,7 @@ const serviceEntry = v.object({
       'cannot reach the service. `critical`: the service reports a failure. `unreachable`: edges cannot ' +
       'reach its local network.',
   ),
+  health: about(v.optional(targetHealth), 'Present if the service has a health check.'),
   expiresAt: about(v.number(), 'When the lease expires.'),
   publisher: about(v.string(), 'The peer id of the key that registered the service.'),
 })

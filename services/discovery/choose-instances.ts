@@ -1,21 +1,23 @@
 // Which services an edge answers, and in which order: healthy ones, the nearest to the client first.
 
+import type { TargetHealth } from '../../base/api/health.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { isInNetworks } from '../../base/ip-address.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
-import { createObservers, type FailureReports } from '../health-reports.ts'
+import type { HealthChecks } from '../health/health-checks.ts'
+import { healthiest } from '../health/target.ts'
 import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
-import { siteOf } from './instance.ts'
-import { checkIdOf, withoutFailing } from './instance-health.ts'
+import { serviceOf, siteOf } from './instance.ts'
 import type { ServiceTable } from './instance-table.ts'
+import { checkIdOf, heartbeatMs } from './instance-targets.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { withoutRemoved } from './removals.ts'
 
 export interface CatalogueOptions {
   readonly table: Pick<ServiceTable<RegisteredInstance>, 'ofSite'>
-  readonly reports: Pick<FailureReports, 'count'>
+  readonly checks: Pick<HealthChecks, 'standingOf' | 'healthOf'>
   readonly mayRegister: (account: string, site: string) => boolean
   /** Whether edges may connect to an address. */
   readonly permits?: (address: string) => boolean
@@ -34,28 +36,27 @@ export interface Catalogue {
   bands(instances: readonly RegisteredInstance[]): readonly (readonly RegisteredInstance[])[]
   /** Returns all registered services of a site with their states. */
   entries(site: string): readonly { readonly instance: RegisteredInstance; readonly state: ServiceState }[]
-  observersOf(id: string): readonly string[]
+  /** Returns the instances whose signers have the right, and that nobody has removed. */
+  registered(site: string): readonly RegisteredInstance[]
+  healthOf(instance: RegisteredInstance): TargetHealth | undefined
   /** Returns the instances behind a tunnel (io/tunnels.ts) for a host such as `demo.lab.mysite`. */
   tunnelled(host: string): readonly RegisteredInstance[]
 }
 
-/** A machine that checks its service itself renews the lease at least this often. */
-export const heartbeatMs = 30_000
-
 export function createCatalogue(options: CatalogueOptions): Catalogue {
-  const { table, reports, mayRegister, livePeers, rttMs, permits = () => true } = options
-  const observers = createObservers()
-  const observersOf = (id: string): readonly string[] => observers(id, livePeers())
+  const { table, checks, mayRegister, livePeers, rttMs, permits = () => true } = options
   let turn = 0
   const registered = (site: string): readonly RegisteredInstance[] =>
     withoutRemoved(table.ofSite(site).filter(({ signer }) => mayRegister(signer, site)))
   const isReachable = ({ isTied, edge }: RegisteredInstance): boolean => !isTied || livePeers().includes(edge)
-  const available = (site: string): readonly RegisteredInstance[] =>
-    withoutFailing(
-      uniqueInstances(registered(site).filter(one => one.state === 'passing' && isReachable(one))),
-      instance => reports.count(instance.id, observersOf(instance.id), checkIdOf(instance)),
-      ({ id }) => observersOf(id).length,
+  const available = (site: string): readonly RegisteredInstance[] => {
+    const offered = uniqueInstances(
+      registered(site).filter(one => one.state === 'passing' && isReachable(one)),
     )
+    return [...Map.groupBy(offered, serviceOf).values()].flatMap(same =>
+      healthiest(same, instance => checks.standingOf(checkIdOf(instance))),
+    )
+  }
   const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>
     check !== 'none' && !isTied && !hosts.some(host => permits(host)) && expiresAt - sequence > heartbeatMs
   const distance = (client: ClientPrefix | undefined) => (instance: RegisteredInstance) => {
@@ -64,7 +65,8 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   }
   return {
     available,
-    observersOf,
+    registered,
+    healthOf: instance => checks.healthOf(checkIdOf(instance)),
     tunnelled: host =>
       registered(siteOf(host)).filter(
         ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,

@@ -7,7 +7,7 @@ import { callRoute } from '../../edge/testing-routes.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { encodeRecord, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
-import { FailureReports } from '../health-reports.ts'
+import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
 import { createAcceptance } from './accept-registrations.ts'
 import type { ServicesResponse } from './api.ts'
 import { discoveryApi } from './api.ts'
@@ -32,7 +32,7 @@ function setUp() {
   const mayRegister = (account: string, site: string) => account === ownerOf(site)
   const catalogue = createCatalogue({
     table,
-    reports,
+    checks: { standingOf: () => 'good', healthOf: () => undefined },
     mayRegister,
     livePeers: () => edges,
     rttMs: edge => rttMs[edge.slice(0, 4).trim()],

@@ -110,9 +110,10 @@ async function listServices(
     wanted.map(({ instance }) => instance),
     prefixOf(client),
   )
-  const services = uniqueInstances(nearest).map(instance =>
-    serviceEntry(instance, states.get(instance)!, suffix),
-  )
+  const services = uniqueInstances(nearest).map(instance => {
+    const health = catalogue.healthOf(instance)
+    return { ...serviceEntry(instance, states.get(instance)!, suffix), ...(health && { health }) }
+  })
   return {
     index: changes.index(site),
     edge: options.edge,

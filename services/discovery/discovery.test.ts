@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { checkText } from '../../base/health/check-definition.ts'
+import { failing, healthy } from '../../base/health/check-results.ts'
 import { parseRegistrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Records } from '../../overlay/records/records.ts'
+import { HealthChecks } from '../health/health-checks.ts'
 import { bob, TestNetwork } from '../testing-host.ts'
-import { heartbeatMs } from './choose-instances.ts'
 import { Discovery, openRegistrations } from './discovery.ts'
+import { heartbeatMs } from './instance-targets.ts'
 import { placeholder, readerType, removalName, removalType } from './removals.ts'
 import { owner, signedRegistration, stranger } from './testing-registrations.ts'
 
@@ -17,7 +20,7 @@ async function setUp() {
   const grid: SignedRecord[] = []
   /** Pairs of an edge and an address that it cannot reach, and checks that fail everywhere. */
   const blocked = new Set<string>()
-  const open = (number: number): void => {
+  const open = async (number: number): Promise<void> => {
     const records = { range: async () => grid } as Partial<Records> as Records
     const send = (record: SignedRecord): void => {
       for (const [other, { acceptance }] of edges) if (other !== number) acceptance.accept(record, true)
@@ -25,14 +28,12 @@ async function setUp() {
     const host = network.start(number, { peers: { records } })
     edges.set(
       number,
-      new Discovery(
-        host,
-        { send },
-        async ({ host, check }) => !blocked.has(`${number} ${host}`) && !blocked.has(check),
+      new Discovery(host, await HealthChecks.open(host), { send }, async ({ address }, check) =>
+        blocked.has(`${number} ${address}`) || blocked.has(checkText(check)) ? failing('closed') : healthy,
       ),
     )
   }
-  for (const number of [1, 2, 3]) open(number)
+  for (const number of [1, 2, 3]) await open(number)
   const expiresAt = network.clock.now() + 300_000
   for (const from of [0, 1] as const) {
     const instance = { name: `web${from}`, hosts: [`9.9.9.${from + 1}`], check: 'tcp' }
@@ -63,7 +64,7 @@ test('an instance that fails its checks leaves the answers of all edges, and ret
 
 test('a new edge finds the instances in the P-Grid, and they end with their lease', async () => {
   const { network, open, namesAt } = await setUp()
-  open(4)
+  await open(4)
   assert.deepEqual(namesAt(4), [])
   await network.pass(2000)
   assert.deepEqual(namesAt(4), ['web0', 'web1'])
@@ -154,9 +155,12 @@ test('a private registration reaches other edges without the gossip, outlasts a 
   const gossiped: SignedRecord[] = []
   const open = async (number: number) => {
     const records = { range: async () => [] } as Partial<Records> as Records
-    const channel = { listen() {}, connect: () => assert.fail(), verify: () => assert.fail() }
-    const host = network.start(number, { peers: { records, channel } })
-    const { discovery, kept } = await openRegistrations(host, { send: record => void gossiped.push(record) })
+    const host = network.start(number, { peers: { records } })
+    const { discovery, kept } = await openRegistrations(
+      host,
+      { send: record => void gossiped.push(record) },
+      await HealthChecks.open(host),
+    )
     return {
       ...discovery,
       kept,
@@ -188,7 +192,12 @@ test('the edge logs once that the services of a signer have ended, and tells the
   const warnings: unknown[] = []
   Object.assign(host.log, { warn: (fields: unknown) => warnings.push(fields) })
   Object.assign(host.sites, { hasEverActed: (key: string) => key === owner.address })
-  const { acceptance } = new Discovery(host, { send() {} }, async () => true)
+  const { acceptance } = new Discovery(
+    host,
+    await HealthChecks.open(host),
+    { send() {} },
+    async () => healthy,
+  )
   const expiresAt = network.clock.now() + 300_000
   acceptance.accept(await signedRegistration({}, { expiresAt }), false)
   network.owners.set('mysite', bob)

@@ -5,10 +5,9 @@
 //                                  └─► P-Grid ─► edges that start, or missed it
 
 import { join } from 'node:path'
-import { createGuard } from '../../base/io/public-address.ts'
+import { type ProbeServer, probeServer } from '../../base/io/probe-server.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
-import { hasEnded } from '../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -19,17 +18,18 @@ import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { FailureReports } from '../health-reports.ts'
+import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
+import type { HealthChecks } from '../health/health-checks.ts'
+import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, HostedSites, Peer, Service } from '../host.ts'
-import { probe } from '../io/health-check.ts'
-import { type Checks, createChecks } from '../run-health-checks.ts'
-import { type Acceptance, createAcceptance, failureRecord, reportOf } from './accept-registrations.ts'
+import { type Acceptance, createAcceptance } from './accept-registrations.ts'
 import { type ClosedDomain, withAccessLists } from './access-lists.ts'
 import { type Catalogue, createCatalogue } from './choose-instances.ts'
 import { discoveryRoutes } from './discovery-api.ts'
 import { createServiceAnswers } from './dns-records.ts'
-import { checkIdOf, reportedIds } from './instance-health.ts'
+import { reportToEarlierEdges } from './earlier-releases/instance-reports.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
+import { serviceTargets } from './instance-targets.ts'
 import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
 import { createLocalNetworks } from './io/local-networks.ts'
 import { openPrivateRegistrations, type PrivateRegistrations } from './io/private-registrations.ts'
@@ -55,6 +55,7 @@ const firstRepairMs = 1000
 /** Tolerated clock skew between a reader and the edge. */
 const readerMs = 300_000
 const verify = createVerify()
+const noTargets: readonly never[] = []
 
 export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>> & {
   readonly carriers: Carriers
@@ -76,9 +77,10 @@ export interface DnsScope {
 export async function openDiscovery(
   host: BaseHost,
   isUnpaid: HostedSites['isUnpaid'],
+  checks: HealthChecks,
 ): Promise<DiscoveryService> {
   const { settings, peers, clock } = host
-  const { discovery, kept } = await openRegistrations(host, createExchange(host))
+  const { discovery, kept } = await openRegistrations(host, createExchange(host), checks)
   const { catalogue, changes, acceptance } = discovery
   const withSrpRegistrar = await openDevices(host, acceptance)
   const { routes, tunnels, carriers } = openTunnels(host, catalogue.tunnelled, isUnpaid)
@@ -127,9 +129,9 @@ export async function openDiscovery(
 }
 
 /** Public records go to `gossip`, and private ones to the table of signed statements. */
-export async function openRegistrations(host: BaseHost, gossip: Exchange) {
+export async function openRegistrations(host: BaseHost, gossip: Exchange, checks: HealthChecks) {
   let kept: PrivateRegistrations | undefined
-  const discovery = new Discovery(host, {
+  const discovery = new Discovery(host, checks, {
     send(record) {
       kept?.accepted(record)
       if (!isPrivate(record)) gossip.send(record)
@@ -140,7 +142,7 @@ export async function openRegistrations(host: BaseHost, gossip: Exchange) {
   return { discovery, kept }
 }
 
-/** Holds the registered services. It ends leases, runs health checks and reads missed records in the background. */
+/** Holds the registered services. It ends leases and reads missed records in the background. */
 export class Discovery {
   readonly changes: Changes
   readonly catalogue: Catalogue
@@ -149,17 +151,17 @@ export class Discovery {
   readonly #table: ServiceTable<RegisteredInstance>
   readonly #private: Partial<Pick<PrivateRegistrations, 'stored'>>
   readonly #reports = new FailureReports()
-  readonly #checks: Checks
-  #permits: (address: string) => boolean
+  readonly #reportToEarlierEdges: () => void
   #ended = new Set<string>()
   #cancelRound: (() => void) | undefined
   #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
 
-  /** Tests replace `exchange` and `check`, which use sockets. */
+  /** Tests replace `exchange` and `probe`, which use sockets. */
   constructor(
     host: BaseHost,
+    checks: HealthChecks,
     exchange: Exchange & Partial<Pick<PrivateRegistrations, 'stored'>>,
-    check = probe,
+    probe: ProbeServer = probeServer,
   ) {
     const { sites, peers, clock, date } = host
     const changes = new Changes(Math.floor(clock.now()))
@@ -176,10 +178,7 @@ export class Discovery {
       mayRegister: (account: string, site: string) => sites.may(account, 'services', site),
     }
     this.#host = host
-    this.#permits = permittedAddresses(host)
-    host.onReload(() => {
-      this.#permits = permittedAddresses(host)
-    })
+    const permits = permittedAddresses(host)
     this.#table = table
     this.#private = exchange
     this.changes = changes
@@ -187,7 +186,8 @@ export class Discovery {
       ...common,
       livePeers: memoize(peers.members, members => members.map(({ peer }) => peer)),
       rttMs: peers.rttMs,
-      permits: address => this.#permits(address),
+      permits,
+      checks,
     })
     this.acceptance = createAcceptance({
       ...common,
@@ -198,7 +198,17 @@ export class Discovery {
       date,
       isEdge: peer => peers.members().some(edge => edge.peer === peer),
     })
-    this.#checks = this.#createChecks(exchange, check)
+    this.#reportToEarlierEdges = reportToEarlierEdges(host, checks, exchange.send)
+    const around = { suffix: host.settings['edge.suffix'], reports: this.#reports, permits, probe }
+    const targets = () => {
+      const instances = [...table.sites()].flatMap(site => this.catalogue.registered(site))
+      const privateNetworks = host.settings['origin.privateNetworks']
+      const present = { ...around, members: peers.members(), privateNetworks }
+      return instances.length === 0 ? noTargets : serviceTargets(instances, present)
+    }
+    checks.add(memoize(() => changes.total, targets))
+    host.onReload(() => changes.allChanged())
+    checks.onChange('service', ({ about }) => changes.siteChanged(about.site!))
     peers.onChange(() => {
       this.acceptance.namesChanged()
       changes.allChanged()
@@ -308,8 +318,8 @@ export class Discovery {
     const date = this.#host.date()
     this.#cancelRound = undefined
     this.#table.expire(date)
-    if (this.#reports.expire(date)) this.changes.allChanged()
-    this.#checks.round()
+    this.#reports.expire(date)
+    this.#reportToEarlierEdges()
     this.#noticeExpiredKeys()
     this.#scheduleRound()
   }
@@ -329,39 +339,6 @@ export class Discovery {
       )
     this.#ended = new Set(ended)
   }
-
-  #createChecks(exchange: Exchange, check: typeof probe): Checks {
-    const { peers, clock, date } = this.#host
-    let sequence = 0
-    const observed = (): RegisteredInstance[] =>
-      this.#table.all().filter(({ id }) => this.catalogue.observersOf(id).includes(peers.self))
-    // The tunnel of a TCP service is checked at the HTTP port of its edge.
-    const checkedPort = ({ isTied, edge, port }: RegisteredInstance): number =>
-      (isTied ? peers.members().find(({ peer }) => peer === edge)?.httpPort : undefined) ?? port
-    return createChecks({
-      observed: () => observed().map(one => ({ ...one, id: checkIdOf(one), port: checkedPort(one) })),
-      permits: address => this.#permits(address),
-      probe: check,
-      now: clock.now,
-      onReport: failing => {
-        // Two checks may end in the same millisecond, and a report counts only if its sequence is higher.
-        sequence = hasEnded({ expiresAt: sequence + 1 }, date()) ? date() : sequence + 1
-        const record = failureRecord(
-          reportedIds(observed(), failing),
-          { peer: peers.self, sign: peers.sign },
-          sequence,
-        )
-        this.#reports.apply(reportOf(record))
-        this.changes.allChanged()
-        exchange.send(record)
-      },
-    })
-  }
-}
-
-function permittedAddresses({ settings }: BaseHost): (address: string) => boolean {
-  const networks = settings['origin.privateNetworks']
-  return createGuard({ allowed: networks === '' ? [] : networks.split(','), isOurs: () => false }).permits
 }
 
 /** Returns the number of nodes of the P-Grid that have the record. */

@@ -23,7 +23,7 @@ export interface Instance {
   readonly port: number
   readonly weight: number
   readonly subtypes: readonly string[]
-  /** Health check: `none`, `tcp`, `udp`, or `http:` with a path. */
+  /** `none`, or a health check (base/health/check-definition.ts). */
   readonly check: string
   /** Client networks that can discover the instance. An empty list allows everybody. */
   readonly allow: readonly string[]

@@ -7,6 +7,7 @@ import { confirmedText } from '../../resolver/delegation/save-confirmed-domains.
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
+import { HealthChecks } from '../health/health-checks.ts'
 import { DomainZones } from './domain-zones.ts'
 import { openDomains } from './domains.ts'
 import { openDomainSockets } from './io/domain-sockets.ts'
@@ -49,6 +50,7 @@ test('an edge that starts alone shows the site of a domain at once, and denies n
   }
   const zones = await DomainZones.open({
     host,
+    checks: await HealthChecks.open(host),
     names,
     domains,
     published,

@@ -7,7 +7,6 @@
 // exists, the domain gets SERVFAIL: an answer from a later one would deny the owner's records.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { createGuard } from '../../base/io/public-address.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
@@ -16,6 +15,8 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver/zone/zone.ts'
+import type { HealthChecks } from '../health/health-checks.ts'
+import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, Service } from '../host.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
@@ -24,7 +25,7 @@ import { type CheckZoneFile, domainRoutes } from './domain-routes.ts'
 import type { Domains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
-import { ServerHealth } from './server-health.ts'
+import { RecordHealth } from './record-health.ts'
 import { ZoneProtocols } from './zone-protocols.ts'
 import { ZoneSecrets } from './zone-secrets.ts'
 
@@ -34,6 +35,7 @@ export interface DomainZonesOptions {
   readonly domains: Domains
   readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
   readonly sockets: DomainSockets
+  readonly checks: HealthChecks
   readonly checkZoneFile?: CheckZoneFile | undefined
 }
 
@@ -49,7 +51,7 @@ export class DomainZones implements Service {
   readonly #options: DomainZonesOptions
   readonly #built: BuiltZones
   readonly #aliases: AliasTargets
-  readonly #health: ServerHealth
+  readonly #health: RecordHealth
   readonly #permits: (address: string) => boolean
   readonly #actions: (() => void)[] = []
   #unavailable = new Map<Name, Zone>()
@@ -60,11 +62,7 @@ export class DomainZones implements Service {
   private constructor(options: DomainZonesOptions, secrets: ZoneSecrets, aliases: AliasTargets) {
     const { host, names, domains, sockets } = options
     const { logs } = domains
-    const guard = memoize(
-      () => host.settings['origin.privateNetworks'],
-      allowed => createGuard({ allowed: allowed === '' ? [] : allowed.split(','), isOurs: () => false }),
-    )
-    const permits = (address: string): boolean => guard().permits(address)
+    const permits = permittedAddresses(host)
     const peers = memoize(
       host.peers.members,
       edges => new Map(edges.map(({ address, peer }) => [address, peer])),
@@ -73,12 +71,7 @@ export class DomainZones implements Service {
     this.#permits = permits
     this.secrets = secrets
     this.#aliases = aliases
-    this.#health = new ServerHealth(
-      host,
-      () => this.#built.all().flatMap(({ checked }) => checked),
-      permits,
-      sockets.probe,
-    )
+    this.#health = new RecordHealth(host, options.checks, { permits, probe: sockets.probe })
     this.#built = new BuiltZones({
       host,
       names,
@@ -280,7 +273,13 @@ export class DomainZones implements Service {
   #round(): void {
     if (this.#options.host.clock.now() >= this.#updateAt) this.#updateAll()
     this.#aliases.round(this.#built.wantedTargets())
-    this.#health.round()
+    const { domains, host } = this.#options
+    this.#health.round(
+      this.#built.all().map(({ log: { id }, checked }) => {
+        const claim = checked.length === 0 ? undefined : domains.confirmedOf(id.domain)?.claim
+        return { domain: id.domain, site: claim && host.registry.labelOf(claim.site), checked }
+      }),
+    )
     this.protocols.round()
   }
 

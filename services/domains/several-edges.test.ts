@@ -19,6 +19,7 @@ import { adding } from '../../resolver/changes/testing-changes.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
+import { HealthChecks } from '../health/health-checks.ts'
 import { TestNetwork } from '../testing-host.ts'
 import type { CheckZoneFile } from './domain-routes.ts'
 import { DomainZones } from './domain-zones.ts'
@@ -56,7 +57,8 @@ async function createNetwork(t: TestContext) {
     const settings = { 'edge.address': `192.0.2.${number}`, ...more }
     const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
     const domains = await openDomains(host, names, sockets)
-    const zones = await DomainZones.open({ host, names, domains, published, sockets, checkZoneFile })
+    const checks = await HealthChecks.open(host)
+    const zones = await DomainZones.open({ host, names, domains, published, sockets, checks, checkZoneFile })
     return {
       log: () => domains.logs.get(claimant),
       async add(line: string, edit = (_: Draft) => {}): Promise<void> {

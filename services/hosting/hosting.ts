@@ -9,9 +9,11 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import type { HealthChecks } from '../health/health-checks.ts'
 import type { Host, OpenApplication, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
 import { createAppRoutes, type RouteSources } from './app-routes.ts'
+import { checkApplications } from './application-health.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes } from './applications-api.ts'
 import { createCallerCheck } from './callers.ts'
@@ -41,6 +43,7 @@ const obstacleCheckMs = 1000
 export async function openHosting(
   host: Host,
   acceptCacheClient: Links['acceptCacheClient'],
+  checks?: HealthChecks,
 ): Promise<Service> {
   const { settings, log, sites, peers } = host
   // Podman and the other tools run in other working folders.
@@ -102,6 +105,8 @@ export async function openHosting(
     void removeOffer(peers, folder).catch(err =>
       log.warn({ err }, 'the containers and images of applications could not be deleted'),
     )
+  // No edge of an open network reads the descriptions of all applications.
+  if (checks && host.isPrivateNetwork) checkApplications(host, checks, find, answer)
   const measured = startMeasuring(host)
   return {
     routes: {

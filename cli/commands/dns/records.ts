@@ -10,6 +10,7 @@ import {
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
 import { timeText } from '../../../client/domains/zone-keys.ts'
 import { choiceText } from '../../../resolver/changes/record-sets.ts'
+import { printHealth } from '../../print-health.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { type DnsOptions, domainRequest, printDifference, printResult } from './session.ts'
 
@@ -74,6 +75,11 @@ export async function dnsList(typed: string, below: string | undefined, options:
   ])
   if (rows.length > 0) terminal.table(['name', 'TTL', 'type', 'data'], rows)
   else terminal.line(`  ${domain} has no records of its own${name ? ` at ${name}` : ''}.`)
+  const checked = records.flatMap(({ health }) => health ?? [])
+  if (checked.length > 0) terminal.line()
+  printHealth(terminal, checked)
+  for (const { name, data } of records.filter(({ health }) => health?.length === 0))
+    terminal.line(`  ${name} ${data}: no edge reports the state of its check.`)
   if (siteAt.length > 0)
     terminal.line(`\n  Without address records, the site of the claim is at ${siteAt.join(' and ')}.`)
   if (zoneFile) terminal.line(`\n  These records are those of the published zone file ${zoneFile}.`)

@@ -4,6 +4,7 @@ import type { RecordChange } from '../../../client/domains/change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from '../../../client/domains/domain-session.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { AccountOptions } from '../../open-chain.ts'
+import { printHealth } from '../../print-health.ts'
 import { requestFor } from '../../request-for.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 
@@ -50,4 +51,9 @@ export function printResult(result: RecordChange, options: DnsOptions, more: obj
   printDifference(terminal, difference, options.dryRun)
   if (options.dryRun) terminal.line('  Nothing was changed.')
   else printOutcome(terminal, result)
+  if (result.health?.length === 0)
+    terminal.line(
+      '  The check has no result yet. Edges run it while they serve the domain: see `inxt domain dns list`.',
+    )
+  printHealth(terminal, result.health ?? [])
 }

@@ -20,6 +20,7 @@ import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { domainBelow } from '../../../services/discovery/instance.ts'
 import { findEdges, type NetworkOptions } from '../../open-chain.ts'
+import { isEventful, printHealth } from '../../print-health.ts'
 import { requestFor } from '../../request-for.ts'
 import {
   createTerminal,
@@ -63,11 +64,12 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
   }
   if (options.throughEdge) return forward(request, options, terminal)
   const service = await registerService({ ...request, hosts: omitEmpty(options.host), keep })
-  const { kind, offer, host, confirmedBy } = service
-  if (options.json) printJson({ ...kind, ...offer, host, edges: confirmedBy })
+  const { kind, offer, host, confirmedBy, health } = service
+  if (options.json) printJson({ ...kind, ...offer, host, edges: confirmedBy, health })
   const took = durationText(service.tookMs)
   terminal.line(`\n  ${name} is registered until ${timeText(service.expiresAt)}`)
   terminal.line(`  ${confirmedBy} of ${counted(network.edges.length, 'edge')} answered with it after ${took}`)
+  if (health) printHealth(terminal, [health])
   for (const text of service.notes) printNote(terminal, text)
   if (service.address) terminal.line(`  ${terminal.paint('cyan', service.address)}`)
   terminal.line()
@@ -137,6 +139,9 @@ function printServices(terminal: Terminal, services: readonly ServiceEntry[], ne
       timeText(service.expiresAt),
     ]),
   )
+  const eventful = services.flatMap(({ health }) => (health && isEventful(health) ? health : []))
+  if (eventful.length > 0) terminal.line()
+  printHealth(terminal, eventful)
 }
 
 /** Prints the services again after each change, as one JSON array a line with --json. */
@@ -150,7 +155,7 @@ export async function serviceWatch(typed: string, options: ListOptions): Promise
     const services = answer.services.toSorted((a, b) =>
       a.name < b.name ? -1 : a.name > b.name ? 1 : a.port - b.port,
     )
-    const text = JSON.stringify(services.map(({ expiresAt: _, ...service }) => service))
+    const text = JSON.stringify(services.map(({ expiresAt: _, health: _health, ...service }) => service))
     if (text !== shown && options.json) process.stdout.write(`${JSON.stringify(services)}\n`)
     else if (text !== shown) {
       const terminal = createTerminal()

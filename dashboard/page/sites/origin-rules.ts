@@ -31,7 +31,8 @@ export function readFields(text: string, origin: string): OriginFields {
   const {
     host = '',
     fallbacks = [],
-    healthPath = '',
+    check = '',
+    healthPath = check,
     http2,
     shield,
   } = rules.origins?.[keyOf(rules, origin)] ?? {}
@@ -43,6 +44,12 @@ export function readFields(text: string, origin: string): OriginFields {
     shield: Boolean(shield),
     httpsOnly: rules.httpsOnly === true,
   }
+}
+
+/** The field takes a path, or a whole health check. */
+function checkEntry(text: string) {
+  const isPath = text.startsWith('/')
+  return { healthPath: isPath ? text : undefined, check: isPath ? undefined : text || undefined }
 }
 
 /** Only the fields that differ are written, and all other rules stay. A changed file loses its comments. */
@@ -58,6 +65,7 @@ export function withFields(text: string, origin: string, fields: OriginFields): 
   for (const name of changed) {
     const value = name === 'fallbacks' && fields[name] ? fields[name].split(/[\s,]+/) : fields[name]
     if (name === 'httpsOnly') rules.httpsOnly = fields.httpsOnly
+    else if (name === 'healthPath') Object.assign(entry, checkEntry(fields.healthPath))
     else entry[name] = value || undefined
   }
   return `${JSON.stringify({ ...rules, origins: { ...rules.origins, [key]: entry } }, null, 2)}\n`

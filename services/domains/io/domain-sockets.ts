@@ -1,5 +1,6 @@
 // What the edge sends to the servers of others for domains: look-ups, health checks, transfers and NOTIFY.
 
+import { type ProbeServer, probeServer } from '../../../base/io/probe-server.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import {
   createDelegationLookup,
@@ -7,12 +8,11 @@ import {
 } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import { notify } from '../../../resolver/transfer/io/notify.ts'
 import { requestTransfer } from '../../../resolver/transfer/io/request-transfer.ts'
-import { probe } from '../../io/health-check.ts'
 
 export interface DomainSockets {
   /** `openDomains` closes it when the edge stops. */
   readonly lookup: Omit<DelegationLookup, 'ask'>
-  readonly probe: typeof probe
+  readonly probe: ProbeServer
   readonly requestTransfer: typeof requestTransfer
   readonly notify: typeof notify
 }
@@ -24,5 +24,5 @@ const lookUpTimeoutMs = 15_000
 export function openDomainSockets(settings: Pick<Settings, 'domains.roots'>): DomainSockets {
   const roots = settings['domains.roots'].split(',')
   const lookup = createDelegationLookup({ roots, timeoutMs: questionTimeoutMs, totalMs: lookUpTimeoutMs })
-  return { lookup, probe, requestTransfer, notify }
+  return { lookup, probe: probeServer, requestTransfer, notify }
 }

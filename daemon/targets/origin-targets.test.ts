@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import { utf8 } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { ServerState } from '../../edge/proxy/server-states.ts'
+import { noBody, noTrailers } from '../../edge/semantics/body.ts'
+import { fieldValue } from '../../edge/semantics/message.ts'
+import { readRules } from '../../edge/sites/rule-files.ts'
+import { originTargets } from './origin-targets.ts'
+
+type Answer = (asked: string) => number | string
+
+/** `answer` gets the server, method, host and path, and returns a status or the address of a redirect. */
+function setUp(redirects: string, origin: object | undefined, answer: Answer, checksByDefault = true) {
+  const proxy = origin && { '_proxy.json': utf8(JSON.stringify({ origins: { 'http://a.test': origin } })) }
+  const { rules, errors } = readRules({ _redirects: utf8(redirects), ...proxy })
+  assert.deepEqual(errors, [])
+  const asked: string[] = []
+  const values = new Map<string, number>()
+  const notes = { get: (name: string) => values.get(name) ?? 0, set: values.set.bind(values) }
+  const targets = originTargets(rules, {
+    label: 'shop',
+    tenure: 'shop',
+    clock: realClock,
+    checksByDefault,
+    checksOwnChoice: true,
+    observers: () => [],
+    hosts: () => ['shop.test', 'www.shop.test', 'shop.inxt'],
+    notesOf: () => notes,
+    servers: {
+      refuses: url => (url.endsWith(':25') ? protocolPhrases.forbiddenPort : undefined),
+      open: name => ({
+        name,
+        async close() {},
+        async request({ method, path, fields }) {
+          asked.push(`${name} ${method} ${fieldValue(fields, 'host') ?? ''}${path}`)
+          const given = answer(asked.at(-1)!)
+          const head =
+            typeof given === 'number'
+              ? { status: given, fields: [] }
+              : { status: 301, fields: [['Location', given] as const] }
+          return { ...head, body: noBody, trailers: noTrailers, ended: Promise.resolve() }
+        },
+      }),
+    },
+  })
+  const probe = async (): Promise<string> => {
+    const { state, reason } = (await targets[0]!.probe({ hasPassed: false }))!
+    return `${state} ${reason}`.trim()
+  }
+  return { targets, asked, probe, notes }
+}
+
+const whole = '/* http://a.test/:splat 200!'
+const api = '/api/* http://a.test/v1/:splat 200'
+
+test('the default check asks for the folder of the rule, and fails only for an outage', async () => {
+  const failed = async (rule: string): Promise<number[]> => {
+    const statuses = [200, 401, 404, 405, 500, 501, 502, 503]
+    const results = await Promise.all(statuses.map(status => setUp(rule, undefined, () => status).probe()))
+    return statuses.filter((_, i) => results[i] !== 'healthy')
+  }
+  assert.deepEqual(
+    [await failed(whole), await failed(api)],
+    [
+      [500, 502, 503],
+      [502, 503],
+    ],
+  )
+  const { asked, probe } = setUp(api, undefined, () => 200)
+  await probe()
+  assert.deepEqual(asked, ['http://a.test HEAD /v1/'])
+})
+
+test('the default check can be switched off, and an open network has none', () => {
+  const count = (origin: object, isPrivate: boolean) =>
+    setUp(whole, origin, () => 200, isPrivate).targets.length
+  assert.deepEqual(
+    [count({ check: 'none' }, true), count({}, false), count({ healthPath: '/up' }, false)],
+    [0, 0, 1],
+  )
+})
+
+test('a check names the domain of the site, and follows a redirect to another of its hosts', async () => {
+  const toWww: Answer = asked => (asked.includes('www') ? 502 : 'https://www.shop.test/up')
+  assert.equal(
+    await setUp(whole, { healthPath: '/up' }, toWww).probe(),
+    'failing it answered 502 for www.shop.test/up',
+  )
+  const onlySuffix: Answer = asked => (asked.includes('shop.inxt') ? 200 : 404)
+  assert.match(
+    await setUp(whole, { check: 'http:/up' }, onlySuffix).probe(),
+    /^healthy it passes only for shop.inxt/,
+  )
+})
+
+test('a redirect to HTTPS proves nothing', async () => {
+  assert.match(await setUp(whole, {}, () => 'https://shop.test/').probe(), /^failing .* visitors get a loop/)
+  assert.equal(await setUp(whole, {}, () => 'https://shop.test/login').probe(), 'healthy')
+  const own: Answer = asked => (asked.startsWith('https:') ? 502 : 'https://a.test/')
+  assert.match(await setUp(whole, { host: 'origin' }, own).probe(), /^failing it answered 502/)
+})
+
+test('a port that is not allowed is not asked', async () => {
+  const { asked, probe } = setUp('/* http://a.test:25/:splat 200', undefined, () => 200)
+  assert.deepEqual([await probe(), asked], ['not-checked its port is not allowed: see origin.ports', []])
+})
+
+test('the edge uses its own results to choose a server', async () => {
+  const { probe, notes } = setUp(whole, { fallbacks: 'http://b.test' }, () => 502)
+  const states = []
+  for (let i = 0; i < 2; i++) states.push(await probe().then(() => new ServerState(notes, 0).isHealthy))
+  assert.deepEqual(states, [true, false])
+})

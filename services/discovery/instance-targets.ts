@@ -1,0 +1,96 @@
+// Makes registered services targets of services/health/.
+
+import { hash } from 'node:crypto'
+import { readCheck } from '../../base/health/check-definition.ts'
+import { failing, healthy, notChecked } from '../../base/health/check-results.ts'
+import { earlierServiceCheckPattern } from '../../overlay/records/dns-sd-registration.ts'
+import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
+import type { FailureReports } from '../health/earlier-releases/failure-reports.ts'
+import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
+import type { Target, Verdict } from '../health/target.ts'
+import type { Peer } from '../host.ts'
+import { type Instance, serviceOf } from './instance.ts'
+
+export interface ServiceSurroundings extends ServerAccess {
+  readonly suffix: string
+  readonly members: readonly Peer[]
+  /** The setting that `permits` follows. */
+  readonly privateNetworks: string
+  readonly reports: Pick<FailureReports, 'has'>
+}
+
+/** A machine that checks its service itself renews the lease at least this often. */
+export const heartbeatMs = 30_000
+
+const checkIds = new WeakMap<Instance, string>()
+
+/**
+ * Returns the key of the target. The id of an instance omits its domain, type and check, so the tunnels of two sites
+ * may share it. Earlier releases report this key too.
+ */
+export function checkIdOf(instance: Instance): string {
+  const { id, domain, type, check } = instance
+  const checkId =
+    checkIds.get(instance) ?? hash('sha256', `${domain} ${type} ${id} ${check}`).slice(0, id.length)
+  checkIds.set(instance, checkId)
+  return checkId
+}
+
+/** Each renewal of a lease lists all targets again. */
+const targets = new WeakMap<
+  Instance,
+  Pick<ServiceSurroundings, 'members' | 'privateNetworks'> & { target: Target }
+>()
+
+const hasHeartbeat = ({ sequence, expiresAt }: Instance): boolean => expiresAt - sequence <= heartbeatMs
+
+export function serviceTargets(instances: readonly Instance[], around: ServiceSurroundings): Target[] {
+  const isChecked = (one: Instance): boolean =>
+    one.check !== 'none' || one.state === 'critical' || (hasHeartbeat(one) && !one.isTied)
+  const spares = new Set(instances.filter(one => !isChecked(one) && one.state === 'passing').map(serviceOf))
+  const { members, privateNetworks } = around
+  return instances.filter(isChecked).map(instance => {
+    const hasSpare = spares.size > 0 && spares.has(serviceOf(instance))
+    const known = targets.get(instance)
+    const isCurrent = known?.members === members && known.privateNetworks === privateNetworks
+    if (isCurrent && known.target.hasUncheckedSpare === hasSpare) return known.target
+    const target = targetOf(instance, around, hasSpare)
+    targets.set(instance, { members, privateNetworks, target })
+    return target
+  })
+}
+
+function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedSpare: boolean): Target {
+  const { id, site, domain, name, hosts, port, isTied, allow } = instance
+  const key = checkIdOf(instance)
+  const label = hostLabelOf(name)
+  const host = label === undefined ? undefined : `${label}.${domain}.${around.suffix}`
+  const carrier = isTied ? around.members.find(({ peer }) => peer === instance.edge) : undefined
+  // A tunnel is checked at the HTTP port of its edge, which knows it by the path.
+  const server = { addresses: hosts, port: carrier?.httpPort ?? port, host: isTied ? undefined : host }
+  const failsAt = (observer: string): boolean => [id, key].some(one => around.reports.has(observer, one))
+  return {
+    key,
+    about: {
+      kind: 'service',
+      site,
+      name: host ?? `${name} in ${domain}`,
+      target: `${hosts[0]!.includes(':') ? `[${hosts[0]}]` : hosts[0]}:${port}`,
+      check: instance.check === 'none' ? 'by its machine' : instance.check,
+      ...(allow.length > 0 && { isPrivate: true }),
+    },
+    group: serviceOf(instance),
+    hasUncheckedSpare,
+    given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, around),
+    earlier: earlierServiceCheckPattern.test(instance.check) ? { id, failsAt } : undefined,
+    ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, around),
+  }
+}
+
+/** Returns undefined if the edges decide. */
+function verdictOfMachine(instance: Instance, { permits }: ServerAccess): Verdict | undefined {
+  if (instance.state === 'maintenance') return notChecked('it is in maintenance')
+  if (instance.state === 'critical') return failing('its machine reports that its check fails')
+  const isBeyondEdges = instance.check === 'none' || (hasHeartbeat(instance) && !instance.hosts.some(permits))
+  return isBeyondEdges ? healthy : undefined
+}

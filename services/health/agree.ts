@@ -1,0 +1,43 @@
+// Combines the verdicts of the observers of a target into the state that all edges show.
+
+import type { Standing, Verdict } from './target.ts'
+
+export interface Vote {
+  /** Address of the observer. */
+  readonly edge: string
+  /** `awaited`: it will report soon. `silent`: it is of release 0.5.0, which reports only failures. */
+  readonly verdict: Verdict | 'awaited' | 'silent'
+}
+
+export interface Agreement extends Verdict {
+  readonly standing: Standing
+}
+
+/** Returns undefined while the votes decide nothing, so that the last state stays. */
+export function agree(
+  votes: readonly Vote[],
+  wasFailing: boolean,
+  isReplicated = false,
+): Agreement | undefined {
+  const having = (state: Verdict['state']) =>
+    votes.flatMap(({ edge, verdict }) =>
+      typeof verdict === 'object' && verdict.state === state ? { edge, ...verdict } : [],
+    )
+  const [failed, passed, [unchecked]] = [having('failing'), having('healthy'), having('not-checked')]
+  const count = (kind: Vote['verdict']): number => votes.filter(({ verdict }) => verdict === kind).length
+  const [awaited, silent] = [count('awaited'), count('silent')]
+  const voters = failed.length + passed.length + awaited + silent
+  const needed = isReplicated ? voters : Math.min(2, voters)
+  const [first] = failed
+  if (first !== undefined && failed.length >= needed) {
+    const isServing = failed.some(one => one.isServing)
+    return { state: 'failing', standing: 'failing', reason: first.reason, isServing }
+  }
+  const mayFail = failed.length + awaited >= needed
+  if (awaited > 0 && mayFail && (wasFailing || passed.length === 0)) return undefined
+  if (passed.length === 0 && (awaited > 0 || (wasFailing && first !== undefined))) return undefined
+  if (first !== undefined)
+    return { state: 'healthy', standing: 'doubted', reason: `only from ${first.edge}, ${first.reason}` }
+  if (voters > 0) return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }
+  return unchecked && { state: 'not-checked', standing: 'good', reason: unchecked.reason }
+}

@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { timedOut } from '../../base/health/check-http.ts'
+import { type CheckResult, failing, healthy, notChecked } from '../../base/health/check-results.ts'
+import { TestNetwork } from '../testing-host.ts'
+import { HealthChecks } from './health-checks.ts'
+import type { Target } from './target.ts'
+
+type Probe = (name: string, edge: number) => CheckResult | Promise<CheckResult>
+
+/** Edges that check two servers of one host. */
+async function setUp(numbers = [1, 2, 3, 4], more: Partial<Target> = {}) {
+  const network = new TestNetwork()
+  const world = { probe: (() => healthy) as Probe, logged: [] as string[], probed: 0, streams: 0 }
+  const edges = new Map<number, HealthChecks>()
+  const start = async (number: number): Promise<void> => {
+    const host = network.start(number)
+    Object.assign(host.log, { warn: (_: unknown, text: string) => world.logged.push(`${number} ${text}`) })
+    const { connect } = host.peers.channel
+    host.peers.channel.connect = (...given) => {
+      world.streams++
+      return connect(...given)
+    }
+    const targets = ['a', 'b'].map(
+      (name): Target => ({
+        key: name,
+        about: { kind: 'record', name: 'app', target: name, check: 'tcp:80' },
+        group: 'app',
+        pace: { intervalS: 1 },
+        async probe() {
+          world.probed++
+          return world.probe(name, number)
+        },
+        ...more,
+      }),
+    )
+    const checks = await HealthChecks.open(host)
+    checks.add(() => targets)
+    edges.set(number, checks)
+  }
+  for (const number of numbers) await start(number)
+  const states = (): string[] => [...new Set([...edges.values()].map(checks => checks.healthOf('a')!.state))]
+  return { network, world, edges, start, states, pass: (ms: number) => network.pass(ms, 50) }
+}
+
+test('all edges agree on a failure and its end, and log it once', async () => {
+  const { world, edges, states, pass } = await setUp()
+  assert.ok(edges.get(1)!.list()[0]!.isPending)
+  await pass(3000)
+  assert.deepEqual(states(), ['healthy'])
+  world.probe = name => (name === 'a' ? failing('closed\n') : healthy)
+  await pass(10_000)
+  assert.deepEqual(states(), ['failing'])
+  assert.equal(world.logged.length, 4)
+  const first = () => edges.get(4)!.list()[0]!
+  assert.deepEqual([first().target, first().reason, first().affectsVisitors], ['a', 'closed\\n', false])
+  world.probe = () => failing('closed')
+  await pass(4000)
+  assert.ok(first().affectsVisitors)
+  world.probe = () => healthy
+  await pass(4000)
+  assert.deepEqual(
+    first().changes.map(({ state }) => state),
+    ['healthy', 'failing', 'healthy'],
+  )
+})
+
+test('three edges check each target, and say nothing while nothing changes', async () => {
+  const { world, pass } = await setUp()
+  await pass(5000)
+  Object.assign(world, { probed: 0, streams: 0 })
+  await pass(10_000)
+  assert.ok(world.probed >= 54 && world.probed <= 60, `${world.probed} checks`)
+  assert.equal(world.streams, 0)
+})
+
+test('one observer only casts doubt, and a check that may not run is not checked', async () => {
+  const { world, edges, states, pass } = await setUp([1, 2, 3])
+  world.probe = (name, edge) =>
+    name === 'b' ? notChecked('private') : edge === 2 ? failing('closed') : healthy
+  await pass(5000)
+  const checks = edges.get(1)!
+  assert.deepEqual([states(), checks.standingOf('a')], [['healthy'], 'doubted'])
+  assert.equal(checks.healthOf('a')!.reason, 'only from 192.0.2.2, closed')
+  assert.deepEqual([checks.healthOf('b')!.state, checks.healthOf('b')!.reason], ['not-checked', 'private'])
+})
+
+test('no restart makes a failing target look healthy', async () => {
+  const { network, world, edges, start, states, pass } = await setUp([1, 2])
+  world.probe = () => failing('closed')
+  await pass(5000)
+  const { since } = edges.get(1)!.healthOf('a')!
+  for (const restarted of [[1], [1, 2]]) {
+    for (const number of restarted) await network.stop(number)
+    for (const number of restarted) await start(number)
+    for (let i = 0; i < 100; i++) {
+      assert.deepEqual([states(), edges.get(1)!.standingOf('a')], [['failing'], 'failing'])
+      await pass(50)
+    }
+  }
+  assert.equal(edges.get(1)!.healthOf('a')!.since, since)
+  world.probe = () => healthy
+  await pass(4000)
+  assert.deepEqual(states(), ['healthy'])
+})
+
+test('a timeout counts only if the edge itself was not blocked', async () => {
+  const { network, world, states, pass } = await setUp([1])
+  await pass(2000)
+  world.probe = () => new Promise(resolve => network.clock.after(1000, () => resolve(timedOut(1))))
+  await network.pass(30_000, 1500)
+  assert.deepEqual(states(), ['healthy'])
+  await pass(6000)
+  assert.deepEqual(states(), ['failing'])
+})
+
+test('the failures that edges of release 0.5.0 report count', async () => {
+  let fails = false
+  const { network, states, pass } = await setUp([1], { earlier: { id: 'a', failsAt: () => fails } })
+  for (const number of [2, 3]) network.start(number)
+  await pass(3000)
+  assert.deepEqual(states(), ['healthy'])
+  fails = true
+  await pass(2000)
+  assert.deepEqual(states(), ['failing'])
+})
+
+test('one healthy instance of a replicated target is enough', async () => {
+  const { world, states, pass } = await setUp([1, 2, 3], { isReplicated: true })
+  world.probe = (_, edge) => (edge === 3 ? healthy : failing('no room'))
+  await pass(5000)
+  assert.deepEqual(states(), ['healthy'])
+  world.probe = (_, edge) => (edge === 1 ? notChecked('standby') : failing('it has exited'))
+  await pass(5000)
+  assert.deepEqual(states(), ['failing'])
+})
