@@ -10,16 +10,15 @@ const cut = (text: string, lengthMax: number): string =>
   printableText(text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text)
 
 function titleOf({ kind, site, domain, name, target }: TargetHealth): string {
-  const at = target === name || target === '' ? '' : ` at ${target}`
   switch (kind) {
     case 'origin':
-      return `the origin ${name} of ${site}`
+      return `the ${target === name ? 'origin' : 'fallback origin'} ${target} of ${site}`
     case 'record':
-      return `the record ${name}${domain === undefined || name.endsWith(domain) ? '' : ` of ${domain}`}${at}`
+      return `the record ${name}${domain === undefined || name.endsWith(domain) ? '' : ` of ${domain}`} at ${target}`
     case 'service':
-      return `the service ${name} of ${site}${at}`
+      return `the service ${name} of ${site} at ${target}`
     case 'application':
-      return name === site ? `the application ${site}` : `${name} in the application ${site}`
+      return `the application ${name}`
   }
 }
 

@@ -2,13 +2,14 @@
 
 import { healthApi, type TargetHealth } from '../../base/api/health.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { findCachedSites } from './cached-sites.ts'
 import type { HealthWay } from './read-health.ts'
 import { judgeSites, type SiteHealth } from './site-state.ts'
 
@@ -21,7 +22,6 @@ export interface SitesHealth {
 
 /** Each edge counts only the errors of its own visitors. */
 const edgesMax = 16
-const startPagesMax = 20
 const timeoutMs = 3000
 /** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
@@ -40,9 +40,11 @@ export async function sitesHealthOn(
   await using channel = await PrivateEdges.open(chain)
   const { targets, failingSites, edge } = await surveyHealth({ wallet, ...channel.wayTo(edges) })
   const withoutOrigin = targets.filter(({ kind, affectsVisitors }) => kind === 'origin' && affectsVisitors)
-  const asked = [...new Set(withoutOrigin.flatMap(({ site }) => site ?? []))].slice(0, startPagesMax)
-  const isCached = await Promise.all(asked.map(site => hasCopy(edge, `${site}.${chain.addresses.suffix}`)))
-  const cachedSites = asked.filter((_, i) => isCached[i])
+  const cachedSites = await findCachedSites(
+    chain,
+    edge,
+    withoutOrigin.flatMap(({ site }) => site ?? []),
+  )
   return { sites: judgeSites({ targets, failingSites, cachedSites }), targets }
 }
 
@@ -77,17 +79,4 @@ export async function surveyHealth({ wallet, edges, holder }: HealthWay) {
     failingSites: [...new Set(answers.flatMap(({ failingSites = [] }) => failingSites))],
     edge: answers[0].edge,
   }
-}
-
-/** Whether the edge answers the start page from its cache of the origin's responses (RFC 9211). */
-async function hasCopy(edge: EdgeEndpoint, host: string): Promise<boolean> {
-  const headers = { host, accept: 'text/html,*/*', 'user-agent': 'inxt' }
-  const response = await requestEdge(edge, '/', {
-    method: 'HEAD',
-    headers,
-    bytesMax: 0,
-    totalMs: timeoutMs,
-  }).catch(() => undefined)
-  if (response === undefined || response.status >= 500) return false
-  return /inxt; (hit|fwd=stale)[^,]*$/.test(`${response.headers['cache-status']}`)
 }

@@ -11,6 +11,7 @@ test('sites are judged by what their visitors get, the worst first', () => {
       testTarget('cached'),
       testTarget('dead', { reason: 'it sent \x1b[2J' }),
       testTarget('fine', { state: 'healthy' }),
+      testTarget('new', { state: 'not-checked', isPending: true }),
       testTarget('unchecked', { state: 'not-checked' }),
     ],
     failingSites: ['both', 'cached', 'dead', 'errors'],
@@ -18,7 +19,14 @@ test('sites are judged by what their visitors get, the worst first', () => {
   })
   assert.deepEqual(
     sites.map(({ site, state }) => `${site} ${state}`),
-    ['both failing', 'dead failing', 'errors failing', 'cached stale', 'backup degraded'],
+    [
+      'both failing',
+      'dead failing',
+      'errors failing',
+      'cached stale',
+      'backup degraded',
+      'unchecked not-checked',
+    ],
   )
   assert.equal(
     healthOfSite(sites, 'dead').reason,

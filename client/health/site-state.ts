@@ -7,9 +7,10 @@ export interface SiteHealth {
   readonly site: string
   /**
    * `failing`: visitors get errors. `stale`: the origin is down, and the start page comes from the cache.
-   * `degraded`: a server is down, and another one answers in its place. `live`: nothing is known to fail.
+   * `degraded`: a server is down, and another one answers in its place.
+   * `not-checked`: the edges cannot check any origin of the site. `live`: nothing is known to fail.
    */
-  readonly state: 'failing' | 'stale' | 'degraded' | 'live'
+  readonly state: 'failing' | 'stale' | 'degraded' | 'not-checked' | 'live'
   /** Empty for `live`. */
   readonly reason: string
 }
@@ -19,6 +20,7 @@ export const siteStateWords = {
   failing: 'Failing',
   stale: 'Stale copies',
   degraded: 'Degraded',
+  'not-checked': 'Not checked',
   live: 'Live',
 } as const
 
@@ -42,6 +44,7 @@ export function judgeSites({ targets, failingSites, cachedSites }: Findings): Si
     targets.filter(({ state, site }) => state === 'failing' && site !== undefined),
     ({ site }) => site!,
   )
+  const unchecked = uncheckedOrigins(targets)
   const judge = (site: string): SiteHealth => {
     const own = failing.get(site) ?? []
     const felt = own.filter(({ affectsVisitors }) => affectsVisitors)
@@ -50,11 +53,19 @@ export function judgeSites({ targets, failingSites, cachedSites }: Findings): Si
       return { site, state: isStale ? 'stale' : 'failing', reason: reasonOf(felt) }
     }
     if (failingSites.includes(site)) return { site, state: 'failing', reason: 'visitors get server errors' }
-    return { site, state: 'degraded', reason: reasonOf(own) }
+    if (own.length > 0) return { site, state: 'degraded', reason: reasonOf(own) }
+    return { site, state: 'not-checked', reason: reasonOf(unchecked.get(site)!) }
   }
-  return [...new Set([...failing.keys(), ...failingSites])]
+  return [...new Set([...failing.keys(), ...failingSites, ...unchecked.keys()])]
     .map(judge)
     .sort((a, b) => rankOfState(a.state) - rankOfState(b.state) || a.site.localeCompare(b.site))
+}
+
+/** An origin that the edges may not check is usually one to which they may not send visitors either. */
+function uncheckedOrigins(targets: readonly TargetHealth[]): Map<string, TargetHealth[]> {
+  const origins = targets.filter(({ kind, site }) => kind === 'origin' && site !== undefined)
+  const bySite = [...Map.groupBy(origins, ({ site }) => site!)]
+  return new Map(bySite.filter(([, own]) => own.every(one => one.state === 'not-checked' && !one.isPending)))
 }
 
 function reasonOf([first, ...others]: readonly TargetHealth[]): string {

@@ -14,6 +14,7 @@ import { addDenyRule } from '../../client/deny-rules.ts'
 import { signerOf } from '../../client/domains/describe-signer.ts'
 import { createDnsKey } from '../../client/domains/dns-key-requests.ts'
 import { importDomain } from '../../client/domains/import-domain.ts'
+import { healthOfSite } from '../../client/health/site-state.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
 import type { Question } from '../../client/question.ts'
@@ -306,13 +307,21 @@ describe('operations of the dashboard', () => {
     assert.equal((await command('network remove', ['dora'], { server })).removed, dora.address.toLowerCase())
   })
 
-  test('a site on the deny list is not live', async () => {
-    const stateOf = async (site: string) =>
-      servingOf(site, (await networkOverview(network)).edges, { site, state: 'live', reason: '' }).state
-    assert.equal(await stateOf('api'), 'Live')
+  test('a site is not live if it is on the deny list, or if the edge refuses its origin', async () => {
+    const stateOf = async (site: string) => {
+      const health = healthOfSite((await perform('site.health', {})).sites, site)
+      return servingOf(site, (await networkOverview(network)).edges, health).state
+    }
+    await publishRuleFiles(new Map([['index.html', 'hello']]), { ...asAda(), name: 'plain' })
+    assert.equal(await stateOf('plain'), 'Live')
     await addDenyRule({ data: team.edges[0]!.data, rule: 'api' })
     await until('api is refused', 60_000, async () => (await stateOf('api')) === 'Refused' || undefined)
-    assert.equal(await stateOf('other'), 'Live')
+    assert.equal(await stateOf('plain'), 'Live')
+    await until(
+      'guarded is judged',
+      60_000,
+      async () => (await stateOf('guarded')) === 'Not checked' || undefined,
+    )
   })
 })
 

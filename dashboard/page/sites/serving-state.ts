@@ -31,7 +31,7 @@ export function servingOf(
   const brokenAt = where(({ brokenSites }) => brokenSites.includes(name))
   if (brokenAt.length > 0) return found('Failing', `visitors get server errors at ${brokenAt.join(', ')}`)
   if (deniedAt.length > 0) return found('Partly refused')
-  if (health?.state === 'degraded') return found('Degraded')
+  if (health !== undefined && health.state !== 'live') return found(siteStateWords[health.state])
   const unlisted = where(({ deniedSites, deniedLabels }) => deniedSites > deniedLabels.length)
   return found(health === undefined || unlisted.length > 0 ? 'Published' : 'Live')
 }

@@ -85,8 +85,12 @@ function TargetRow({
   return (
     <tr>
       <td>
-        <b>{name}</b>
-        <small>{[sentenceText(kind), target !== name && target, check].filter(Boolean).join(' · ')}</small>
+        <b>{kind === 'origin' ? target : name}</b>
+        <small>
+          {[sentenceText(kind), kind === 'origin' ? target !== name && 'fallback' : target, check]
+            .filter(Boolean)
+            .join(' · ')}
+        </small>
       </td>
       <td>
         <Badge tone={tones[state]}>{sentenceText(stateWords[state])}</Badge>{' '}

@@ -39,6 +39,7 @@ const problemTones: Readonly<Record<string, Tone>> = {
   Failing: 'bad',
   'Stale copies': 'bad',
   Degraded: 'warning',
+  'Not checked': 'warning',
   'Partly refused': 'warning',
 }
 

@@ -181,7 +181,10 @@ function FailureNotice({ site }: Pick<SiteProps, 'site'>) {
   const { state = '', reason = '' } = useServing(site) ?? {}
   if (reason === '') return null
   return (
-    <div class={`notice ${state === 'Degraded' ? '' : 'problem'} banner wide`} role="status">
+    <div
+      class={`notice ${['Degraded', 'Not checked'].includes(state) ? '' : 'problem'} banner wide`}
+      role="status"
+    >
       <p>
         {sentenceText(reason)}. {effects[state]}
       </p>
