@@ -1,9 +1,9 @@
 // Decodes a log of the chain into an event, and encodes events for tests and simulations.
 //
 // A log has up to four topics (the first identifies the event, the others are its indexed fields) and data (the other
-// fields). Logs come from endpoints that are not trusted, so everything is checked, though the contract could not emit
-// anything else. If a log is malformed, its first words may still be valid: node and sequence are recovered from them,
-// so that one invalid hash does not look like a missing log.
+// fields). Logs come from endpoints that are not trusted, and a contract passes some arguments on unchecked, so
+// everything is checked here. If a log is malformed, its first words may still be valid: node and sequence are recovered
+// from them, so that one invalid value does not look like a missing log.
 
 import { toHex } from '../../base/bytes.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
@@ -193,12 +193,18 @@ export interface PartialEvent {
 export function decodePartial(log: LogBody): PartialEvent | undefined {
   const plan = planFor('NameRegistry', log)
   if (!plan?.signature.name.endsWith('hashChanged') || log.topics.length !== 2) return undefined
-  const at = 2 + 64 * plan.names.indexOf('sequence')
+  const sequence = decodeSequence('NameRegistry', log)
+  const event = plan.signature.name as PartialEvent['event']
+  return sequence === undefined ? undefined : { event, node: log.topics[1]!, sequence }
+}
+
+/** Returns the sequence number of a malformed log, unless it has none or that is malformed too. */
+export function decodeSequence(source: Source, log: LogBody): number | undefined {
+  const index = planFor(source, log)?.names.indexOf('sequence') ?? -1
+  if (index < 0) return undefined
+  const at = 2 + 64 * index
   try {
-    const node = decodeWord(formOf('bytes32'), log.topics[1]!) as string
-    const word = `0x${log.data.slice(at, at + 64)}`
-    const sequence = decodeWord(formOf('uint64'), word) as number
-    return { event: plan.signature.name as PartialEvent['event'], node, sequence }
+    return decodeWord(formOf('uint64'), `0x${log.data.slice(at, at + 64)}`) as number
   } catch (error) {
     if (isFault(error)) return undefined
     throw error

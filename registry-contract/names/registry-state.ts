@@ -137,7 +137,7 @@ export class RegistryState {
   readonly claims: Entries<Claim>
   readonly edgeEvents = new EventOrder()
   readonly claimEvents = new EventOrder()
-  /** First block whose events showed that earlier ones are missing. */
+  /** First block that showed that an event of an edge or a claim is missing. */
   gapBlock: number | undefined
   readonly #namesMax: number
   readonly #images = new Map<number, RowImage>()

@@ -279,6 +279,23 @@ describe('edges and claims', () => {
     assert.equal(push(registry, [logOf({ ...reward, sequence: 2 })]).gaps, 0)
   })
 
+  test('neither an undecodable signature of an owner nor a gap of a name counts as a lost log of edges', () => {
+    const registry = createRegistry(contracts)
+    const signed = (sequence: number) => ownerSigned(edgeKeys[0]!, owner, 1, sequence)
+    const tooLong = logOf({ ...signed(1), signature: `0x${'ab'.repeat(3000)}` })
+    const valid = logOf(signed(2))
+    const tooLate = { ...valid, data: `0x${'f'.repeat(16).padStart(64, '0')}${valid.data.slice(66)}` }
+    assert.equal(push(registry, [tooLong, tooLate, logOf(signed(3))]).gaps, 0)
+    assert.deepEqual(
+      registry.rejectedEvents().map(({ refusal }) => refusal),
+      ['malformed', 'malformed'],
+    )
+    assert.equal(push(registry, registration('welcome', owner, { sequence: 4 })).gaps, 1)
+    assert.deepEqual(registry.eventCounts(), { edges: 3, claims: 0, hasGap: false })
+    push(registry, [logOf(signed(5))])
+    assert.ok(registry.eventCounts().hasGap)
+  })
+
   test('a claim ends when its site gets another owner', () => {
     const domain = domainHash('example.com')!
     const token = `0x${tokenOf(domain, owner)}`

@@ -23,7 +23,14 @@ import {
 } from './apply-event.ts'
 import { encodeCheckpoint, parseCheckpoint } from './checkpoint.ts'
 import { hashFlaw } from './contenthash.ts'
-import { decodeEvent, decodePartial, eventName, type Log, type RegistryEvent } from './decode-events.ts'
+import {
+  decodeEvent,
+  decodePartial,
+  decodeSequence,
+  eventName,
+  type Log,
+  type RegistryEvent,
+} from './decode-events.ts'
 import type { ClaimEntry } from './domain-claims.ts'
 import { type Source, sources } from './event-signatures.ts'
 import type { NameEntry, NameFacts } from './name-entry.ts'
@@ -217,7 +224,7 @@ export class Registry {
     return this.#table.rows.lookUp(label)
   }
 
-  /** Returns the numbers of the last events of edges and of claims, and whether any sequence has skipped an event. */
+  /** Returns the numbers of the last events of edges and of claims, and whether either has skipped one. */
   eventCounts(): { readonly edges: number; readonly claims: number; readonly hasGap: boolean } {
     const { edgeEvents, claimEvents, gapBlock } = this.#table
     return { edges: edgeEvents.last, claims: claimEvents.last, hasGap: gapBlock !== undefined }
@@ -308,12 +315,13 @@ export class Registry {
       teams ||= isOfTeam
       const outcome = isOfTeam ? undefined : this.#applyLog(log)
       if (outcome?.gap) gaps++
+      if (outcome?.gap && this.#sources.get(log.address) !== 'NameRegistry')
+        this.#table.gapBlock ??= block.number
       if (outcome) this.#count(block.number, log, outcome)
     }
     const undo = this.#table.takeUndo()
     gaps += unlabelled(this.#table, undo)
     if (gaps > 0) this.#meter.count('registry.gap', gaps)
-    if (gaps > 0) this.#table.gapBlock ??= block.number
     this.#journal.push({ number: block.number, hash: block.hash }, undo)
     const labels = this.#table.labelsOf(undo)
     const [edges, claims] = [undo.edges.length > 0, undo.claims.length > 0]
@@ -379,6 +387,9 @@ export class Registry {
       if (!isFault(error)) throw error
       const rest = source === 'NameRegistry' ? decodePartial(log) : undefined
       if (rest) applyPartialEvent(this.#table, rest)
+      // Anybody can have the contract emit an invalid signature of an owner.
+      if (source === 'EdgeRegistry' && decodeSequence(source, log) === this.#table.edgeEvents.last + 1)
+        this.#table.edgeEvents.last++
       return { refused: 'malformed', why: error.message }
     }
   }
