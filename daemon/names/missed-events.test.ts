@@ -108,10 +108,10 @@ test('an endpoint that does not show its state leaves the edge in doubt, but in 
   const { world, missed, pass } = setUp([])
   world.answersCalls = false
   await missed.note(witness, { ...same, names: 'x' })
-  await pass(60)
+  await pass(20_000)
   assert.deepEqual([missed.isInDoubt(), missed.wrong()], [true, undefined])
   world.answersCalls = true
-  await pass(20)
+  await pass(60)
   assert.ok(!missed.isInDoubt())
 })
 

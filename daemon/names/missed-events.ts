@@ -34,6 +34,8 @@ export interface MissedEventsOptions {
 const ignoreMs = { min: 30_000, max: 3_600_000, forgotten: 86_400_000 }
 /** Between two attempts, the edge waits a quarter of the time that the fault has lasted. */
 const retryMs = { share: 0.25, min: 5000, max: 1_800_000 }
+/** Limit of that pause while no fault is proven, so that the doubt ends soon after the endpoints answer again. */
+const unprovenMsMax = 60_000
 /** The whole history is read at an average of 2,000 blocks a minute, which is one request at most endpoints. */
 const historyMs = { perBlock: 30, min: 30_000, firstMax: 600_000, max: 86_400_000 }
 /** Time for the first attempt before the edge leaves DNS. */
@@ -117,7 +119,7 @@ export class MissedEvents {
     if (wrong === undefined) {
       // The endpoint may have dropped the state of the registry's newest block.
       follower.wake()
-      inquiry.dueAt = now() + pauseMs
+      inquiry.dueAt = now() + (inquiry.isProven ? pauseMs : Math.min(pauseMs, unprovenMsMax))
     } else if (isAny(wrong)) {
       inquiry.dueAt = now() + (inquiry.isProven && inquiry.dueAt > 0 ? pauseMs : 0)
       inquiry.parts = wrong
