@@ -215,6 +215,7 @@ export class Health {
     const partial = [...denied.partialRoots()].filter(network.named.has)
     const lost = versions.unreachableSites().filter(({ isStale }) => !isStale)
     const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
+    const outdated = [...this.#outdated.list(), ...(network.standing.disputedSites ?? [])]
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     return {
       hasWrongClock: this.problems.has('clock'),
@@ -224,9 +225,7 @@ export class Health {
       hasHttp3: this.#hasHttp3,
       lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
-      incompleteSites: [...incomplete, ...this.#outdated.list(), ...this.#unpaidSites]
-        .sort()
-        .slice(0, withdrawnMax),
+      incompleteSites: [...incomplete, ...outdated, ...this.#unpaidSites].sort().slice(0, withdrawnMax),
       unpaidSites: this.#unpaidSites,
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
     }

@@ -4,6 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { freshBlockMs, LagWatch, type Standing } from './lag-watch.ts'
 
 const current = { isCurrent: true, isBehind: false, isIncomplete: false }
+const disputing = { ...current, isCurrent: false, disputedSites: ['shop'] }
 const behind = { isCurrent: false, isBehind: true, isIncomplete: false }
 
 /** A chain with a block in each second, and six witnesses. */
@@ -21,6 +22,8 @@ function setUp() {
     /** Witnesses that share the frozen endpoint of this edge. */
     frozen: 0,
     isRegular: false,
+    /** Silent witnesses that gossip has given up. The others are silent because their endpoints have a fault. */
+    dead: 0,
   }
   const own = {
     height: 1000,
@@ -59,6 +62,7 @@ function setUp() {
     },
     digests: async () => ({ names: own.proved || namesAt(own.height), claims: '' }),
     witnesses: () => Array.from({ length: 6 }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 })),
+    liveWitnesses: () => 6 - world.dead,
     async ask({ peer }) {
       seen.asks++
       if (Number(peer) < world.silent) return undefined
@@ -70,6 +74,7 @@ function setUp() {
     async complete() {
       if (world.hasRecords) own.proved = namesAt(top())
     },
+    dispute: async () => ['shop'],
     onChange(standing) {
       seen.standing = standing
     },
@@ -175,15 +180,17 @@ test('an edge that wakes from a pause denies no name until it has compared its n
   }
 })
 
-for (const [frozen, withinS] of [
-  [4, 35],
-  [5, 80],
+for (const [others, withinS, standing] of [
+  [{ frozen: 4 }, 35, { ...behind, isIncomplete: true }],
+  [{ silent: 5, dead: 5 }, 35, { ...behind, isIncomplete: true }],
+  [{ frozen: 5 }, 70, disputing],
+  [{ silent: 5 }, 25, disputing],
 ] as const)
-  test(`an edge that is frozen like ${frozen} of 6 witnesses leaves DNS within ${withinS} s`, async () => {
+  test(`a frozen edge stops serving a changed site within ${withinS} s: ${JSON.stringify(others)}`, async () => {
     const { world, own, pass } = setUp()
-    Object.assign(world, { isRegular: true, frozen, changedAt: 1005, hasRecords: false })
+    Object.assign(world, { isRegular: true, ...others, changedAt: 1005, hasRecords: false })
     own.isFrozen = true
-    assert.deepEqual(await pass(withinS), { ...behind, isIncomplete: true })
+    assert.deepEqual(await pass(withinS), standing)
     own.isFrozen = false
     assert.deepEqual(await pass(2), current)
   })
@@ -203,6 +210,24 @@ test('if all edges share a frozen endpoint, none withdraws, and none denies a na
   own.isFrozen = true
   await pass(60)
   await pass(600, { ...current, isCurrent: false })
+})
+
+for (const fault of [{ isFrozen: true }, { fails: true }])
+  test(`one witness cannot take an edge out of DNS while all others share its fault: ${JSON.stringify(fault)}`, async () => {
+    const { world, own, pass } = setUp()
+    Object.assign(world, { isRegular: true, isQuiet: true, silent: 5, liars: 6 })
+    Object.assign(own, fault)
+    await pass(30)
+    await pass(600, disputing)
+  })
+
+test('an edge falls behind when a second witness confirms the first', async () => {
+  const { world, own, pass } = setUp()
+  world.silent = 5
+  own.fails = true
+  assert.deepEqual(await pass(60), { ...current, isCurrent: false })
+  world.silent = 4
+  assert.deepEqual(await pass(5), behind)
 })
 
 test('one witness cannot use a short pause of the chain against an edge', async () => {

@@ -2,7 +2,9 @@
 //
 // One witness is asked at a time, and all only if that one is ahead. No number of witnesses overrules endpoints that
 // deliver blocks of the last seconds. On a chain with regular blocks, an old block is evidence by itself, so fewer
-// witnesses must be ahead: the others may share the frozen endpoint.
+// witnesses must be ahead: the others may share the frozen endpoint. Witnesses with such a fault do not answer, so a
+// single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and leaves
+// a few sites.
 
 import type { ChainView } from '../../base/api/witness.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
@@ -17,6 +19,8 @@ export interface Standing {
   readonly isIncomplete: boolean
   /** Whether the cause is that its endpoints have omitted events (missed-events.ts). */
   readonly missesEvents?: boolean
+  /** Sites that it leaves because witnesses without a quorum say that they have changed. */
+  readonly disputedSites?: readonly string[] | undefined
 }
 
 export interface LagWatchOptions {
@@ -25,11 +29,15 @@ export interface LagWatchOptions {
   readonly wake: () => void
   readonly digests: () => Promise<Digests>
   readonly witnesses: () => readonly Witness[]
+  /** Returns how many of the witnesses gossip knows to be alive. */
+  readonly liveWitnesses: () => number
   readonly ask: AskWitness
   /** Whether this many answering witnesses can attest a block. */
   readonly canAttest: (answers: number) => boolean
   /** Fetches from the P-Grid the names on which this edge and a witness differ. */
   readonly complete: (witness: Witness) => Promise<void>
+  /** Returns `sites` and some of those on which this edge and a witness differ. */
+  readonly dispute: (witness: Witness, sites: readonly string[]) => Promise<readonly string[]>
   readonly onChange: (standing: Standing) => void
   readonly now: () => number
   readonly date: () => number
@@ -58,6 +66,9 @@ const triesMax = 3
 /** Witnesses that must be ahead, if that is fewer than half of those that answer. */
 const aheadMin = { fresh: Number.POSITIVE_INFINITY, late: 2, stalled: 1 }
 
+/** Witnesses that must be ahead before the edge counts as behind: a third of the live ones, and two if there are two. */
+const quorumOf = (live: number): number => Math.max(Math.min(2, live), Math.ceil(live / 3))
+
 const isSame = (a: Digests, b: Digests): boolean => a.names === b.names && a.claims === b.claims
 
 export class LagWatch {
@@ -65,7 +76,8 @@ export class LagWatch {
   /** Block that enough of the answering witnesses have and this edge lacks, and the start of the lag. */
   #lag: { readonly height: number; readonly since: number } | undefined
   #reports: readonly Report[] = []
-  #lastSurvey = { at: 0, answers: 0 }
+  #lastSurvey = { at: 0, answers: 0, hasQuorum: false }
+  #disputedSites: readonly string[] = []
   #isBehind = false
   /** Newest block of this edge when it fell behind. */
   #stalledHeight = 0
@@ -102,7 +114,7 @@ export class LagWatch {
 
   /** Call it every second. */
   async check(): Promise<void> {
-    const { status, now, wake, complete } = this.#options
+    const { status, now, wake, complete, dispute } = this.#options
     const resumedAt = this.#resumedAt
     const hasReached = this.#lag !== undefined && status().height >= this.#lag.height
     const isFresh = this.#blockAgeMs() < askMs || (hasReached && this.#blockAgeMs() < freshBlockMs)
@@ -111,11 +123,12 @@ export class LagWatch {
       hasReached ||
       resumedAt !== undefined ||
       this.#differsSince !== undefined ||
-      (this.#isFrozen() && now() >= this.#lastSurvey.at + recountMs) ||
+      this.#isRecountDue() ||
       (await this.#isAnyAhead())
     )
       await this.#survey()
     if (this.#resumedAt === resumedAt) this.#resumedAt = undefined
+    let isOverdue = false
     if (this.#lag !== undefined) {
       const isDue = this.#blockAgeMs() >= dueBlock.ageMsMin && this.#blockAgeMs() < dueBlock.ageMsMax
       if (now() >= this.#wokenAt + (isDue ? dueBlock.wakeMs : wakeMs)) {
@@ -126,7 +139,8 @@ export class LagWatch {
       const lagMs = now() - this.#lag.since
       const isReading = status().fault === undefined && status().behindMs > lagMs
       if (isLive && status().height > this.#stalledHeight) this.#isBehind = false
-      if (!this.#isBehind && !isLive && lagMs >= (isReading ? slowReadMs : graceMs)) {
+      isOverdue = !isLive && lagMs >= (isReading ? slowReadMs : graceMs)
+      if (!this.#isBehind && isOverdue && this.#lastSurvey.hasQuorum) {
         this.#isBehind = true
         this.#stalledHeight = status().height
         this.#differsSince &&= now()
@@ -134,8 +148,11 @@ export class LagWatch {
     }
     this.#report()
     if (isFresh && now() >= this.#askedAt + freshAskMs) await this.#askOne()
-    if (!this.#isBehind || this.#differsSince === undefined || this.#reports.length === 0) return
-    await complete(this.#reports[this.#turn++ % this.#reports.length]!.witness)
+    if (!(this.#isBehind || isOverdue) || this.#differsSince === undefined || this.#reports.length === 0)
+      return
+    const { witness } = this.#reports[this.#turn++ % this.#reports.length]!
+    if (this.#isBehind) await complete(witness)
+    else this.#disputedSites = await dispute(witness, this.#disputedSites)
     await this.#compare()
     this.#report()
   }
@@ -154,7 +171,14 @@ export class LagWatch {
     return this.#isBehind && this.#options.status().pace !== 'fresh'
   }
 
+  #isRecountDue(): boolean {
+    const sinceMs = this.#options.now() - this.#lastSurvey.at
+    if (this.#isBehind) return this.#isFrozen() && sinceMs >= recountMs
+    return this.#lag !== undefined && !this.#lastSurvey.hasQuorum && sinceMs >= askMs
+  }
+
   #endLag(): void {
+    this.#disputedSites = []
     this.#lag = this.#differsSince = undefined
     this.#isBehind = false
     this.#wokenAt = Number.NEGATIVE_INFINITY
@@ -190,7 +214,7 @@ export class LagWatch {
   }
 
   async #survey(): Promise<void> {
-    const { witnesses, ask, digests, status, now } = this.#options
+    const { witnesses, liveWitnesses, ask, digests, status, now } = this.#options
     const asked = witnesses().map(async witness => {
       const view = await ask(witness)
       return view === undefined ? [] : [{ ...view, witness }]
@@ -203,7 +227,8 @@ export class LagWatch {
     )
     const decisive = ahead[Math.min(aheadMin[status().pace], Math.ceil(reports.length / 2)) - 1]
     this.#reports = ahead
-    this.#lastSurvey = { at: now(), answers: reports.length }
+    const hasQuorum = ahead.length >= quorumOf(Math.max(1, reports.length, liveWitnesses()))
+    this.#lastSurvey = { at: now(), answers: reports.length, hasQuorum }
     if (decisive === undefined) {
       if (hasReached || reports.length > 0) this.#endLag()
       return
@@ -216,6 +241,7 @@ export class LagWatch {
     const own = await this.#options.digests()
     const isComplete = 2 * this.#reports.filter(view => isSame(view, own)).length >= this.#reports.length
     this.#differsSince = isComplete ? undefined : (this.#differsSince ?? this.#options.now())
+    if (isComplete) this.#disputedSites = []
   }
 
   #report(): void {
@@ -229,6 +255,7 @@ export class LagWatch {
       isBehind: this.#isBehind,
       // Resolvers keep its address for a while, so it does not wait for the change that it would miss.
       isIncomplete: lacksNames || (this.#isFrozen() && !canAttest(this.#lastSurvey.answers)),
+      ...(this.#disputedSites.length > 0 && { disputedSites: this.#disputedSites }),
     })
   }
 }

@@ -2,6 +2,7 @@
 // from those of others while its own endpoints fail or lag. Edges of a private network copy the chain itself.
 
 import { isDeepStrictEqual } from 'node:util'
+import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { memoize } from '../../base/memoize.ts'
@@ -15,7 +16,8 @@ import type { EdgeEvents } from '../edge-events.ts'
 import { withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Draws } from '../reputation/read-draw.ts'
-import { fetchNames } from './fetch-names.ts'
+import { withDisputed } from './disputed-sites.ts'
+import { differences, fetchNames } from './fetch-names.ts'
 import { LagWatch, type Standing } from './lag-watch.ts'
 import { digestOf, NameDigests } from './name-digests.ts'
 import { createProofs, type Proofs } from './name-proofs.ts'
@@ -105,6 +107,7 @@ export class NameCache {
         isBehind: lag.isBehind || missesEvents,
         isIncomplete: lag.isIncomplete || missed.isLasting(),
         missesEvents,
+        disputedSites: lag.disputedSites,
       }
       if (isDeepStrictEqual(standing, chain.standing)) return
       Object.assign(chain.standing, standing)
@@ -119,6 +122,10 @@ export class NameCache {
       wake: () => follower.wake(),
       digests: ownDigests,
       witnesses: () => drawn()(),
+      liveWitnesses() {
+        const live = new Set(network.members().map(({ peer }) => peer))
+        return drawn()().filter(({ peer }) => live.has(peer)).length
+      },
       ask: async witness => {
         const view = await this.#ask(witness)
         // The names of an edge that is behind include those of later blocks.
@@ -129,6 +136,14 @@ export class NameCache {
         this.#attesters().length > 0 && answers >= attestersNeeded(this.#attesters().length),
       complete: async witness => {
         if (this.#attesters().length > 0) proved.add(await fetchNames(sources, witness), Date.now())
+      },
+      async dispute(witness, sites) {
+        const claimed = (await differences(digests, witness).catch(withoutFault)) ?? []
+        return withDisputed(
+          sites,
+          claimed.map(({ label }) => label),
+          registry,
+        )
       },
       onChange(standing) {
         lag = standing

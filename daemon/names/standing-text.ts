@@ -27,6 +27,8 @@ export function endpointProblem(settings: Settings, standing: Standing): string 
     return `${cause}, and payments.credit cannot be checked, so DNS does not list this edge`
   if (namesFrom(settings, standing) === 'records')
     return `${cause}, so names come from the P-Grid, with block headers that other edges attest`
+  if (standing.disputedSites !== undefined)
+    return `${cause}, so DNS does not list this edge for some sites that have changed according to them`
   return standing.isBehind ? cause : undefined
 }
 
