@@ -213,7 +213,7 @@ test('if all edges share a frozen endpoint, none withdraws, and none denies a na
 })
 
 for (const fault of [{ isFrozen: true }, { fails: true }])
-  test(`one witness cannot take an edge out of DNS while all others share its fault: ${JSON.stringify(fault)}`, async () => {
+  test(`one witness cannot take an edge out of DNS during a shared fault: ${JSON.stringify(fault)}`, async () => {
     const { world, own, pass } = setUp()
     Object.assign(world, { isRegular: true, isQuiet: true, silent: 5, liars: 6 })
     Object.assign(own, fault)

@@ -3,8 +3,8 @@
 // One witness is asked at a time, and all only if that one is ahead. No number of witnesses overrules endpoints that
 // deliver blocks of the last seconds. On a chain with regular blocks, an old block is evidence by itself, so fewer
 // witnesses must be ahead: the others may share the frozen endpoint. Witnesses with such a fault do not answer, so a
-// single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and leaves
-// a few sites.
+// single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and
+// leaves a few sites.
 
 import type { ChainView } from '../../base/api/witness.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
@@ -66,7 +66,7 @@ const triesMax = 3
 /** Witnesses that must be ahead, if that is fewer than half of those that answer. */
 const aheadMin = { fresh: Number.POSITIVE_INFINITY, late: 2, stalled: 1 }
 
-/** Witnesses that must be ahead before the edge counts as behind: a third of the live ones, and two if there are two. */
+/** Returns how many witnesses must be ahead before the edge counts as behind. */
 const quorumOf = (live: number): number => Math.max(Math.min(2, live), Math.ceil(live / 3))
 
 const isSame = (a: Digests, b: Digests): boolean => a.names === b.names && a.claims === b.claims

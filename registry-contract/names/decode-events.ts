@@ -2,8 +2,8 @@
 //
 // A log has up to four topics (the first identifies the event, the others are its indexed fields) and data (the other
 // fields). Logs come from endpoints that are not trusted, and a contract passes some arguments on unchecked, so
-// everything is checked here. If a log is malformed, its first words may still be valid: node and sequence are recovered
-// from them, so that one invalid value does not look like a missing log.
+// everything is checked here. If a log is malformed, its first words may still be valid: node and sequence are
+// recovered from them, so that one invalid value does not look like a missing log.
 
 import { toHex } from '../../base/bytes.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
