@@ -145,10 +145,14 @@ export function checkPages(visits: readonly Visit[], needsPage: (host: string) =
   const groups = Map.groupBy(visits, ({ host, page, isStale }, i) =>
     page?.status && !isStale ? `${host} ${page.status} ${page.about}` : i,
   )
-  return [...groups.values()].flatMap(alike => checkPage(alike, needsPage(alike[0]!.host)))
+  return [...groups.values()].flatMap(alike => {
+    const { host } = alike[0]!
+    const worksElsewhere = visits.some(one => one.host === host && (one.page?.status ?? 500) < 500)
+    return checkPage(alike, needsPage(host), worksElsewhere)
+  })
 }
 
-function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
+function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: boolean): CheckResult[] {
   const { host, edge, page, isStale } = alike[0]!
   if (page === undefined) return []
   const name = 'page'
@@ -175,15 +179,16 @@ function checkPage(alike: readonly Visit[], needsPage: boolean): CheckResult[] {
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
-  return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address))]
+  return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
 }
 
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]
 
-function pageHint(status: number, address: string): string {
+function pageHint(status: number, address: string, worksElsewhere: boolean): string {
   if (status === 404) return 'Does the site have an index.html?'
   if (status === 451)
     return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
-  return `Open the page to read the reason. If other edges serve it: ${doctorHint(address)}`
+  if (status >= 500 && worksElsewhere) return `Other edges serve the page. ${doctorHint(address)}`
+  return 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
 }

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { NetworkEdge } from '../network-profile.ts'
+import { checkPages } from './visit-host.ts'
+
+function hintsFor(...statuses: readonly number[]): string {
+  const visits = statuses.map((status, i) => ({
+    host: 'shop.cdn.test',
+    edge: { address: `192.0.2.${i + 1}` } as NetworkEdge,
+    page: { status, about: '', isLate: false },
+  }))
+  return checkPages(visits, () => true)
+    .map(({ hint = '' }) => hint)
+    .join('')
+}
+
+test('an edge is blamed for a page only if another one serves it', () => {
+  assert.match(hintsFor(200, 502), /^Other edges serve the page.*192\.0\.2\.2/)
+  for (const statuses of [[502], [502, 502], [502, 504]])
+    assert.match(hintsFor(...statuses), /^(Check the origin[^.]*\. `inxt logs SITE` shows its errors\.)+$/)
+})
