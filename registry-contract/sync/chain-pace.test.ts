@@ -74,3 +74,11 @@ test('a busy chain that mines on demand may fall silent', () => {
     read((second += [1, 7, 2, 20, 3][number % 5]!), second, number)
   assert.equal(read(second + 3600, second, 999), 'fresh')
 })
+
+test('one block from the future does not make the following ones look old', () => {
+  const read = follow(2000)
+  read(0, 0)
+  read(2, 86_400)
+  for (let second = 4; second < 200; second += 2) assert.equal(read(second, second), 'fresh')
+  assert.equal(read(300, 198), 'stalled')
+})

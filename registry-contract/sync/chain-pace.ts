@@ -51,6 +51,9 @@ export class ChainPace {
     if (before === undefined || block.number > before.number || block.minedAt > before.minedAt) {
       if (before !== undefined) this.#learn(before, block)
       this.#newest = { block, seenAt: answeredAt }
+    } else if (block.number < before.number && before.minedAt - date > this.limits().lateMs) {
+      // An endpoint has once returned a block from the future. The real chain would need long to pass it.
+      if (Math.abs(date - block.minedAt) < this.limits().lateMs) this.#newest = { block, seenAt: answeredAt }
     }
     const bestMs = this.#best.offsetMs + driftRate * (answeredAt - this.#best.at)
     this.#best = { offsetMs: Math.min(bestMs, answeredAt - block.minedAt), at: answeredAt }
