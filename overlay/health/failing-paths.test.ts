@@ -149,12 +149,21 @@ test('a restored verdict lasts until the path works, or fails everywhere', async
   }
 })
 
-test('only GET and HEAD are repeated, and no query that may be a credential', () => {
+test('only GET and HEAD are repeated, and nothing that may be a credential', () => {
   const rows: [Partial<VisitorFailure>, string[]][] = [
     [{ target: '/find?q=shoes' }, ['page /find', 'page /find?q=shoes']],
     [{ target: '/find?q=shoes', hasCredentials: true }, ['page /find']],
     [{ target: '/login?Token=1' }, ['page /login']],
     [{ target: '/login?t=0123456789abcdef0123' }, ['page /login']],
+    [{ target: '/find?u=ann%40example.org' }, ['page /find']],
+    [{ target: '/login/Zk3_9fQ-x7LmB2vT0aHw8c/now' }, ['page /login/000_000-00000000000000/now']],
+    [
+      { target: '/a/3f2c9e1b-7d4a-4c0e-9b1f-5a6d8e7c2b90', origin: '' },
+      ['origin', 'page'].map(kind => `${kind} /a/00000000-0000-0000-0000-000000000000`),
+    ],
+    [{ target: '/leave/ann@example.org' }, ['page /leave/000@0000000.000']],
+    [{ target: '/news/ten-tips-for-the-year-2026' }, ['page /news/ten-tips-for-the-year-2026']],
+    [{ target: '/CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern' }, ['page /CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern']],
     [{ method: 'POST', target: '/pay?to=1', origin: 'https://example.org' }, ['origin /pay', 'page /']],
     [{ method: 'DELETE' }, ['page /']],
     [{ target: 'http://other.inxt/', origin: '' }, []],
