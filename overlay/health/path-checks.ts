@@ -67,6 +67,8 @@ export function checksFor(failure: VisitorFailure): Map<string, PathCheck> {
   }
   if (origin !== undefined) add('origin', path, origin || path.split('/', 2)[1])
   if (method !== 'GET' && method !== 'HEAD') {
+    // A function also runs for a GET of its path.
+    if (origin === undefined) add('page', path)
     add('page', '/')
     return checks
   }
