@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { seededRandom } from '../../base/random.ts'
-import { type CheckOutcome, FailingPaths, findWitnesses } from './failing-paths.ts'
+import { type CheckOutcome, FailingPaths, findWitnesses, questionLimits } from './failing-paths.ts'
 import { checksFor, type PathCheck, shownPath, type VisitorFailure } from './path-checks.ts'
 
 const visit: VisitorFailure = {
@@ -29,11 +30,13 @@ function createEdge(answers: Answers, restored: PathCheck[] = [], others = ['a',
     const outcome = edge.answers(at, check)
     return outcome === 'hangs' ? delay(8000).then(() => 'fails') : outcome
   }
+  const [byEdge, bySite] = [new RateLimiter(questionLimits.byEdge), new RateLimiter(questionLimits.bySite)]
   const paths = new FailingPaths(
     {
       othersFor: () => others,
       checkHere: check => checkAt('here', check),
-      checkAt,
+      checkAt: async (at, check) =>
+        byEdge.take(at, now) && bySite.take(`${at} ${check.label}`, now) ? checkAt(at, check) : 'unclear',
       isPrivate: false,
       onChange: (_, isFailing) => void edge.changes.push(isFailing),
       now: () => now,
@@ -76,6 +79,17 @@ test('an edge leaves a site whose path fails or hangs only there, and returns wi
     await edge.pass(25, () => [])
     assert.deepEqual([edge.paths.failing(), edge.changes], [[], [true, false]])
   }
+})
+
+test('an edge that reaches no origin leaves sixty sites within a minute', async () => {
+  const edge = createEdge(failsOnlyHere, [], ['a'])
+  const visits = Array.from({ length: 60 }, (_, i) => ({
+    client: `192.0.2.${i}`,
+    label: `site-${i}`,
+    host: `site-${i}.inxt`,
+  }))
+  await edge.pass(50, () => visits)
+  assert.equal(edge.paths.failing().length, visits.length)
 })
 
 test('neither a visitor nor one dishonest edge makes it leave', async () => {

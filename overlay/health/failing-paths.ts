@@ -38,6 +38,14 @@ const samples = 12
 const sampleMs = 400
 const startsPerTurn = 4
 const runningMax = 32
+/**
+ * How often an edge answers the questions of another. A series fails at one refusal, so `byEdge` allows `runningMax`
+ * series at once. `bySite` allows one, and protects the site's origin from a dishonest edge.
+ */
+export const questionLimits = {
+  byEdge: { perS: 50, burst: 100, clientsMax: 4096 },
+  bySite: { perS: 2, burst: 24, clientsMax: 4096 },
+}
 const askedMax = { private: 2, open: 7 }
 /** Pauses between the checks of a known failure, which run the owner's code. */
 const pauseMs = { passed: 1000, newFailure: 5000, oldFailure: 15_000, others: 60_000 }

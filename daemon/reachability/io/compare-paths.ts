@@ -9,7 +9,7 @@ import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../../base/schema.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import { resolveHost } from '../../../edge/sites/host-names.ts'
-import { type CheckOutcome, FailingPaths } from '../../../overlay/health/failing-paths.ts'
+import { type CheckOutcome, FailingPaths, questionLimits } from '../../../overlay/health/failing-paths.ts'
 import {
   type PathCheck,
   pathCheckSchema,
@@ -101,7 +101,8 @@ function openQuestions(
 ): (edge: LiveEdge, check: PathCheck) => Promise<CheckOutcome> {
   const { network, content } = parts
   const rootOf = (label: string): string | undefined => content.versions.find(label)?.root
-  const limiter = new RateLimiter({ perS: 8, burst: 40, clientsMax: 4096 })
+  const byEdge = new RateLimiter(questionLimits.byEdge)
+  const bySite = new RateLimiter(questionLimits.bySite)
   const outcomeFor = async (question: Infer<typeof questionSchema>, from: PeerId): Promise<CheckOutcome> => {
     const { label, root = rootOf(label) } = question
     const host = `${label}.${context.settings['edge.suffix']}`
@@ -111,6 +112,7 @@ function openQuestions(
     if (asker === undefined || !isOfSite(context, parts, check) || root !== rootOf(check.label))
       return 'unclear'
     const startedAt = realClock.now()
+    if (!bySite.take(`${from} ${check.label}`, startedAt)) return 'unclear'
     const outcome = await checkPath(ingress, check, asker.address)
     return outcome === 'works' && realClock.now() - startedAt > promptMs ? 'unclear' : outcome
   }
@@ -121,7 +123,7 @@ function openQuestions(
     bytesMax: 2 * targetLengthMax + 1024,
     timeoutMs: checkTimeoutMs + 2000,
     admit(from) {
-      if (!limiter.take(from, realClock.now())) throw new Fault('net/limited', 'too many checks of paths')
+      if (!byEdge.take(from, realClock.now())) throw new Fault('net/limited', 'too many checks of paths')
     },
     async answer(question, from) {
       const outcome = await outcomeFor(question, from)
