@@ -132,13 +132,17 @@ function openQuestions(
   })
   return async ({ peer }, check) => {
     const { label, kind, target } = check
-    const isStartPage = kind === 'page' && target === '/'
     // Edges up to release 0.5.0 refuse a question above 256 bytes.
-    const isImplied = isStartPage && check.host === `${label}.${context.settings['edge.suffix']}`
+    const isImplied = kind === 'page' && target === '/' && check.host === `${label}.${context.settings['edge.suffix']}`
     const question = { label, root: rootOf(label), ...(!isImplied && { check }) }
     const answer = await ask(peer, question).catch(withoutFault)
-    if (answer === undefined || answer.outcome !== undefined) return answer?.outcome ?? 'unclear'
-    if (!isStartPage) return 'unclear'
-    return answer.works ? 'works' : 'fails'
+    return outcomeIn(answer, isImplied)
   }
+}
+
+/** An edge up to release 0.5.0 answers for the start page below the suffix, whatever the question was. */
+export function outcomeIn(answer: Infer<typeof answerSchema> | undefined, isImplied: boolean): CheckOutcome {
+  if (answer?.outcome !== undefined) return answer.outcome
+  if (answer === undefined || !isImplied) return 'unclear'
+  return answer.works ? 'works' : 'fails'
 }
