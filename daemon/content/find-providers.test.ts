@@ -66,3 +66,19 @@ test('an edge without gossip fetches from the registered edges that answer over 
   holders = [next!, 'unregistered'].map(peer => ({ peer, address: '192.0.2.1' }))
   assert.deepEqual(await found(), [[next, true]])
 })
+
+test('an edge outside of gossip is not asked for content that a member has', async t => {
+  let requests = 0
+  const server = createServer(() => requests++)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const outsider = { peer: 'outsider', address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const withOutsider = {
+    ...network,
+    registered: () => edges,
+    outsiders: { answering: () => [outsider] },
+  } as unknown as Network
+  const reputation = { of: () => ({ score: 1, excluded: false, evidence: [] }) }
+  const found = await createProviders(withOutsider, 3, reputation).find('root')
+  assert.deepEqual([found.map(({ id }) => id), requests], [[near, bad, next], 0])
+})

@@ -55,10 +55,10 @@ export function createProviders(
     async find(root) {
       const outsiders = network.outsiders.answering()
       if (outsiders.length === 0) return findMembers(root)
-      const [members = [], holders] = await Promise.all([
-        findMembers(root).catch(withoutFault),
-        holdersOutside(network, root),
-      ])
+      const members = (await findMembers(root).catch(withoutFault)) ?? []
+      // Outsiders are faulty or dishonest, and must not delay content that a member has.
+      if (members.some(({ isComplete }) => isComplete)) return members
+      const holders = await holdersOutside(network, root)
       // A private network may not tell who holds a root.
       const more = (holders.length > 0 ? holders : outsiders).filter(
         ({ peer }) => !members.some(({ id }) => id === peer),
