@@ -593,7 +593,12 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,
     routes: {
-      selection: selectionRoutes(context, { ...core, ...reports }, admission, dns.respond),
+      selection: selectionRoutes(
+        context,
+        { ...core, ...reports, keys: naming.privacy.keys },
+        admission,
+        dns.respond,
+      ),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes(naming.privacy.keys),
       targets: healthRoutes(core),

@@ -72,7 +72,11 @@ test('an edge outside of gossip is not asked for content that a member has', asy
   const server = createServer(() => requests++)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())
-  const outsider = { peer: 'outsider', address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const outsider = {
+    peer: 'outsider',
+    address: '127.0.0.1',
+    httpPort: (server.address() as AddressInfo).port,
+  }
   const withOutsider = {
     ...network,
     registered: () => edges,

@@ -12,6 +12,7 @@ import { encodeMessage } from '../../resolver/wire/message.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { namesFrom } from '../names/standing-text.ts'
+import type { KeyCheck } from '../privacy/key-check.ts'
 import type { Reachability } from '../reachability/io/check-other-edges.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 import type { Admission } from '../selection/admitted-edges.ts'
@@ -23,11 +24,12 @@ interface Parts {
   readonly clients: EdgeSelector
   readonly reputation: Reputation
   readonly reachability: Pick<Reachability, 'failingPath'>
+  readonly keys: Pick<KeyCheck, 'isStranger'>
 }
 
 export function selectionRoutes(
   { settings }: EdgeContext,
-  { network, clients, reputation, reachability }: Parts,
+  { network, clients, reputation, reachability, keys }: Parts,
   { named, awaitPolicy }: Admission,
   respond: Respond,
 ): Routes {
@@ -47,14 +49,17 @@ export function selectionRoutes(
       const packet = respond(encodeMessage(queryFor(query)), { address: client, port: 53 }, 'tcp')
       return { message: Buffer.from(packet ?? []).toString('base64url') }
     }),
-    ...serve(edgeApi.why, async ({ query, client }) => {
+    ...serve(edgeApi.why, async request => {
+      const { query, client } = request
       const label = query.name.split('.')[0]!
       await awaitPolicy(label)
       const answer = explainAnswer(sources, query.name, query.client ?? client)
+      // The path may be behind a password.
+      const path = reachability.failingPath(label)
       return {
         ...answer,
         namesFrom: namesFrom(settings, network.standing),
-        failingPath: reachability.failingPath(label),
+        failingPath: path === undefined || (await keys.isStranger(request)) ? undefined : path,
       }
     }),
   }

@@ -177,7 +177,10 @@ test('only GET and HEAD are repeated, and nothing that may be a credential', () 
     ],
     [{ target: '/leave/ann@example.org' }, ['page /leave/000@0000000.000']],
     [{ target: '/news/ten-tips-for-the-year-2026' }, ['page /news/ten-tips-for-the-year-2026']],
-    [{ target: '/CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern' }, ['page /CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern']],
+    [
+      { target: '/CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern' },
+      ['page /CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern'],
+    ],
     [{ method: 'POST', target: '/pay?to=1', origin: 'https://example.org' }, ['origin /pay', 'page /']],
     [{ method: 'DELETE', target: '/api/orders?id=1' }, ['page /api/orders', 'page /']],
     [{ target: 'http://other.inxt/', origin: '' }, []],

@@ -51,7 +51,8 @@ const withZeros = (segment: string): string => segment.replace(/%[\da-f]{2}|[\da
 
 function mayBeSecret(query: string): boolean {
   return [...new URLSearchParams(query)].some(
-    ([name, value]) => secretName.test(name) || looksRandom(name) || looksRandom(value) || mailDomain.test(value),
+    ([name, value]) =>
+      secretName.test(name) || looksRandom(name) || looksRandom(value) || mailDomain.test(value),
   )
 }
 

@@ -133,7 +133,8 @@ function openQuestions(
   return async ({ peer }, check) => {
     const { label, kind, target } = check
     // Edges up to release 0.5.0 refuse a question above 256 bytes.
-    const isImplied = kind === 'page' && target === '/' && check.host === `${label}.${context.settings['edge.suffix']}`
+    const isImplied =
+      kind === 'page' && target === '/' && check.host === `${label}.${context.settings['edge.suffix']}`
     const question = { label, root: rootOf(label), ...(!isImplied && { check }) }
     const answer = await ask(peer, question).catch(withoutFault)
     return outcomeIn(answer, isImplied)
