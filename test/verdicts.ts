@@ -271,15 +271,10 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     t.diagnostic(await untilNamed('proxied', true))
   })
 
-  test('an edge without gossip sends resolvers to the others, and fetches new versions over TCP', async t => {
+  test('an edge without gossip names the others, and fetches new versions over TCP', async t => {
     {
       using _ = { [Symbol.dispose]: closeUdpPort(network.bed, careless.plan.number, 4001) }
-      await until('the edge answers SERVFAIL', deadlineMs, () =>
-        lookUp(careless.plan.address, `${site.name}.${suffix}`, 'A').then(
-          () => undefined,
-          ({ code }) => code === 'ESERVFAIL' || undefined,
-        ),
-      )
+      t.diagnostic(await untilNamed(site.name, false))
       assert.equal(await publisher.publish(site), undefined)
       await until('it serves the new version', deadlineMs, async () => {
         const { body } = await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')

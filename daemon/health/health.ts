@@ -185,7 +185,7 @@ export class Health {
     if (wasCutOff || network.outsiders.preferred().length === 0) return
     log.error(
       { hint: `Open port ${this.#settings['overlay.port']} for UDP.` },
-      'other edges answer over TCP but not by gossip, so this edge sends resolvers to them',
+      'other edges answer over TCP but not by gossip, so this edge sends visitors to them',
     )
   }
 

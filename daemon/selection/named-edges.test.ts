@@ -73,9 +73,9 @@ test('a site gets the working edges that its owner admits, and never loses the l
   }
 })
 
-test('an edge without gossip leaves DNS to the others, unless the owner admits none of them', () => {
+test('an edge without gossip names the others, unless the owner admits none of them', () => {
   const cutOff = { broken: 'bc', preferred: 'bc' }
-  assert.equal(letters(open(cutOff).of('shop')), '')
+  assert.equal(letters(open(cutOff).of('shop')), 'bc')
   assert.equal(letters(open({ ...cutOff, policy: 'allow DE' }).of('shop')), 'a')
   assert.equal(letters(open(cutOff).of('shop', new Set('a'))), 'a')
 })

@@ -23,7 +23,7 @@ export interface Standings {
 
 export interface NamedEdgesOptions
   extends Pick<Network, 'liveEdges' | 'members' | 'registered' | 'withdrawals'> {
-  /** Returns the edges that this one cannot gossip with, and leaves DNS to. `liveEdges` changes with them. */
+  /** Returns the edges that this one cannot gossip with, and names in its place. `liveEdges` changes with them. */
   readonly preferred: () => Edges
   /** Returns the same object until something changes. */
   readonly standings: () => Standings
@@ -105,8 +105,9 @@ export class NamedEdges {
       const signed = group.filter(({ address }) => only?.has(address) ?? true)
       return policy === undefined ? signed : admission()(policy, signed)
     }
-    // This edge does not know their verdicts, so it names none, and resolvers ask one of them.
-    if (preferred().length > 0 && admit(preferred()).length > 0) return []
+    // SERVFAIL would take the site down if this edge is its only delegated name server.
+    const others = preferred().length > 0 ? admit(preferred()) : []
+    if (others.length > 0) return others
     const failing = standings().failingFor.get(label)
     const isComplete = ({ peer }: LiveEdge): boolean => !withdrawals.hasLeft(peer, label)
     // Most edges are out of reach and may serve the site, so resolvers should ask one of those.
