@@ -10,6 +10,7 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { requireProgress } from '../checks/chain-progress.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
@@ -52,6 +53,8 @@ export async function switchVersion(
   const cid = parseCid(request.root)
   const root = formatCid(cid)
   await using session = await openSession(request, await liveEdges(network))
+  // Edges that lag do not stop a rollback, but a frozen endpoint would never confirm its transaction.
+  await requireProgress(session.account.chain, [], session.copies)
   const owned = await session.prepareName({ name, version: cid }, true)
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
