@@ -51,6 +51,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'two of seven operators of an open network are careless',
     command: 'test/chaos/main.ts --operators',
     covers: ['daemon', 'overlay', 'registry-contract', 'resolver'],
+    usualS: 751,
   },
   soak: {
     summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
