@@ -38,6 +38,8 @@ export function agree(
   if (passed.length === 0 && (awaited > 0 || (wasFailing && first !== undefined))) return undefined
   if (first !== undefined)
     return { state: 'healthy', standing: 'doubted', reason: `only from ${first.edge}, ${first.reason}` }
-  if (voters > 0) return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }
+  // An edge of release 0.5.0 is also silent about a check that it may not run.
+  if (passed.length > 0 || (silent > 0 && unchecked === undefined))
+    return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }
   return unchecked && { state: 'not-checked', standing: 'good', reason: unchecked.reason }
 }
