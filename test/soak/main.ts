@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { enterPrivateNetwork } from '../private-network.ts'
-import { searchPath } from '../tools.ts'
+import { searchPath, toolsMissing } from '../tools.ts'
 import { useBuild } from '../use-build.ts'
 import { exitAfter, wholeNumber } from './command-line.ts'
 import { soakMissing } from './network.ts'
@@ -26,7 +26,7 @@ const { values } = parseArgs({
 process.env['PATH'] = searchPath
 enterPrivateNetwork()
 await exitAfter(() => {
-  const missing = soakMissing(values.application)
+  const missing = soakMissing(values.application) || toolsMissing('nginx')
   if (missing) throw new Error(`The soak test ${missing}.`)
   useBuild()
   console.log(`Servers: ${values.servers}. Seed: ${values.seed}.`)
@@ -43,6 +43,7 @@ await exitAfter(() => {
     variesThreads: true,
     hasThefts: true,
     changesRules: true,
+    breaksSites: true,
     hasApplication: values.application,
   })
 })

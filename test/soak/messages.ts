@@ -7,8 +7,9 @@ import { until } from '../harness/processes.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 
-interface Incident {
+export interface Incident {
   readonly kind: string
+  readonly what: string
   readonly edge?: string
   readonly target?: string
 }
@@ -28,6 +29,7 @@ const messageMs = 300_000
 
 export class Messages {
   readonly url: string
+  onIncident: ((phase: 'began' | 'ended', incident: Incident) => void) | undefined
   /** A sender that gets no answer repeats its message with the same id. */
   readonly #ids = new Set<string>()
   readonly #open = new Set<string>()
@@ -70,6 +72,8 @@ export class Messages {
   #take({ id, began, ended }: Message): void {
     if (this.#ids.has(id)) return
     this.#ids.add(id)
+    for (const one of began) this.onIncident?.('began', one)
+    for (const one of ended) this.onIncident?.('ended', one)
     // A fault of the whole network is sent again when it spreads.
     for (const key of began.filter(({ edge, target }) => (edge ?? target) !== undefined).map(keyOf)) {
       if (this.#open.has(key)) this.#repeated = key

@@ -24,6 +24,10 @@ export const parentZone = 'example.org'
 export const suffix = `cdn.${parentZone}`
 export const ttlS = 5
 const rttMs = 10
+/** Ports of the origins and the targets of records that fail. */
+export const watchedPorts = [8081, 8082, 8083, 8084]
+/** Edges may contact this port, at which nothing listens. */
+export const closedPort = 8089
 
 const quickSettings = [
   `dns.addressTtlS=${ttlS}s`,
@@ -40,7 +44,7 @@ const unboundSettings = ['cache-max-ttl', 'cache-max-negative-ttl', 'infra-host-
 )
 /** Commands install these at their first use, but the machines have no registry. */
 const optionalPackages = ['esbuild', thisPlatform.esbuildPackage, thisPlatform.workerdPackage]
-const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'visit-dashboard.mjs']
+const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'read-health.mjs', 'visit-dashboard.mjs']
 
 /** Returns the reason why this machine cannot run the soak test, or false. */
 export function soakMissing(hasApplication = false): false | string {
@@ -118,6 +122,7 @@ export class Network {
       `domains.roots=${this.world.root}`,
       'certificates.trustFile=/usr/local/pebble.crt',
       `origin.privateNetworks=${this.bed.hub}/32`,
+      `origin.ports=${[80, 443, ...watchedPorts, closedPort]}`,
     ]
     const options = [...surroundings, ...quickSettings].map(setting => `--set ${setting}`)
     return [...options, ...(this.hasHosting ? ['--hosting --set hosting.volumeBytesMax=64MiB'] : [])].join(

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { seededRandom } from '../../base/random.ts'
 import { actions, publishApps, publishPages } from './actions.ts'
 import { applicationActions, firstApplicationActions } from './application-actions.ts'
+import { breakingChanges } from './breaking-changes.ts'
 import { checkedRun, type Run, type RunOptions } from './checked-run.ts'
 import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
@@ -22,6 +23,7 @@ import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
 import { theftEvents } from './theft.ts'
+import { WatchedTargets } from './watched-targets.ts'
 
 export interface SoakOptions extends RunOptions {
   readonly servers: number
@@ -37,6 +39,8 @@ export interface SoakOptions extends RunOptions {
   readonly hasThefts?: boolean
   /** Whether members also add and remove rules. One page has a password in any case. */
   readonly changesRules?: boolean
+  /** Whether origins and the targets of records also fail, and members make changes that break a site. */
+  readonly breaksSites?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
 }
@@ -63,6 +67,7 @@ export function runSoak(options: SoakOptions): Promise<string> {
 async function soakIn({ stack, logs, log: writeLog, report }: Run, options: SoakOptions): Promise<string> {
   const { servers, seed, only = /./, hasApplication = false } = options
   const network = await Network.open(servers, hasApplication, logs, stack)
+  const targets = options.breaksSites ? new WatchedTargets(stack) : undefined
   const soak = new Soak({
     network,
     origin: await openOrigin(network.bed.hub, stack),
@@ -76,6 +81,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
       ...databaseActions,
       ...(options.hasRestores && restoreActions),
       ...(options.changesRules && ruleActions()),
+      ...(targets && breakingChanges(targets)),
       ...(hasApplication && applicationActions),
     },
     faults: Object.fromEntries(
@@ -84,6 +90,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
         ...serverEvents,
         ...(options.variesThreads && threadEvents),
         ...(options.hasThefts && theftEvents),
+        ...targets?.faults,
       }).filter(([name]) => only.test(name)),
     ),
     writeLog,
@@ -96,7 +103,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     soak.reader.run(seededRandom(seed), over.signal),
     soak.endedKeys.run(over.signal),
     page.watch(over.signal),
-    live(soak, page, options),
+    live(soak, page, targets, options),
   ])
   return summary(soak, page)
 }
@@ -104,6 +111,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
 async function live(
   soak: Soak,
   page: ProtectedPage,
+  targets: WatchedTargets | undefined,
   { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
 ): Promise<void> {
   await found(soak)
@@ -129,6 +137,8 @@ async function live(
     await soak.act(name)
   await publishApps(soak, sites)
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
+  await targets?.start(soak)
+  for (const name of targets ? Object.keys(breakingChanges(targets)) : []) await soak.act(name)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
     await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))

@@ -60,6 +60,7 @@ export async function requireSteady(
   edges: readonly Host[],
   facts: readonly Fact[],
   change: Promise<unknown>,
+  rule: 5 | 16 = 5,
 ): Promise<void> {
   let isOver = false
   const readAt = async (edge: Host): Promise<void> => {
@@ -69,7 +70,7 @@ export async function requireSteady(
         const found = await fact.read(edge.address).catch(({ message }: Error) => `nothing (${message})`)
         if (!fact.possible.has(found))
           throw new Violation(
-            5,
+            rule,
             `${edge} serves ${found} for ${fact.name}, and not ${[...fact.possible].join(' or ')}`,
           )
       }

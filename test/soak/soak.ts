@@ -64,6 +64,8 @@ export class Soak {
   readonly counts = new Map<string, number>()
   /** The newest archive of each server, as a path on the machines. */
   readonly backups = new Map<Host, string>()
+  /** Rules that only some runs have. */
+  readonly furtherChecks: (() => Promise<void>)[] = []
   readonly #setup: SoakSetup
   readonly #unfinished: { readonly work: () => Promise<void>; readonly problem: string | undefined }[] = []
   #serial = 0
@@ -228,6 +230,7 @@ export class Soak {
     ]
     await requireServed(network.edges, facts)
     this.messages.requireNoneRepeated()
+    for (const check of this.furtherChecks) await check()
     this.troubles.forget()
     for (const site of team.sites) if (site.versions.length > 0) this.reader.hosts.set(hostOf(site), site)
     for (const { name, site } of team.domains) this.reader.hosts.set(name, site)
