@@ -2,13 +2,12 @@
 
 import type { HealthChange, TargetHealth } from '../base/api/health.ts'
 import { printableText } from '../base/text/printable-text.ts'
+import { changeTimeText, stateWords } from '../base/text/target-text.ts'
 import type { Terminal } from './terminal.ts'
 
-const words = { healthy: 'healthy', failing: 'failing', 'not-checked': 'not checked' } as const
 const colours = { healthy: 'green', failing: 'red', 'not-checked': 'yellow' } as const
 const earlierMax = 3
 
-const timeText = (at: number): string => `${new Date(at).toISOString().slice(0, 19).replace('T', ' ')} UTC`
 const reasonText = ({ reason }: Pick<HealthChange, 'reason'>): string =>
   reason && `: ${printableText(reason)}`
 
@@ -19,9 +18,9 @@ export function printHealth({ line, paint }: Terminal, targets: readonly TargetH
   for (const health of targets) {
     const { kind, name, target, state, since, changes, isPending } = health
     const subject = printableText(kind === 'origin' ? target : `${name} at ${target}`)
-    const time = isPending ? '' : ` since ${timeText(since)}`
-    line(`  ${subject} is ${paint(colours[state], words[state])}${time}${reasonText(health)}`)
+    const time = isPending ? '' : ` since ${changeTimeText(since)}`
+    line(`  ${subject} is ${paint(colours[state], stateWords[state])}${time}${reasonText(health)}`)
     for (const change of changes.slice(1, 1 + earlierMax))
-      line(paint('dim', `    ${timeText(change.at)}  ${words[change.state]}${reasonText(change)}`))
+      line(paint('dim', `    ${changeTimeText(change.at)}  ${stateWords[change.state]}${reasonText(change)}`))
   }
 }

@@ -28,6 +28,7 @@ export const targetHealth = v.object({
   reason,
   isPending: about(v.optional(v.boolean()), 'True while the first result is awaited.'),
   isPrivate: about(v.optional(v.boolean()), 'True for a service with an access list.'),
+  isTunnel: about(v.optional(v.boolean()), 'True for a service that visitors reach through the edges.'),
   since: about(wholeNumber, 'Start of the state, in ms since the epoch.'),
   changes: about(v.array(healthChange), 'The last ten changes of the state, newest first.'),
   affectsVisitors: about(v.boolean(), 'True if the target fails, and no other one stands in for it.'),

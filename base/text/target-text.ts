@@ -27,6 +27,10 @@ export const targetTitle = (target: TargetHealth): string => cut(titleOf(target)
 
 export const stateWords = { healthy: 'healthy', failing: 'failing', 'not-checked': 'not checked' } as const
 
+/** An edge may report a time beyond the last one that a Date holds. */
+export const changeTimeText = (at: number): string =>
+  `${new Date(Math.min(at, 8.64e15)).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+
 /** Returns a clause with the title, the state and its reason. */
 export function targetText(target: TargetHealth): string {
   const reason = target.reason === '' ? '' : `: ${cut(target.reason, reasonMax)}`
@@ -36,19 +40,28 @@ export function targetText(target: TargetHealth): string {
 /** Returns the domain of a record, and otherwise the site. */
 export const subjectOfTarget = ({ domain, site, name }: TargetHealth): string => domain ?? site ?? name
 
-/** Says what a failure means for visitors, and what to do. */
+/** Says what the failure of a target means. */
+export function effectText(target: TargetHealth): string {
+  if (failsSite(target)) return 'Visitors are affected.'
+  if (target.affectsVisitors) return 'Its clients find no other instance.'
+  return target.kind === 'application' ? 'It still answers visitors.' : 'Another server answers in its place.'
+}
+
+/** Says what a failure means, and what to do. */
 export function targetHint(target: TargetHealth): string {
   const subject = printableText(subjectOfTarget(target))
-  const effect = target.affectsVisitors ? 'Visitors are affected.' : 'Another server answers in its place.'
   const advice = {
     origin: 'Check that the origin runs, and that the edges can reach it.',
     record: `Check the server. \`inxt domain dns list ${subject}\` shows the records.`,
     service: 'Check that the service runs, and that the edges can reach it.',
     application: `\`inxt app status ${subject}\` shows the services, and \`inxt app logs ${subject}\` their output.`,
   }
-  return `${effect} ${advice[target.kind]}`
+  return `${effectText(target)} ${advice[target.kind]}`
 }
 
-/** Whether the failure of the target makes its site answer with server errors. */
-export const causesErrors = ({ kind, affectsVisitors }: TargetHealth): boolean =>
-  affectsVisitors && kind !== 'record'
+/** Whether the visitors of its site feel the failure. A service such as a printer has clients of its own. */
+export const failsSite = ({ kind, affectsVisitors, isTunnel }: TargetHealth): boolean =>
+  affectsVisitors && (kind !== 'service' || isTunnel === true)
+
+/** Whether the failure of the target makes the edges answer with server errors for its site. */
+export const causesErrors = (target: TargetHealth): boolean => failsSite(target) && target.kind !== 'record'

@@ -4,7 +4,7 @@ import type { TargetHealth } from '../../base/api/health.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { stateWords, targetHint, targetText } from '../../base/text/target-text.ts'
+import { changeTimeText, failsSite, stateWords, targetHint, targetText } from '../../base/text/target-text.ts'
 import { keyVariableFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
@@ -65,8 +65,8 @@ async function signsSilently({ walletFile }: OpenChain): Promise<boolean> {
 
 /** For a whole network, the healthy targets share one line. */
 export function targetResults(targets: readonly TargetHealth[], isWhole: boolean): CheckResult[] {
-  const rank = ({ state, affectsVisitors }: TargetHealth): number =>
-    affectsVisitors ? -1 : ['failing', 'not-checked', 'healthy'].indexOf(state)
+  const rank = (target: TargetHealth): number =>
+    failsSite(target) ? -1 : ['failing', 'not-checked', 'healthy'].indexOf(target.state)
   const sorted = targets.toSorted((a, b) => rank(a) - rank(b))
   const shown = sorted.filter(({ state }) => !isWhole || state !== 'healthy').slice(0, shownMax)
   const others = Map.groupBy(sorted.slice(shown.length), ({ state }) => state)
@@ -84,20 +84,17 @@ export function targetResults(targets: readonly TargetHealth[], isWhole: boolean
   return [...shown.map(resultOf), ...summaries]
 }
 
-const timeText = (at: number): string =>
-  `${new Date(Math.min(at, 8.64e15)).toISOString().slice(0, 19).replace('T', ' ')} UTC`
-
 function resultOf(target: TargetHealth): CheckResult {
-  const { kind, state, since, changes, affectsVisitors } = target
-  const what = `${targetText(target)} (since ${timeText(since)})`
+  const { kind, state, since, changes } = target
+  const what = `${targetText(target)} (since ${changeTimeText(since)})`
   const history = changes
     .filter(({ at }) => at < since)
     .slice(0, changesShown)
     .map(({ at, state, reason }) => {
       const why = reason === '' ? '' : `: ${printableText(reason.slice(0, 200))}`
-      return `From ${timeText(at)}, it was ${stateWords[state]}${why}`
+      return `From ${changeTimeText(at)}, it was ${stateWords[state]}${why}`
     })
   const hint = [...(state === 'failing' ? [targetHint(target)] : []), ...history].join('\n')
   if (state === 'healthy') return { ...ok(kind, what), hint }
-  return (affectsVisitors ? readersFail : warning)(kind, what, hint)
+  return (failsSite(target) ? readersFail : warning)(kind, what, hint)
 }

@@ -34,3 +34,14 @@ test('sites are judged by what their visitors get, the worst first', () => {
   )
   assert.equal(healthOfSite(sites, 'fine').state, 'live')
 })
+
+test('a failing service fails its site only if visitors reach it through the edges', () => {
+  const targets = [
+    testTarget('lab', { kind: 'service' }),
+    testTarget('demo', { kind: 'service', isTunnel: true }),
+  ]
+  assert.deepEqual(
+    judgeSites({ targets, failingSites: [], cachedSites: [] }).map(({ site, state }) => `${site} ${state}`),
+    ['demo failing', 'lab degraded'],
+  )
+})

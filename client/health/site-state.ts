@@ -1,13 +1,13 @@
 // Judges sites by the health of their targets. Browsers load this file too.
 
 import type { TargetHealth } from '../../base/api/health.ts'
-import { targetText } from '../../base/text/target-text.ts'
+import { failsSite, targetText } from '../../base/text/target-text.ts'
 
 export interface SiteHealth {
   readonly site: string
   /**
    * `failing`: visitors get errors. `stale`: the origin is down, and the start page comes from the cache.
-   * `degraded`: a server is down, and another one answers in its place.
+   * `degraded`: a server is down, but another one answers in its place, or visitors do not use it.
    * `not-checked`: the edges cannot check any origin of the site. `live`: nothing is known to fail.
    */
   readonly state: 'failing' | 'stale' | 'degraded' | 'not-checked' | 'live'
@@ -47,7 +47,7 @@ export function judgeSites({ targets, failingSites, cachedSites }: Findings): Si
   const unchecked = uncheckedOrigins(targets)
   const judge = (site: string): SiteHealth => {
     const own = failing.get(site) ?? []
-    const felt = own.filter(({ affectsVisitors }) => affectsVisitors)
+    const felt = own.filter(failsSite)
     if (felt.length > 0) {
       const isStale = cachedSites.includes(site) && felt.every(({ kind }) => kind === 'origin')
       return { site, state: isStale ? 'stale' : 'failing', reason: reasonOf(felt) }

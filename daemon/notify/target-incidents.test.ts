@@ -188,3 +188,11 @@ for (const earlier of [1, 2, 3])
     await world.pass(15)
     assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
   })
+
+test('a failing service does not hide the errors of its site', async () => {
+  const world = await World.of(2)
+  world.targets = [testTarget('shop', { kind: 'service' })]
+  world.setAll(problem('errors', ['shop']))
+  await world.pass(5)
+  assert.deepEqual(world.taken, ['+service shop', '+errors'])
+})

@@ -2,6 +2,7 @@
 
 import { healthApi, type TargetHealth, type TargetKind } from '../../base/api/health.ts'
 import { delay } from '../../base/io/clock.ts'
+import { failsSite } from '../../base/text/target-text.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { type Action, actions } from '../../registry-contract/names/rights.ts'
@@ -37,7 +38,7 @@ export function healthRoutes({ targets, access, network, health }: RouteParts): 
   // A key that may not see the targets of its site must not take the site for healthy.
   const failingSites = (caller: string): string[] => {
     const withErrors = health.problems.list().find(({ kind }) => kind === 'errors')?.subjects ?? []
-    const affected = targets.list().flatMap(({ site, affectsVisitors }) => (affectsVisitors && site) || [])
+    const affected = targets.list().flatMap(one => (failsSite(one) && one.site) || [])
     return [...new Set([...withErrors, ...affected])].filter(site =>
       actions.some(action => network.may(caller, action, site)),
     )

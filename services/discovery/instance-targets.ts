@@ -9,6 +9,7 @@ import type { FailureReports } from '../health/earlier-releases/failure-reports.
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
 import type { Peer } from '../host.ts'
+import { originType } from './api.ts'
 import { type Instance, serviceOf } from './instance.ts'
 
 export interface ServiceSurroundings extends ServerAccess {
@@ -77,6 +78,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
       name: host ?? `${name} in ${domain}`,
       target: `${hosts[0]!.includes(':') ? `[${hosts[0]}]` : hosts[0]}:${port}`,
       check: instance.check === 'none' ? 'by its machine' : instance.check,
+      ...(isTied && instance.type !== originType && { isTunnel: true }),
       ...(allow.length > 0 && { isPrivate: true }),
     },
     group: serviceOf(instance),

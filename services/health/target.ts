@@ -9,7 +9,10 @@ export type Verdict = Pick<CheckResult, 'state' | 'reason' | 'isServing'>
 export interface Target {
   /** Equal at all edges. It contains everything that a result depends on. */
   readonly key: string
-  readonly about: Pick<TargetHealth, 'kind' | 'site' | 'domain' | 'name' | 'target' | 'check' | 'isPrivate'>
+  readonly about: Pick<
+    TargetHealth,
+    'kind' | 'site' | 'domain' | 'name' | 'target' | 'check' | 'isPrivate' | 'isTunnel'
+  >
   /** Targets of one group stand in for each other. */
   readonly group: string
   /** Whether the group also has a server without a check. */

@@ -3,7 +3,7 @@
 import { createContext, type RenderableProps } from 'preact'
 import { useContext, useEffect } from 'preact/hooks'
 import type { HealthState, TargetHealth } from '../../../base/api/health.ts'
-import { stateWords } from '../../../base/text/target-text.ts'
+import { effectText, stateWords } from '../../../base/text/target-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
 import { Badge, Problem, type Tone } from '../controls/states.tsx'
@@ -70,18 +70,8 @@ export function Targets({ matches }: { readonly matches: (target: TargetHealth) 
   )
 }
 
-function TargetRow({
-  kind,
-  name,
-  target,
-  check,
-  state,
-  reason,
-  since,
-  changes,
-  affectsVisitors,
-}: TargetHealth) {
-  const effect = affectsVisitors ? 'Visitors are affected.' : 'Another server answers in its place.'
+function TargetRow(health: TargetHealth) {
+  const { kind, name, target, check, state, reason, since, changes } = health
   return (
     <tr>
       <td>
@@ -98,7 +88,7 @@ function TargetRow({
           {agoText(since)}
         </span>
         {reason !== '' && <p>{sentenceText(reason)}</p>}
-        {state === 'failing' && <small>{effect}</small>}
+        {state === 'failing' && <small>{effectText(health)}</small>}
         {changes.length > 1 && (
           <details>
             <summary>Last changes</summary>
