@@ -29,6 +29,8 @@ export interface View {
   readonly isCutOff: boolean
   /** Whether an edge has failed to deliver the pending message. */
   readonly isHeldUp: boolean
+  /** Whether the facts may be those that the edge saved before it stopped. */
+  readonly mayBeOutdated?: boolean
 }
 
 /** How soon one class of incidents is reported. */
@@ -144,7 +146,7 @@ export class Incidents {
       if (fact === undefined) observeAbsent(track, view, passedMs)
       else this.#observePresent(track, fact, last, passedMs)
       track.wasCutOff ||= view.isCutOff
-      if (last?.isOpen || track.wasCutOff) track.isOwed = false
+      if (last?.isOpen || track.wasCutOff || view.mayBeOutdated) track.isOwed = false
       if (fact !== undefined || last?.isOpen) continue
       // The sender has not seen this failure of a target, or it would have reported it by now.
       if (track.fact.target !== undefined && track.idleMs > 2 * rememberedMs) track.isOwed = false

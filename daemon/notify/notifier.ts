@@ -196,10 +196,12 @@ export class Notifier {
         kind !== 'edge' && edge !== undefined && unknown.includes(edge) ? 'unknown' : 'over',
     }
     this.#problems.observe(ofProblems, notices.told(), passedMs)
-    const { failing, endingOf } = targetFacts(all, warm.includes(self.address))
+    const isWarm = warm.includes(self.address)
+    const { failing, endingOf } = targetFacts(all, isWarm)
     const ofTargets = {
       ...delivery,
       facts: failing,
+      mayBeOutdated: !isWarm,
       endingOf: (fact: Fact) => endingOf(fact.target!) ?? 'unknown',
     }
     this.#targets.observe(ofTargets, notices.toldTargets(), passedMs)

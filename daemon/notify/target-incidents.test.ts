@@ -196,3 +196,15 @@ test('a failing service does not hide the errors of its site', async () => {
   await world.pass(5)
   assert.deepEqual(world.taken, ['+service shop', '+errors'])
 })
+
+test('an edge that returns does not repeat an incident that ended while it was down', async () => {
+  const world = await World.of(2)
+  world.targets = [failing()]
+  await world.pass(1)
+  await world.stop(1)
+  world.targets = [healthy()]
+  await world.pass(0.5)
+  await world.start(1, [failing()])
+  await world.pass(10)
+  assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
+})

@@ -48,7 +48,8 @@ export class World {
     ])
   }
 
-  async start(edge: number): Promise<void> {
+  /** `saved` is the health that the edge restores from its last run. */
+  async start(edge: number, saved: readonly TargetHealth[] = []): Promise<void> {
     const host = this.#network.start(edge)
     const { now } = host.clock
     const startedAt = now()
@@ -72,7 +73,7 @@ export class World {
         return { problems, isRunning: this.registered.has(edge), serves: this.serves }
       },
       // A new process needs some time to learn the targets.
-      targets: () => (this.earlier.has(edge) || now() - startedAt < 25_000 ? [] : this.targets),
+      targets: () => (this.earlier.has(edge) || now() - startedAt < 25_000 ? saved : this.targets),
       send: async (_, message) => {
         const failure = this.cutOff === edge ? away : this.answer(edge)
         this.attempts.push({ edge, at: now(), message, isTaken: failure === undefined })

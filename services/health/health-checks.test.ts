@@ -142,3 +142,17 @@ test('one healthy instance of a replicated target is enough', async () => {
   await pass(5000)
   assert.deepEqual(states(), ['failing'])
 })
+
+test('a target that was removed while an edge was down does not stay failing there', async () => {
+  const { network, world, pass } = await setUp([1])
+  world.probe = () => failing('closed')
+  await pass(5000)
+  await network.stop(1)
+  const checks = await HealthChecks.open(network.start(1))
+  const states = () => checks.list().map(({ state, isPending }) => (isPending ? 'pending' : state))
+  assert.deepEqual(states(), ['failing', 'failing'])
+  await pass(12_000)
+  assert.deepEqual(states(), ['pending', 'pending'])
+  await network.pass(120_000, 1000)
+  assert.deepEqual(states(), [])
+})

@@ -20,6 +20,15 @@ const savedFile = v.object({ version: v.literal(1), targets: v.array(saved) })
 const savedMax = 2000
 /** After a start, the zones and versions that name the targets take a while to load. */
 const restoredMs = 120_000
+/** After this time, a target that has not appeared may have been removed while the edge was down. */
+const trustedMs = 10_000
+
+const pending = {
+  state: 'not-checked',
+  reason: 'the first result is not in yet',
+  isPending: true,
+  affectsVisitors: false,
+} as const
 
 const failingFirst = (a: TargetHealth, b: TargetHealth): number => rankOf(a) - rankOf(b)
 const rankOf = ({ state, affectsVisitors }: TargetHealth): number =>
@@ -30,14 +39,15 @@ export class HealthStates {
   readonly #kept = new Map<string, Kept>()
   /** Keys from the last run whose targets have not appeared yet. */
   readonly #restored = new Set<string>()
-  readonly #restoredUntilAt: number
+  readonly #openedAt: number
+  #trustsRestored = true
   #file!: StateFile<v.InferOutput<typeof saved>>
   #isUnsaved = false
   #list: readonly TargetHealth[] | undefined
 
   private constructor(host: BaseHost) {
     this.#host = host
-    this.#restoredUntilAt = host.clock.now() + restoredMs
+    this.#openedAt = host.clock.now()
   }
 
   static async open(host: BaseHost): Promise<HealthStates> {
@@ -64,7 +74,9 @@ export class HealthStates {
   }
 
   list(): readonly TargetHealth[] {
-    this.#list ??= [...this.#kept.values()].map(({ health }) => health).sort(failingFirst)
+    const shown = ({ key, health }: Kept): TargetHealth =>
+      this.#trustsRestored || !this.#restored.has(key) ? health : { ...health, ...pending }
+    this.#list ??= [...this.#kept.values()].map(shown).sort(failingFirst)
     return this.#list
   }
 
@@ -118,7 +130,12 @@ export class HealthStates {
 
   /** Call it once a second. */
   round(): void {
-    if (this.#host.clock.now() >= this.#restoredUntilAt) for (const key of this.#restored) this.#forget(key)
+    const openMs = this.#host.clock.now() - this.#openedAt
+    if (this.#trustsRestored && openMs >= trustedMs) {
+      this.#trustsRestored = false
+      this.#list = undefined
+    }
+    if (openMs >= restoredMs) for (const key of this.#restored) this.#forget(key)
     if (this.#isUnsaved) this.#file.write()
     this.#isUnsaved = false
   }
@@ -138,12 +155,9 @@ export class HealthStates {
     const health: TargetHealth = {
       id,
       ...about,
-      state: 'not-checked',
-      reason: 'the first result is not in yet',
-      isPending: true,
+      ...pending,
       since: Math.floor(this.#host.date()),
       changes: [],
-      affectsVisitors: false,
     }
     return { key, health, standing: 'good', isServing: false, hasPassed: false }
   }
