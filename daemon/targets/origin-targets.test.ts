@@ -98,6 +98,7 @@ test('a check names the domain of the site, and follows a redirect to another of
 test('a redirect to HTTPS proves nothing', async () => {
   assert.match(await setUp(whole, {}, () => 'https://shop.test/').probe(), /^failing .* visitors get a loop/)
   assert.equal(await setUp(whole, {}, () => 'https://shop.test/login').probe(), 'healthy')
+  assert.match(await setUp(whole, { host: 'origin' }, () => 'https://shop.test/').probe(), /get a loop/)
   const own: Answer = asked => (asked.startsWith('https:') ? 502 : 'https://a.test/')
   assert.match(await setUp(whole, { host: 'origin' }, own).probe(), /^failing it answered 502/)
 })

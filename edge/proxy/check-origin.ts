@@ -91,7 +91,9 @@ function follow(
 ): CheckResult | Promise<CheckResult> | undefined {
   const host = fieldValue(fields, 'host')
   if (ownHosts === undefined) return undefined
-  if (host === url.host) {
+  // An origin that gets its own name as Host may still know the address of the site.
+  const visited = host ?? (check.isUnvisited ? undefined : fieldValue(fields, 'x-forwarded-host'))
+  if (visited === url.host) {
     const hint = origin.name.startsWith('http:') ? ': give the origin its https:// address' : ''
     const reason = `it redirects ${url.href} to itself, so visitors get a loop${hint}`
     return failing(reason)

@@ -156,3 +156,14 @@ test('a target that was removed while an edge was down does not stay failing the
   await network.pass(120_000, 1000)
   assert.deepEqual(states(), [])
 })
+
+test('a server that may not be checked stands in for a record, but not for an origin', async () => {
+  const affected = []
+  for (const kind of ['record', 'origin'] as const) {
+    const { world, edges, pass } = await setUp([1], { about: { kind, name: 'app', target: '', check: '' } })
+    world.probe = name => (name === 'a' ? failing('closed') : notChecked('private'))
+    await pass(5000)
+    affected.push(edges.get(1)!.healthOf('a')!.affectsVisitors)
+  }
+  assert.deepEqual(affected, [false, true])
+})

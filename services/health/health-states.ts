@@ -113,11 +113,13 @@ export class HealthStates {
   /** Finds out for which failing targets no other one stands in. */
   weighFailures(targets: readonly Target[]): void {
     const isFailing = ({ key }: Target): boolean => this.#kept.get(key)!.health.state === 'failing'
-    const served = new Set(
-      targets
-        .filter(target => !isFailing(target) && target.given?.state !== 'not-checked')
-        .map(one => one.group),
-    )
+    const standsIn = ({ key, about, given }: Target): boolean => {
+      const { state, isPending } = this.#kept.get(key)!.health
+      if (state !== 'not-checked') return state === 'healthy'
+      // DNS names a server that the edges may not check, but they send no visitors to such an origin.
+      return given === undefined && (isPending === true || about.kind !== 'origin')
+    }
+    const served = new Set(targets.filter(standsIn).map(({ group }) => group))
     for (const target of targets) {
       const kept = this.#kept.get(target.key)!
       const hasStandIn = kept.isServing || target.hasUncheckedSpare || served.has(target.group)
