@@ -10,6 +10,8 @@ export interface CheckResult {
   readonly mayBeOtherHost?: boolean
   /** Whether TLS failed for that host. */
   readonly isOfHost?: boolean
+  /** Whether the check took a TLS handshake, which costs several times the bytes and time of the rest. */
+  readonly usedTls?: boolean
   /** Whether visitors are served in spite of the failure. */
   readonly isServing?: boolean
 }

@@ -61,6 +61,7 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
     redirect = url
     return healthy
   })
+  if (protocol === 'https') return { ...result, usedTls: true }
   if (redirect === undefined) return result
   const secure = { ...check, protocol: 'https', path: redirect.pathname + redirect.search } as const
   const second = await probeHttp({ ...place, port: Number(redirect.port || 443) }, secure)

@@ -98,7 +98,7 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
     pace: { intervalS, retryS: Math.min(intervalS, retryS), failures, successes, successesMax: 4 },
     async probe() {
       const beganAt = site.clock.now()
-      const result = await probeOrigin(server, site)
+      const result = { ...(await probeOrigin(server, site)), usedTls: url.startsWith('https:') }
       // Visitors may send a host that the server knows.
       if (state === undefined || result.mayBeOtherHost || result.state === 'not-checked') return result
       state.checkedAt = beganAt

@@ -5,7 +5,7 @@ import type { BuiltZone } from '../../resolver/changes/build-served-zone.ts'
 import { earlierCheckPattern } from '../../resolver/changes/change.ts'
 import type { CheckedServer, Server } from '../../resolver/changes/zone-records.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
-import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
+import { checkOfServer, type ServerAccess, sharingProbes } from '../health/server-target.ts'
 import { healthiest, type Target } from '../health/target.ts'
 import type { BaseHost } from '../host.ts'
 import { EarlierRecordReports } from './earlier-releases/record-reports.ts'
@@ -26,7 +26,7 @@ export class RecordHealth {
 
   constructor(host: BaseHost, checks: HealthChecks, access: ServerAccess) {
     this.#checks = checks
-    this.#access = access
+    this.#access = { ...access, probe: sharingProbes(access.probe) }
     this.#earlier = new EarlierRecordReports(host, checks)
     checks.add(() => this.#targets)
   }

@@ -4,6 +4,7 @@ import { timedOut } from '../../base/health/check-http.ts'
 import { type CheckResult, failing, healthy, notChecked } from '../../base/health/check-results.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { HealthChecks } from './health-checks.ts'
+import { sharingProbes } from './server-target.ts'
 import type { Target } from './target.ts'
 
 type Probe = (name: string, edge: number) => CheckResult | Promise<CheckResult>
@@ -166,4 +167,56 @@ test('a server that may not be checked stands in for a record, but not for an or
     affected.push(edges.get(1)!.healthOf('a')!.affectsVisitors)
   }
   assert.deepEqual(affected, [false, true])
+})
+
+test('a server that fails differently each time causes few messages', async () => {
+  const { world, pass } = await setUp([1, 2])
+  world.probe = () => failing(`it answered ${500 + world.probed}`)
+  await pass(10_000)
+  world.streams = 0
+  await pass(60_000)
+  assert.ok(world.streams <= 4, `${world.streams} messages`)
+})
+
+test('checks with TLS are rarer, and only so many run in a round', async () => {
+  const { world, edges, pass } = await setUp([1], { pace: { intervalS: 1, tlsIntervalS: 5 } })
+  const secure = { ...healthy, usedTls: true }
+  let handshakes = 0
+  world.probe = () => secure
+  await pass(3000)
+  world.probed = 0
+  await pass(10_000)
+  assert.equal(world.probed, 4)
+  const many = Array.from(
+    { length: 200 },
+    (_, i): Target => ({
+      key: `${i}`,
+      about: { kind: 'record', name: 'many', target: `${i}`, check: 'https:443' },
+      group: 'many',
+      pace: { intervalS: 1 },
+      async probe() {
+        handshakes++
+        return secure
+      },
+    }),
+  )
+  edges.get(1)!.add(() => many)
+  await pass(3000)
+  handshakes = 0
+  await pass(5000)
+  assert.ok(handshakes > 250 && handshakes <= 320, `${handshakes} handshakes`)
+})
+
+test('the names of one server share a check unless it asks for their host', async () => {
+  const asked: string[] = []
+  const probe = sharingProbes(async ({ host }, { protocol }) => {
+    asked.push(`${protocol} ${host}`)
+    return healthy
+  })
+  const ask = (protocol: 'tcp' | 'http', hosts: string[]) =>
+    Promise.all(hosts.map(host => probe({ address: '192.0.2.1', port: 80, host }, { protocol })))
+  await ask('tcp', ['a', 'b'])
+  await ask('http', ['a', 'b'])
+  await ask('tcp', ['b'])
+  assert.deepEqual(asked, ['tcp a', 'http a', 'http b', 'tcp b'])
 })

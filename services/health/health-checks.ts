@@ -27,8 +27,8 @@ interface Observed {
 
 export const observersMax = 3
 const roundMs = 1000
-/** Changes within this time are reviewed together. */
-const reviewMs = 50
+/** Changes within this time are reviewed together. A review looks at all targets, so with many it waits longer. */
+const reviewMsFor = (targets: number): number => Math.max(50, targets / 20)
 const awaitedMs = 25_000
 /** Twice the number of services that an edge holds. */
 const rememberedMax = 40_000
@@ -127,7 +127,7 @@ export class HealthChecks {
 
   #reviewSoon(): void {
     if (this.#host.stack.disposed) return
-    this.#cancelReview ??= this.#host.clock.after(reviewMs, () => {
+    this.#cancelReview ??= this.#host.clock.after(reviewMsFor(this.#observed.size), () => {
       this.#cancelReview = undefined
       this.#review()
       this.#exchange.share(this.#observed.size > 0)

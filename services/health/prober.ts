@@ -19,11 +19,18 @@ interface Run {
   verdict: Verdict | undefined
   dueAt: number
   isRunning: boolean
+  usesTls: boolean
+  /** Until this time, the verdict keeps its reason. */
+  reasonKeptUntilAt: number
 }
 
 export const reasonLengthMax = 300
 /** With more targets, each is checked less often. */
 const runningMax = 512
+/** Checks with TLS in one round. Their handshakes take the time of the main thread. */
+const handshakesMax = 64
+/** Each new reason is a message to every edge, and a server may answer differently each time. */
+const reasonKeptMs = 30_000
 /** A check that is due within this time runs now, and not a whole round later. */
 const slackMs = 300
 const beatMs = 100
@@ -49,7 +56,15 @@ export class Prober {
       const known = this.#runs.get(target.key)
       if (known !== undefined) return Object.assign(known, { target })
       const results = new CheckResults(target.pace, this.#options.contextOf(target).isFailing)
-      return { target, results, verdict: undefined, dueAt: 0, isRunning: false }
+      return {
+        target,
+        results,
+        verdict: undefined,
+        dueAt: 0,
+        isRunning: false,
+        usesTls: false,
+        reasonKeptUntilAt: 0,
+      }
     }
     this.#runs = new Map(targets.map(target => [target.key, runOf(target)]))
   }
@@ -58,13 +73,16 @@ export class Prober {
   round(): void {
     const now = this.#options.clock.now()
     const due = [...this.#runs.values()].filter(run => !run.isRunning && run.dueAt <= now + slackMs)
-    for (const run of due.sort((a, b) => a.dueAt - b.dueAt).slice(0, runningMax - this.#running))
-      void this.#check(run).catch(this.#options.onBug)
+    let handshakes = 0
+    for (const run of due.sort((a, b) => a.dueAt - b.dueAt)) {
+      if (this.#running >= runningMax) return
+      if (!run.usesTls || handshakes++ < handshakesMax) void this.#check(run).catch(this.#options.onBug)
+    }
   }
 
   async #check(run: Run): Promise<void> {
     const { clock, contextOf } = this.#options
-    const { intervalS, retryS = intervalS } = run.target.pace
+    const { intervalS, retryS = intervalS, tlsIntervalS = intervalS } = run.target.pace
     const [beganAt, stalledBeforeMs] = [clock.now(), this.#stalledSoFarMs()]
     run.isRunning = true
     run.dueAt = beganAt + 1000 * retryS
@@ -77,9 +95,10 @@ export class Prober {
     if (result === undefined) return
     // The response may have been waiting for this edge.
     if (result.isTimeout && this.#stalledSoFarMs() - stalledBeforeMs > (clock.now() - beganAt) / 3) return
+    run.usesTls = result.usedTls === true
     this.#add(run, result)
     if (result.state !== 'failing' && run.verdict?.state === result.state)
-      run.dueAt = beganAt + 1000 * intervalS
+      run.dueAt = beganAt + 1000 * (run.usesTls ? tlsIntervalS : intervalS)
   }
 
   #add(run: Run, { state, reason, isServing = false }: CheckResult): void {
@@ -87,7 +106,10 @@ export class Prober {
     if (state !== 'not-checked' && run.results.isFailing !== (state === 'failing')) return
     const shown = printableText(reason).slice(0, reasonLengthMax)
     const { verdict } = run
-    if (verdict?.state === state && verdict.reason === shown && verdict.isServing === isServing) return
+    const now = this.#options.clock.now()
+    const isSame = verdict?.state === state && verdict.isServing === isServing
+    if (isSame && (verdict.reason === shown || now < run.reasonKeptUntilAt)) return
+    run.reasonKeptUntilAt = isSame ? now + reasonKeptMs : 0
     run.verdict = { state, reason: shown, isServing }
     this.#options.onChange()
   }

@@ -1,7 +1,7 @@
 // How records and services check a server at an address.
 
-import { type Check, checkText } from '../../base/health/check-definition.ts'
-import { notChecked } from '../../base/health/check-results.ts'
+import { type Check, checkText, isHttp } from '../../base/health/check-definition.ts'
+import { type CheckResult, notChecked } from '../../base/health/check-results.ts'
 import type { ProbeServer } from '../../base/io/probe-server.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { memoize } from '../../base/memoize.ts'
@@ -30,6 +30,21 @@ export function permittedAddresses({ settings }: Pick<BaseHost, 'settings'>): Se
   return address => guard().permits(address)
 }
 
+/** Many names may point to one server. Those whose checks would send the same bytes share one that is running. */
+export function sharingProbes(probe: ProbeServer): ProbeServer {
+  const running = new Map<string, Promise<CheckResult>>()
+  return (server, check) => {
+    const asked = isHttp(check) ? [check.host ?? server.host, server.mayAskAddress] : []
+    const key = JSON.stringify([server.address, server.port, checkText(check), asked])
+    if (!running.has(key))
+      running.set(
+        key,
+        probe(server, check).finally(() => running.delete(key)),
+      )
+    return running.get(key)!
+  }
+}
+
 export function checkOfServer(
   { addresses, port, host }: Server,
   check: Check,
@@ -37,8 +52,16 @@ export function checkOfServer(
 ): Pick<Target, 'pace' | 'probe'> {
   const { intervalS = 1, failures, successes } = check
   const isPlain = /^http:\S*$/.test(checkText(check))
+  // A handshake each second would cost each observer more than 10 GB a month.
+  const tlsIntervalS = check.intervalS ?? 5
   return {
-    pace: { intervalS, failures, successes, successesMax: Math.max(2, Math.floor(32 / intervalS)) },
+    pace: {
+      intervalS,
+      tlsIntervalS,
+      failures,
+      successes,
+      successesMax: Math.max(2, Math.floor(32 / intervalS)),
+    },
     async probe({ hasPassed }) {
       const address = addresses.find(permits)
       if (address === undefined)

@@ -36,6 +36,8 @@ export interface Target {
 
 export interface Pace extends Thresholds {
   readonly intervalS: number
+  /** Replaces `intervalS` while the check uses TLS. */
+  readonly tlsIntervalS?: number
   /** Pause after a failure, and until the target is healthy again. The default is `intervalS`. */
   readonly retryS?: number
 }
