@@ -9,7 +9,6 @@ import type { FailureReports } from '../health/earlier-releases/failure-reports.
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
 import type { Peer } from '../host.ts'
-import { originType } from './api.ts'
 import { type Instance, serviceOf } from './instance.ts'
 
 export interface ServiceSurroundings extends ServerAccess {
@@ -45,6 +44,9 @@ const targets = new WeakMap<
 
 const hasHeartbeat = ({ sequence, expiresAt }: Instance): boolean => expiresAt - sequence <= heartbeatMs
 
+/** The check of a tunnel ends with its name, which for TCP and for origins begins with a sign (api.ts). */
+const isWebTunnel = ({ isTied, check }: Instance): boolean => isTied && !/\/[-_][^/]*$/.test(check)
+
 export function serviceTargets(instances: readonly Instance[], around: ServiceSurroundings): Target[] {
   const isChecked = (one: Instance): boolean =>
     one.check !== 'none' || one.state === 'critical' || (hasHeartbeat(one) && !one.isTied)
@@ -78,7 +80,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
       name: host ?? `${name} in ${domain}`,
       target: `${hosts[0]!.includes(':') ? `[${hosts[0]}]` : hosts[0]}:${port}`,
       check: instance.check === 'none' ? 'by its machine' : instance.check,
-      ...(isTied && instance.type !== originType && { isTunnel: true }),
+      ...(isWebTunnel(instance) && { isTunnel: true }),
       ...(allow.length > 0 && { isPrivate: true }),
     },
     group: serviceOf(instance),
