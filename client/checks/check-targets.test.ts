@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testTarget } from '../../base/api/testing-targets.ts'
-import { targetResults } from './check-targets.ts'
+import type { EdgeReport } from '../status.ts'
+import { targetResults, unreadFailures } from './check-targets.ts'
 import { verdictOf } from './verdict.ts'
 
 const spared = Array.from({ length: 30 }, (_, i) => testTarget(`site${i}`, { affectsVisitors: false }))
@@ -32,4 +33,10 @@ test('the check of a site shows its healthy targets with their last changes', ()
     what: 'the origin http://203.0.113.20 of shop is healthy (since 1970-01-01 00:02:00 UTC)',
     hint: 'From 1970-01-01 00:01:00 UTC, it was failing: status 502\\nforged',
   })
+})
+
+test('a caller that cannot sign is warned while any origin fails', () => {
+  const statesWith = (kind: string) =>
+    unreadFailures([{ status: { problems: [{ kind }] } } as unknown as EdgeReport]).map(({ state }) => state)
+  assert.deepEqual([statesWith('origin'), statesWith('space')], [['warning'], []])
 })

@@ -1,11 +1,11 @@
 // The checks of `inxt doctor` for origins, records, services and applications. The edges have run them already.
 
 import type { TargetHealth } from '../../base/api/health.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { changeTimeText, failsSite, stateWords, targetHint, targetText } from '../../base/text/target-text.ts'
-import { keyVariableFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
 import { surveyHealth } from '../health/site-health.ts'
@@ -39,7 +39,8 @@ export async function checkTargets(source: TargetSource): Promise<CheckResult[]>
   try {
     if (domain !== undefined || !(await signsSilently(chain))) {
       const ofDomains = await Promise.all(domains.map(one => readDomainHealth(reached(able), one)))
-      return targetResults(ofDomains.flat(), isWhole)
+      const unread = site === undefined ? [] : unreadFailures(reports)
+      return [...targetResults(ofDomains.flat(), isWhole), ...unread]
     }
     await using channel = await PrivateEdges.open(chain)
     const { edges, holder } = channel.wayTo(able)
@@ -58,9 +59,18 @@ export async function checkTargets(source: TargetSource): Promise<CheckResult[]>
   }
 }
 
-async function signsSilently({ walletFile }: OpenChain): Promise<boolean> {
-  if (walletFile === keyVariableFile) return true
-  return (await readWalletAddress(walletFile).then(address => address === undefined, withoutFault)) ?? false
+async function signsSilently({ walletFile, addresses }: OpenChain): Promise<boolean> {
+  const passphrase = () => Promise.reject(new Fault('wallet/locked', 'the wallet is encrypted'))
+  const key = await readWalletKey(walletFile, { chainId: addresses.chainId, passphrase }).catch(withoutFault)
+  return key !== undefined
+}
+
+/** Without a signature, edges say that a target fails, but not whose. Cached pages may hide that from other checks. */
+export function unreadFailures(reports: readonly Pick<EdgeReport, 'status'>[]): CheckResult[] {
+  const kinds = reports.flatMap(({ status }) => status?.problems ?? []).map(({ kind }) => kind)
+  if (!kinds.includes('origin') && !kinds.includes('service')) return []
+  const what = 'an origin or a service of this network is failing, and it may belong to this site'
+  return [warning('health checks', what, '`inxt sites` opens your wallet, and shows the state of each site.')]
 }
 
 /** For a whole network, the healthy targets share one line. */
