@@ -85,17 +85,9 @@ export async function importSite(
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const { errors } = parseNamedPaths(Buffer.from((await bytesOfFile(plain, smokeTestFile)) ?? []).toString())
-  if (errors.length > 0)
-    throw new Fault(
-      'config/invalid',
-      errors
-        .slice(0, 10)
-        .map(error => `${smokeTestFile}: ${error}`)
-        .join('\n'),
-      {
-        hint: 'Write one path on each line.',
-      },
-    )
+  // Sites of earlier releases may have a file of this name for another purpose.
+  for (const error of errors.slice(0, 3))
+    await steps.note(`smoke tests ignore part of ${smokeTestFile}: ${error}`)
   const counted = rulesText(rules)
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
   for (const note of rules.notes) await steps.note(note)

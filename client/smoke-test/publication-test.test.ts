@@ -4,7 +4,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
+import { fileLimits } from '../../base/io/file.ts'
 import { generatedFile } from '../../content/io/scan-folder.ts'
+import { locate } from '../../edge/sites/find-file.ts'
+import { noRules } from '../../edge/sites/rule-files.ts'
 import { createSteps } from '../progress.ts'
 import { hashFiles } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
@@ -75,4 +78,13 @@ test('an edge of release 0.5.0 still stops a version whose start page fails', as
     hint: /`inxt db restore shop` lists the restore points/,
   })
   assert.ok(!requests.includes('live'))
+})
+
+test('a page named _smoke-test, which earlier releases serve, is not lost', async t => {
+  const pages = [{ ...visited[0]!, path: '/_smoke-test' }]
+  const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], visited: pages } }
+  const files = { resolve: () => ({ kind: 'file', cid: 'cid', sizeBytes: 2 }) as const, rules: noRules }
+  assert.equal((await locate(files, { segments: ['_smoke-test'], directory: false, query: '' })).kind, 'file')
+  const { deploy } = await publishing(t, { '_smoke-test': 'x'.repeat(fileLimits.text + 1) }, answers)
+  assert.deepEqual((await deploy()).removedPages, [])
 })

@@ -2,6 +2,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { fromUtf8 } from '../../base/bytes.ts'
+import { isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -46,7 +47,7 @@ export async function traitsOf(files: VersionFiles): Promise<VersionTraits> {
     has(proxyFileName),
     has(applicationFile),
     textOf('_redirects'),
-    textOf(smokeTestFile),
+    textOf(smokeTestFile).catch(error => (isFault(error, 'bytes/too-large') ? '' : Promise.reject(error))),
   ])
   const mayFail = hasFunctions || hasProxyFile || parseRedirects(redirects).redirects.origins.length > 0
   // An application starts after its version is live, and its health checks judge it.

@@ -1,5 +1,6 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
+import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
@@ -36,7 +37,8 @@ export function checkProxySettings(
     else errors.push(`${what}, or "${folder}" for this page alone`)
   }
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
-  const pages = [...files].filter(path => path !== failurePageName && !ruleFiles.some(name => name === path))
+  const settingFiles = new Set<string>([failurePageName, smokeTestFile, ...ruleFiles])
+  const pages = [...files].filter(path => !settingFiles.has(path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
     return forced?.outcome.kind === 'origin'

@@ -5,7 +5,6 @@
 // redirected, because relative links depend on it. '/about.html' is served directly. Folders are never listed.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import type { Resolved } from '../dependencies.ts'
 import { formatPath } from '../semantics/request-target.ts'
 import { mediaTypeOf } from './media-types.ts'
@@ -164,7 +163,5 @@ function resolveFile({ resolve }: SiteVersion, segments: readonly string[]): Ent
 }
 
 function isRuleFile(segments: readonly string[]): boolean {
-  return (
-    segments.length === 1 && (segments[0] === smokeTestFile || ruleFiles.some(name => name === segments[0]))
-  )
+  return segments.length === 1 && ruleFiles.some(name => name === segments[0])
 }
