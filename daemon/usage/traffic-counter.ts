@@ -58,14 +58,11 @@ interface HostCounts {
   readonly details: RequestDetails
   sums: TrafficReport['sums']
   epoch: number
-  smokeTests: number
 }
 
 /** Strangers choose hosts, paths and addresses, so more than these are reported early. */
 const hostsMax = 5000
 const detailsMax = 50_000
-/** Anybody can send the User-Agent of a smoke test, so only this many between two reports of a host are left out. */
-const smokeTestsMax = 200
 
 export class TrafficCounter {
   readonly #options: TrafficCounterOptions
@@ -81,10 +78,8 @@ export class TrafficCounter {
     if (counts === undefined) return
     const { status, fields, source } = response
     const { sums, details } = counts
-    sums.bytes += bytes
-    const isSmokeTest = request !== undefined && fieldValue(request.fields, 'user-agent') === smokeTestAgent
-    if (isSmokeTest && counts.smokeTests++ < smokeTestsMax) return
     sums.requests++
+    sums.bytes += bytes
     if (status >= 400) sums.errors++
     const isComputed = source?.()?.from === 'function'
     if (isComputed) sums.functions++
@@ -96,7 +91,7 @@ export class TrafficCounter {
     details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
     this.#add(details.results, cacheResultOf(response))
     this.#add(details.clients, client)
-    const hasWorked = !isSmokeTest && isPage(response) && isRepeatable(path, request)
+    const hasWorked = isPage(response) && isRepeatable(path, request)
     if (hasWorked) this.#addVisit(details.worked, path, client)
     else this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
     // One large message would hold up both threads.
@@ -153,7 +148,7 @@ export class TrafficCounter {
       missing: new Map(),
       clients: new Map(),
     }
-    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details, smokeTests: 0 }
+    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
     this.#hosts.set(counts.host, counts)
     return counts
   }
@@ -171,10 +166,11 @@ function isPage({ status, sizeBytes, fields }: IngressResponse): boolean {
   return sizeBytes !== undefined || !fieldValue(fields, 'content-type')?.startsWith('text/event-stream')
 }
 
-/** Whether a smoke test could send the same request. */
+/** Whether a smoke test could send the same request. Its own requests must not keep a page on its list. */
 function isRepeatable(path: string, request: Parameters<OnResponse>[5]): boolean {
   if (request?.method !== 'GET' || request.target.length !== path.length) return false
-  return path.length <= pathLengthMax && !hasField(request.fields, 'authorization')
+  if (path.length > pathLengthMax || hasField(request.fields, 'authorization')) return false
+  return fieldValue(request.fields, 'user-agent') !== smokeTestAgent
 }
 
 const sizeOf = ({ results, path, worked, missing, clients }: RequestDetails): number =>

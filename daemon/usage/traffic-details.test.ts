@@ -69,7 +69,7 @@ test('counts by hour, status, cache result and path, and names no path of a sing
   assert.equal(collected()['path /reset/token'], undefined, 'each day begins anew')
 })
 
-test('a smoke test learns only of plain GETs that worked, and is no visitor itself', () => {
+test('a smoke test learns only of plain GETs that worked, and its User-Agent hides no request', () => {
   const { send, collected } = counting()
   for (const line of ['GET /a', 'GET /b', 'POST /order', 'GET /search?q=1', 'GET /logout'])
     send(line, '192.0.2.1')
@@ -86,7 +86,7 @@ test('a smoke test learns only of plain GETs that worked, and is no visitor itse
       ['shared mysite/b', 1],
     ],
   )
-  assert.equal(sums['path /a'], 2)
+  assert.equal(sums['path /a'], 4)
 })
 
 test('a scan adds few rows, and does not hide a page that becomes popular after it', () => {

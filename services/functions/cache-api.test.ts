@@ -60,3 +60,22 @@ test('all edges use a response, a large one stays at its edge, and a failing sto
   assert.equal(await ask(0, 'GET', '/b'), '200 kept')
   assert.equal(await ask(1, 'GET', '/b'), '504 ')
 })
+
+test('a smoke test bypasses the cache, but a flood with its User-Agent does not', async () => {
+  const stored = new Map<string, KeyOptions & { readonly value: Uint8Array }>()
+  const shared: KeyValues = {
+    get: async key => stored.get(key),
+    put: async (key, value, options) => void stored.set(key, { ...options, value }),
+    delete: async () => assert.fail('it deletes nothing'),
+    list: async () => assert.fail('it lists nothing'),
+  }
+  const cache = cacheBinding(createResponseCache(1e7), shared, 'site', now)
+  const body = (async function* () {
+    yield Buffer.from('HTTP/1.1 200 OK\r\nCache-Control: max-age=60\r\n\r\nhello')
+  })()
+  await cache({ method: 'PUT', url: '/a', fields: [], body } as never)
+  const request = { method: 'GET', url: '/a', fields: [['User-Agent', 'inxt-smoke-test']] }
+  const statuses: number[] = []
+  for (let i = 0; i < 300; i++) statuses.push((await cache(request as never)).status)
+  assert.deepEqual([statuses[0], statuses.indexOf(200), statuses.lastIndexOf(504)], [504, 200, 199])
+})

@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { keyBytesMax } from '../../base/api/values.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
+import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
@@ -26,6 +27,8 @@ const sharedFieldsBytesMax = 8192
 /** A response and a field take this much memory in addition to their texts. */
 const overheadBytes = 500
 const fieldOverheadBytes = 100
+/** Anybody can send the User-Agent of a smoke test, so only a few calls of a program bypass the cache. */
+const bypassLimit = { perS: 0.1, burst: 200 }
 
 export function createResponseCache(bytesMax: number): ResponseCache {
   return new LRUCache({
@@ -45,6 +48,7 @@ export function cacheBinding(
   site: string,
   now: () => number,
 ): Binding {
+  const bypasses = new TokenBucket(bypassLimit.perS, now(), bypassLimit.burst)
   const localKey = (key: string): string => `${site} ${key}`
   const read = (key: string): Promise<KeyValue | undefined> => shared.get(key).catch(withoutFault)
 
@@ -81,7 +85,7 @@ export function cacheBinding(
     const isShort = Buffer.byteLength(url) <= keyBytesMax
     const key = name === undefined && isShort ? url : hash('sha256', JSON.stringify([name, url]))
     // A stored response must not hide a broken function, and a version that is only tried must not store one.
-    const isSmokeTest = fieldValue(fields, 'user-agent') === smokeTestAgent
+    const isSmokeTest = fieldValue(fields, 'user-agent') === smokeTestAgent && bypasses.take(now())
     if (method === 'GET') {
       const found = isSmokeTest ? undefined : await find(key)
       return found
