@@ -1,8 +1,18 @@
 // Which paths a smoke test may request, and the file in which the owner of a site names them.
 
 export const smokeTestAgent = 'inxt-smoke-test'
-/** A cache forwards a request with If-Match (RFC 9111 §4.3.2), so no stored copy hides a broken origin. */
-export const smokeTestFields = { accept: 'text/html,*/*', 'user-agent': smokeTestAgent, 'if-match': '*' }
+const plainFields = { accept: 'text/html,*/*', 'user-agent': smokeTestAgent }
+
+/**
+ * Calls `send` with the header fields of a smoke test. A cache forwards a request with If-Match (RFC 9111 §4.3.2), so
+ * no stored copy hides a broken origin. Some applications refuse the condition, and are asked again without it.
+ */
+export async function sendAsSmokeTest<Answer extends { readonly status: number | null }>(
+  send: (fields: Readonly<Record<string, string>>) => Promise<Answer>,
+): Promise<Answer> {
+  const answer = await send({ ...plainFields, 'if-match': '*' })
+  return answer.status === 412 ? send(plainFields) : answer
+}
 
 /** In the root of a version, with one path on each line. */
 export const smokeTestFile = '_smoke-test'
@@ -48,6 +58,14 @@ export function isSafeToRequest(path: string): boolean {
   if (!isPlainPath(path) || /%(2[5ef]|[0-13-7][\da-f])/i.test(path)) return false
   const segments = path.toLowerCase().split('/')
   return !segments.some(one => actions.test(one) || probes.test(one) || token.test(one))
+}
+
+/** Returns the target of a redirect, if a smoke test may follow it from the page at `url`. */
+export function redirectToFollow(url: string, location: string | undefined): URL | undefined {
+  const [page, next] = [URL.parse(url), location ? URL.parse(location, url) : null]
+  if (page === null || next === null || next.hostname !== page.hostname || next.search !== '')
+    return undefined
+  return next.pathname === page.pathname || isSafeToRequest(next.pathname) ? next : undefined
 }
 
 /** Whether the path names a part of a page, such as a script or an image. */

@@ -40,7 +40,13 @@ export async function visitHost(
 ): Promise<Visit> {
   const request = async (stream?: TLSSocket) => {
     const startedAt = performance.now()
-    const limits = { stream, totalMs, connectMs }
+    const unused = stream ? [stream] : []
+    const connect = async (): Promise<TLSSocket> => {
+      const next = unused.pop() ?? (await shakeHands(host, address, edge.httpsPort))
+      if ('why' in next) throw new Error(next.why)
+      return next
+    }
+    const limits = { totalMs, connectMs, ...(stream && { connect }) }
     const page = await requestPage({ ...edge, address, peerKey: undefined }, host, '/', '', limits)
     return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }

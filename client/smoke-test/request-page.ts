@@ -4,7 +4,7 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, DeadlineError, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import { smokeTestFields } from '../../base/smoke-test-paths.ts'
+import { sendAsSmokeTest } from '../../base/smoke-test-paths.ts'
 
 export interface PageAnswer {
   /** Null if the edge did not answer. */
@@ -16,6 +16,15 @@ export interface PageAnswer {
   /** Whether the time limit has passed without an answer. */
   readonly isLate?: boolean
   readonly location?: string
+  /** Set for a redirect with a cookie, after which a browser may get another answer. */
+  readonly setsCookie?: true
+  /** Set if the redirects of the page never end. */
+  readonly isLoop?: true
+}
+
+interface PageOptions extends Pick<HttpRequestOptions, 'connectMs' | 'totalMs'> {
+  /** Opens the connection of one request, in place of the connection for commands. */
+  readonly connect?: () => Promise<NonNullable<HttpRequestOptions['stream']>>
 }
 
 /** The rest of a larger page is not read. */
@@ -34,17 +43,29 @@ const entities: Record<string, string> = {
 }
 
 /** `cookie` has the token of a preview. Never throws. */
-export async function requestPage(
+export function requestPage(
   edge: EdgeEndpoint,
   host: string,
   path = '/',
   cookie = '',
-  options: Pick<HttpRequestOptions, 'stream' | 'connectMs' | 'totalMs'> = {},
+  options: PageOptions = {},
 ): Promise<PageAnswer> {
+  return sendAsSmokeTest(fields =>
+    requestOnce(edge, path, { ...fields, host, ...(cookie !== '' && { cookie }) }, options),
+  )
+}
+
+async function requestOnce(
+  edge: EdgeEndpoint,
+  path: string,
+  sent: Readonly<Record<string, string>> & { readonly host: string },
+  { connect, ...limits }: PageOptions,
+): Promise<PageAnswer> {
+  const { host } = sent
   const client = createHttpClient({ connectionsMax: 1 })
   try {
-    const sent = { host, ...smokeTestFields, ...(cookie !== '' && { cookie }) }
-    const request = { headers: sent, bytesMax, connectMs, totalMs: pageMs, ...options }
+    const connection = connect && { stream: await connect() }
+    const request = { headers: sent, bytesMax, connectMs, totalMs: pageMs, ...limits, ...connection }
     let response = await requestEdge(edge, path, request, client)
     // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
     if (response.status === 421 && edge.peerKey !== undefined) {
@@ -66,6 +87,7 @@ export async function requestPage(
       status,
       about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
       ...(location !== undefined && { location }),
+      ...(location !== undefined && headers['set-cookie'] !== undefined && { setsCookie: true as const }),
     }
   } catch (error) {
     return {

@@ -7,6 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import { choosePages } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
 import { comparePages, type SmokeTarget, visitPages, withSmokeTest } from './smoke-test.ts'
+import { followRedirects } from './visit-page.ts'
 
 type Answer = number | null | PageAnswer
 const host = 'shop.inxt'
@@ -48,11 +49,13 @@ test('only a page that worked and now fails every time is broken', async () => {
     '/maintenance': [200, 200, { status: 503, about: '', isMaintenance: true }],
     '/removed': [200, 200, 404],
     '/edge-died': [200, 200, null],
+    '/limited': [200, 200, 429],
+    '/broken-then-limited': [200, 200, 500, 429],
   })
   const { broken, missing, untested } = await comparePages(target, await visitPages(target))
-  assert.deepEqual(pathsOf(broken), ['/broken', '/hangs', '/was-missing'])
+  assert.deepEqual(pathsOf(broken), ['/broken', '/hangs', '/was-missing', '/broken-then-limited'])
   assert.deepEqual(pathsOf(missing), ['/removed'])
-  assert.deepEqual(pathsOf(untested), ['/edge-died'])
+  assert.deepEqual(pathsOf(untested), ['/edge-died', '/limited'])
 })
 
 test('the error says what has become of the change and of the site', async () => {
@@ -102,4 +105,29 @@ test('pages precede assets, and named paths replace both', () => {
   assert.deepEqual(chosen.slice(0, 3), ['shop.inxt/', 'shop.example/', 'shop.example/0'])
   assert.equal(chosen.length, 10)
   assert.deepEqual(choosePages({ host, named: ['/up'], visited }), [{ host: 'shop.example', path: '/up' }])
+})
+
+test('status 412 for the condition does not hide a broken page', async () => {
+  let status = 200
+  await using server = createServer(({ headers }, response) =>
+    response.writeHead(headers['if-match'] ? 412 : status).end(),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
+  const target = { edges, pages: [{ host, path: '/' }], clock: siteWith({}).clock! }
+  const before = await visitPages(target)
+  status = 500
+  assert.deepEqual(pathsOf((await comparePages(target, before)).broken), ['/'])
+})
+
+test('endless redirects to HTTPS break a page, unless a cookie may end them', async () => {
+  const redirect = { status: 301, about: '', location: `https://${host}/` }
+  const visit = (answer: PageAnswer) =>
+    followRedirects({ host, path: '/' }, async () => answer, { findsLoops: true })
+  assert.equal((await visit({ ...redirect, setsCookie: true })).isLoop, undefined)
+  assert.equal((await visit({ ...redirect, location: `http://${host}/` })).isLoop, undefined)
+  const steps = { what: 'the origin', change: async () => {}, undo: async () => {} }
+  await assert.rejects(withSmokeTest(siteWith({ '/': [200, 200, await visit(redirect), 429] }), steps), {
+    message: /shop\.inxt\/ redirects in a loop/,
+  })
 })

@@ -38,7 +38,7 @@ export interface Comparison {
   readonly broken: readonly PageResult[]
   /** Pages that worked before, and have status 404 or 410 now. */
   readonly missing: readonly PageResult[]
-  /** Pages that worked before, and for which no edge could be asked. */
+  /** Pages that worked before, and for which no edge could be asked or a rate limit has answered. */
   readonly untested: readonly Page[]
 }
 
@@ -49,8 +49,8 @@ const pausesMs = [250, 750, 2000]
 const namedMax = 10
 
 /** A block, a password and a maintenance page are what the owner wants. */
-const works = ({ status, isMaintenance }: PageAnswer): boolean =>
-  status !== null && (status < 500 || isMaintenance === true)
+const works = ({ status, isMaintenance, isLoop }: PageAnswer): boolean =>
+  status !== null && !isLoop && (status < 500 || isMaintenance === true)
 
 const isMissing = ({ status }: PageAnswer): boolean => status === 404 || status === 410
 
@@ -77,7 +77,8 @@ export function visitPages(target: SmokeTarget, again = target): Promise<PageRes
 export async function comparePages(target: SmokeTarget, before: readonly PageResult[]): Promise<Comparison> {
   const worked = workingPages(before)
   const results = await withinBudget(target, worked, page => confirmed(target, page))
-  const isUntested = ({ status, isLate }: PageResult) => status === null && !isLate && !target.testsEdge
+  const isUntested = ({ status, isLate }: PageResult): boolean =>
+    !target.testsEdge && (status === 429 || (status === null && !isLate))
   return {
     broken: results.filter(page => !works(page) && !isUntested(page)),
     missing: results.filter((page, i) => isMissing(page) && !isMissing(worked[i]!)),
@@ -94,6 +95,8 @@ async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
     if (target.skipsSilent && result.status === null && !result.isLate) break
     await new Promise<void>(resolve => clock.after(pauseMs, resolve))
     const next = await visitAt(target, i + 1, page)
+    // The test itself may have used up a rate limit, which must not hide the failure.
+    if (next.status === 429 && result.status !== null) continue
     if (next.status !== null || (result.status === null && !result.isLate)) result = next
   }
   return result
@@ -190,7 +193,10 @@ export async function stateText(target: SmokeTarget, pages: readonly Page[]): Pr
   if (pages.length === 0) return 'No page of the live site could be tested.'
   const results = await withinBudget(target, pages.slice(0, namedMax), page => confirmed(target, page))
   const failing = results.filter(page => !works(page))
-  if (failing.length === 0) return 'The live site works.'
+  if (failing.length === 0)
+    return results.some(({ status }) => status === 429)
+      ? 'A rate limit hides whether the live site works.'
+      : 'The live site works.'
   if (failing.every(({ status, isLate }) => status === null && !isLate))
     return 'No edge answers, so it is not known whether the live site works.'
   return `The live site is broken now: ${failing.map(failureText).join(', ')}.`
@@ -217,8 +223,10 @@ export function brokenFault(
 export function untestedText(pages: readonly Page[]): string {
   const count = pages.length === 1 ? 'one page' : `${pages.length} pages`
   const { host, path } = pages[0]!
-  return `The smoke test got no answer for ${count}, such as ${host}${path}. Open the site to check it.`
+  return `The smoke test could not check ${count}, such as ${host}${path}. Open the site to check it.`
 }
 
-export const failureText = ({ host, path, status }: PageResult): string =>
-  `${host}${path} ${status === null ? 'does not answer' : `answers ${status}`}`
+export function failureText({ host, path, status, isLoop }: PageResult): string {
+  if (isLoop) return `${host}${path} redirects in a loop`
+  return `${host}${path} ${status === null ? 'does not answer' : `answers ${status}`}`
+}

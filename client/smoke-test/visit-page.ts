@@ -2,7 +2,7 @@
 
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import { redirectToFollow } from '../../base/smoke-test-paths.ts'
 import type { Page } from './choose-pages.ts'
 import { type PageAnswer, pageMs, requestPage } from './request-page.ts'
 
@@ -15,43 +15,52 @@ export function visitPage(
   overHttps = false,
   totalMs = pageMs,
 ): Promise<PageAnswer> {
-  return followRedirects(page, (path, isSecure) =>
+  const request = (path: string, isSecure: boolean): Promise<PageAnswer> =>
     (overHttps || isSecure) && edge.httpsPort
       ? requestOverHttps(edge, page.host, path, totalMs)
-      : requestPage(edge, page.host, path, '', { totalMs }),
-  )
+      : requestPage(edge, page.host, path, '', { totalMs })
+  return followRedirects(page, request, { findsLoops: Boolean(edge.httpsPort) })
 }
 
-/** Follows redirects within the host. One to the site's own HTTPS address says nothing about the page. */
+/**
+ * Follows redirects within the host. One to the site's own HTTPS address says nothing about the page. `findsLoops`
+ * needs a `request` that really uses HTTPS, and reports cookies.
+ */
 export async function followRedirects(
   { host, path }: Page,
   request: (path: string, isSecure: boolean) => Promise<PageAnswer>,
+  { findsLoops = false } = {},
 ): Promise<PageAnswer> {
   let isSecure = false
+  const securePaths = new Set<string>()
   for (let redirects = 0; ; redirects++) {
     const answer = await request(path, isSecure)
-    const next = answer.location && URL.parse(answer.location, `http://${host}${path}`)
-    if (!next || next.hostname !== host || next.search !== '' || redirects === redirectsMax) return answer
-    if (next.pathname !== path && !isSafeToRequest(next.pathname)) return answer
+    const next = redirectToFollow(`${isSecure ? 'https' : 'http'}://${host}${path}`, answer.location)
+    if (next === undefined) return answer
+    if (isSecure && next.protocol === 'https:' && !answer.setsCookie) securePaths.add(path)
+    else securePaths.clear()
+    if (findsLoops && securePaths.has(next.pathname)) return { ...answer, isLoop: true }
+    if (redirects === redirectsMax) return answer
     isSecure ||= next.protocol === 'https:'
     path = next.pathname
   }
 }
 
-async function requestOverHttps(
-  edge: EdgeEndpoint,
+function requestOverHttps(
+  { address, httpPort, httpsPort = 443 }: EdgeEndpoint,
   host: string,
   path: string,
   totalMs: number,
 ): Promise<PageAnswer> {
-  const { address, httpPort, httpsPort = 443 } = edge
-  const signal = AbortSignal.timeout(totalMs)
-  try {
-    // Nothing secret is sent, and a private network may have an authority that this machine does not know.
-    const options = { servername: host, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }
-    const stream = await startTls(await openTcp(address, httpsPort, signal), options, signal)
-    return await requestPage({ address, httpPort }, host, path, '', { stream, totalMs })
-  } catch (error) {
-    return { status: null, about: `HTTPS fails: ${(error as Error).message}` }
+  // Nothing secret is sent, and a private network may have an authority that this machine does not know.
+  const options = { servername: host, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }
+  const connect = async () => {
+    const signal = AbortSignal.timeout(totalMs)
+    try {
+      return await startTls(await openTcp(address, httpsPort, signal), options, signal)
+    } catch (error) {
+      throw new Error(`HTTPS fails: ${(error as Error).message}`)
+    }
   }
+  return requestPage({ address, httpPort }, host, path, '', { connect, totalMs })
 }

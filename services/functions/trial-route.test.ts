@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { noBody } from '../../edge/semantics/body.ts'
+import { hasField } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { trialRoute } from './trial-route.ts'
@@ -27,4 +28,31 @@ test('a version whose code key cannot be read fails beside a working one, and is
   assert.deepEqual(await attempt(), { tried: { status: 503, cause }, live: { status: 200 } })
   liveStatus = 500
   await assert.rejects(attempt(), { code: 'function/limited' })
+})
+
+test('a trial asks again after status 412, and tells no redirect that may hold a secret', async () => {
+  const network = new TestNetwork()
+  network.owners.set('shop', ann)
+  const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
+  const host = Object.assign(network.start(1), { publishers })
+  const unused = () => assert.fail('the version has no functions')
+  let location = ''
+  const routes = trialRoute(host, {
+    functions: { optionsOf: unused, find: async () => undefined, request: unused },
+    targetOf: unused,
+    pipeline: () => async request => ({
+      status: hasField(request.fields, 'if-match') ? 412 : 302,
+      fields: [['Location', location]],
+      body: noBody,
+      sizeBytes: 0,
+    }),
+    rereadSecrets: async () => {},
+  })
+  const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
+  const body = { version: 'new', host: `shop.${host.settings['edge.suffix']}`, path: '/report' } as const
+  const attempt = () => callRoute(routes, publisherApi.tryPage, { params, body: JSON.stringify(body) })
+  location = '/report/#key'
+  assert.deepEqual(await attempt(), { status: 302, location: '/report/' })
+  for (location of ['https://files.example/report', '/report.pdf?signature=1', '/l/0f3a9c1e5b7d2f4a6c8e0b1d'])
+    assert.deepEqual(await attempt(), { status: 302 })
 })

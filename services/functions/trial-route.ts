@@ -9,7 +9,7 @@ import type { MissingMigrations } from '../../base/databases/missing-migrations.
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import { pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { smokeTestFields } from '../../base/smoke-test-paths.ts'
+import { redirectToFollow, sendAsSmokeTest } from '../../base/smoke-test-paths.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { discard, noBody } from '../../edge/semantics/body.ts'
@@ -37,12 +37,13 @@ interface Page {
 
 type PageOutcome = TriedPage & { readonly location?: string }
 
-function outcomeOf({
-  status,
-  fields,
-  failure,
-}: Pick<IngressResponse, 'status' | 'fields' | 'failure'>): PageOutcome {
-  const location = status >= 300 && status < 400 ? fieldValue(fields, 'location') : undefined
+/** Edges of strangers see the grant, so a redirect that may lead to a signed URL or a token is not told. */
+function outcomeOf(
+  { host, path }: Page,
+  { status, fields, failure }: Pick<IngressResponse, 'status' | 'fields' | 'failure'>,
+): PageOutcome {
+  const target = status >= 300 && status < 400 ? fieldValue(fields, 'location') : undefined
+  const location = redirectToFollow(`https://${host}${path}`, target)?.pathname
   return { status, ...(status >= 500 && failure && { cause: failure }), ...(location && { location }) }
 }
 
@@ -54,12 +55,14 @@ export function trialRoute(
 
   const startPageOf = (label: string): Page => ({ host: `${label}.${settings['edge.suffix']}`, path: '/' })
 
-  async function request(label: string, root: string, page: Page, signal: AbortSignal): Promise<PageOutcome> {
-    const fields: Field[] = [
-      ['Host', page.host],
-      ...Object.entries(smokeTestFields),
-      ['X-Forwarded-Proto', 'https'],
-    ]
+  async function request(
+    label: string,
+    root: string,
+    page: Page,
+    headers: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<PageOutcome> {
+    const fields: Field[] = [['Host', page.host], ...Object.entries(headers), ['X-Forwarded-Proto', 'https']]
     const visit = { method: 'GET', fields, client: '127.0.0.1', signal }
     const table = await functions.find({ label, root }, visit)
     const match = table?.match(parseTarget('GET', page.path).segments)
@@ -76,13 +79,13 @@ export function trialRoute(
         filesOf: { label, root, filesRoot: root },
       })
       discard(file.body)
-      if (file.status !== 404 || !table?.answersRest) return outcomeOf(file)
+      if (file.status !== 404 || !table?.answersRest) return outcomeOf(page, file)
     }
     const route = typeof match === 'object' ? match.route : '{}'
     const sent = { ...visit, path: page.path, body: undefined, upgrade: undefined }
     const answer = await functions.request({ label, root }, route, sent, { isOnlyHere: true })
     discard(answer.body)
-    return outcomeOf(answer)
+    return outcomeOf(page, answer)
   }
 
   /** The result says no more than the error page that visitors would get. */
@@ -93,7 +96,7 @@ export function trialRoute(
     signal = new AbortController().signal,
   ): Promise<PageOutcome> {
     try {
-      return await request(label, root, page, signal)
+      return await sendAsSmokeTest(headers => request(label, root, page, headers, signal))
     } catch (error) {
       if (!isFault(error) || !['function/failed', 'function/limited'].includes(error.code)) throw error
       return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
