@@ -22,19 +22,16 @@ export interface VisitsRequest {
 
 const edgesAsked = 8
 const timeoutMs = 5000
+/** How long the other edges may take when the first one has answered. */
+const stragglerMs = 1000
 const pagesMax = 10
 
 /** Sums what the edges have counted. Silent ones, and those up to release 0.5.0, add nothing. Throws no Fault. */
 export async function readVisits(request: VisitsRequest): Promise<SiteVisits> {
-  const { edges, label, suffix, authorization, signal } = request
+  const { label, suffix, authorization } = request
   const host = `${label}.${suffix}`
   if (authorization === undefined) return { host, named: [], visited: [] }
-  const call = { params: { name: label }, authorization, timeoutMs, ...(signal && { signal }) }
-  const answers = await Promise.all(
-    edges
-      .slice(0, edgesAsked)
-      .map(edge => callEdge(edge, smokeTestApi.visitsOfSite, call).catch(withoutFault)),
-  )
+  const answers = await askEdges(request, authorization)
   const pages = new Map<string, VisitedPage>()
   for (const page of answers.flatMap(answer => answer?.visited ?? [])) {
     if (!isSafeToRequest(page.path)) continue
@@ -47,6 +44,24 @@ export async function readVisits(request: VisitsRequest): Promise<SiteVisits> {
   }
   const named = answers.find(answer => answer?.named.length)?.named ?? []
   return { host, named, visited: [...pages.values()].sort(byImportance) }
+}
+
+async function askEdges({ edges, label, signal }: VisitsRequest, authorization: string) {
+  const late = new AbortController()
+  const ended = AbortSignal.any([late.signal, ...(signal ? [signal] : [])])
+  const call = { params: { name: label }, authorization, timeoutMs, signal: ended }
+  let timer: NodeJS.Timeout | undefined
+  const ask = async (edge: EdgeEndpoint): Promise<SiteVisits | undefined> => {
+    try {
+      const answer = await callEdge(edge, smokeTestApi.visitsOfSite, call)
+      // An edge that has counted nothing must not cut off the one that has.
+      if (answer.visited.length > 0) timer ??= setTimeout(() => late.abort(), stragglerMs)
+      return answer
+    } catch (error) {
+      return ended.aborted ? undefined : withoutFault(error)
+    }
+  }
+  return Promise.all(edges.slice(0, edgesAsked).map(ask)).finally(() => clearTimeout(timer))
 }
 
 /** A site with a domain of its own may only redirect at its host under the suffix, so the busiest host counts too. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import { choosePages } from './choose-pages.ts'
+import { choosePages, readVisits } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
 import { comparePages, type SmokeTarget, visitPages, withSmokeTest } from './smoke-test.ts'
 import { followRedirects } from './visit-page.ts'
@@ -130,4 +130,21 @@ test('endless redirects to HTTPS break a page, unless a cookie may end them', as
   await assert.rejects(withSmokeTest(siteWith({ '/': [200, 200, await visit(redirect), 429] }), steps), {
     message: /shop\.inxt\/ redirects in a loop/,
   })
+})
+
+test('a silent edge does not hold back what the others have counted', async t => {
+  const visited = [{ host, path: '/about', requests: 7, hasSeveralVisitors: true }]
+  const servers = [
+    createServer((_, response) => response.end(JSON.stringify({ host, named: [], visited }))),
+    createServer(),
+  ]
+  for (const server of servers) {
+    t.after(() => server.close().closeAllConnections())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+  }
+  const edges = servers.map(one => ({ address: '127.0.0.1', httpPort: (one.address() as AddressInfo).port }))
+  const begunAt = performance.now()
+  const visits = await readVisits({ edges, label: 'shop', suffix: 'inxt', authorization: 'INXT grant' })
+  assert.deepEqual(visits.visited, visited)
+  assert.ok(performance.now() - begunAt < 4900, 'it ends before the time limit of a request')
 })
