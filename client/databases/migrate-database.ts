@@ -10,6 +10,7 @@ import { pagesOfSite } from '../smoke-test/choose-pages.ts'
 import {
   brokenFault,
   comparePages,
+  isGuarded,
   stateText,
   untestedText,
   visitPages,
@@ -103,7 +104,8 @@ async function migrateTested(
     throw changes.explained(error, site.name)
   }
   const { broken, untested } = await comparePages(target, before)
-  if (untested.length > 0) onWarning?.(untestedText(untested))
+  const unknown = [...untested, ...before.filter(isGuarded)]
+  if (unknown.length > 0) onWarning?.(untestedText(unknown))
   if (broken.length === 0) return done
   const fault = brokenFault('the migration', broken, {
     meaning: 'The live site is broken now.',

@@ -101,3 +101,16 @@ test('a failing sign-in service stops the rule, unless only a minority of other 
   assert.match(judge(true, 404), /answers 404/)
   assert.match(judge(true), /No edge could test/)
 })
+
+test('any redirect to a sign-in page, and a limit, may have hidden a broken page', async () => {
+  const limit = { action: 'limit' } as SiteRule
+  for (const [rule, status] of [
+    [auth, 303],
+    [auth, 307],
+    [limit, 429],
+  ] as const)
+    assert.match(
+      await attempt('remove', rule, (_, isChanged) => (isChanged ? 502 : status)),
+      /^change Visitors reach the site again/,
+    )
+})

@@ -8,6 +8,7 @@ import {
   type Change,
   comparePages,
   failureText,
+  isGuarded,
   type PageResult,
   type SmokeTarget,
   visitPages,
@@ -21,6 +22,7 @@ export interface RuleStep<Result> extends Pick<Change<Result>, 'change' | 'undoC
 
 /** A block or a maintenance page is often urgent, and the site slow. */
 const urgentMs = 3000
+const signInStatuses = [302, 303, 307]
 
 /** Returns a page that the rule covers, if its only conditions are hosts and paths. */
 export function pageOfRule({ when }: SiteRule, siteHost: string): Page {
@@ -54,8 +56,10 @@ export async function addIfWorking<Result>(
 
 /** A page that the rule has hidden did not work before, so its failure is a warning. Faults as `addIfWorking`. */
 export async function removeIfWorking<Result>(site: SmokeTarget, step: RuleStep<Result>): Promise<Result> {
-  const isHidden = ({ status, isMaintenance }: PageResult): boolean =>
-    keepsOut(step.rule) && (isMaintenance === true || [302, 401, 403].includes(status ?? 0))
+  const isHidden = (page: PageResult): boolean =>
+    step.rule.action === 'limit'
+      ? page.status === 429
+      : keepsOut(step.rule) && (isGuarded(page) || signInStatuses.includes(page.status ?? 0))
   const found = await visitPages(site)
   const open = found.filter(page => !isHidden(page))
   const result = await change(site, 'the removal of the rule', open, step)

@@ -54,6 +54,10 @@ const works = ({ status, isMaintenance, isLoop }: PageAnswer): boolean =>
 
 const isMissing = ({ status }: PageAnswer): boolean => status === 404 || status === 410
 
+/** Whether a block, a password or a maintenance page may have answered in place of the page. */
+export const isGuarded = ({ status, isMaintenance }: PageAnswer): boolean =>
+  isMaintenance === true || status === 401 || status === 403
+
 /** Returns the pages that a change could break. */
 export const workingPages = (results: readonly PageResult[]): PageResult[] =>
   results.filter(page => works(page) && !page.isMaintenance)
