@@ -27,6 +27,10 @@ export function createUsageRoute(
         .flatMap(day =>
           reader.read(day, params.name).map(({ service, unit, amount }) => ({ day, service, unit, amount })),
         )
-    return { usage: rowsOf(usage).concat(query.details ? rowsOf(trafficDetails) : []) }
+    // The rows for smoke tests repeat the paths, and would triple the answer.
+    const details = query.details
+      ? rowsOf(trafficDetails).filter(({ unit }) => !/^(worked|shared) /.test(unit))
+      : []
+    return { usage: rowsOf(usage).concat(details) }
   })
 }
