@@ -128,7 +128,7 @@ export async function openFunctions(
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
       ...databaseRoutes(host, databasesOf),
-      ...trialRoute(host, { functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
+      ...trialRoute(host, { files, functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
     },
   }
 }

@@ -8,6 +8,8 @@ import { callRoute } from '../../edge/testing-routes.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { trialRoute } from './trial-route.ts'
 
+const files = { read: async () => new Map([['_smoke-test', Buffer.from('/cron\n')]]) }
+
 test('a version whose code key cannot be read fails beside a working one, and is untested otherwise', async () => {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
@@ -18,6 +20,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   const cause = 'this edge cannot read the key of the code of shop'
   const wait = () => Promise.reject(new Fault('function/limited', cause))
   const routes = trialRoute(host, {
+    files,
     functions: { optionsOf: wait, find: async () => undefined, request: wait },
     targetOf: () => assert.fail('no migration may run'),
     pipeline: () => async () => ({ status: liveStatus, fields: [], body: noBody, sizeBytes: 0 }),
@@ -30,7 +33,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   await assert.rejects(attempt(), { code: 'function/limited' })
 })
 
-test('a trial asks again after status 412, and tells no redirect that may hold a secret', async () => {
+test('a trial asks again after status 412, tells no secret redirect, and runs only named actions', async () => {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
   const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
@@ -38,6 +41,7 @@ test('a trial asks again after status 412, and tells no redirect that may hold a
   const unused = () => assert.fail('the version has no functions')
   let location = ''
   const routes = trialRoute(host, {
+    files,
     functions: { optionsOf: unused, find: async () => undefined, request: unused },
     targetOf: unused,
     pipeline: () => async request => ({
@@ -49,10 +53,14 @@ test('a trial asks again after status 412, and tells no redirect that may hold a
     rereadSecrets: async () => {},
   })
   const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
-  const body = { version: 'new', host: `shop.${host.settings['edge.suffix']}`, path: '/report' } as const
+  const body = { version: 'new', host: `shop.${host.settings['edge.suffix']}`, path: '/report' }
   const attempt = () => callRoute(routes, publisherApi.tryPage, { params, body: JSON.stringify(body) })
   location = '/report/#key'
   assert.deepEqual(await attempt(), { status: 302, location: '/report/' })
   for (location of ['https://files.example/report', '/report.pdf?signature=1', '/l/0f3a9c1e5b7d2f4a6c8e0b1d'])
     assert.deepEqual(await attempt(), { status: 302 })
+  body.path = '/cron'
+  assert.deepEqual(await attempt(), { status: 302 })
+  body.path = '/admin/reset'
+  await assert.rejects(attempt(), { code: 'input/invalid' })
 })

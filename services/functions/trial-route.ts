@@ -9,7 +9,14 @@ import type { MissingMigrations } from '../../base/databases/missing-migrations.
 import { migrationRuleOf } from '../../base/databases/operations.ts'
 import { pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { redirectToFollow, sendAsSmokeTest } from '../../base/smoke-test-paths.ts'
+import { fileLimits } from '../../base/io/file.ts'
+import {
+  isSafeToRequest,
+  parseNamedPaths,
+  redirectToFollow,
+  sendAsSmokeTest,
+  smokeTestFile,
+} from '../../base/smoke-test-paths.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { discard, noBody } from '../../edge/semantics/body.ts'
@@ -17,11 +24,13 @@ import { type Field, fieldValue, type Handler, type IngressResponse } from '../.
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import type { SiteFiles } from '../site-files.ts'
 import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
 import type { FunctionRunner } from './io/run-functions.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 interface TrialSources {
+  readonly files: SiteFiles
   readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'optionsOf'>
   /** Returns the live databases and the log of a site. */
   readonly targetOf: (label: string) => MigrationTarget
@@ -49,7 +58,7 @@ function outcomeOf(
 
 export function trialRoute(
   host: Host,
-  { functions, pipeline, targetOf, rereadSecrets }: TrialSources,
+  { files, functions, pipeline, targetOf, rereadSecrets }: TrialSources,
 ): Routes {
   const { settings, sites, tenures, date } = host
 
@@ -138,6 +147,14 @@ export function trialRoute(
     if (status >= 500) sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
   }
 
+  /** A trial skips the access rules, so whoever has seen its grant must not reach a path such as /admin/reset. */
+  async function requireTestable(root: string, path: string, signal: AbortSignal): Promise<void> {
+    if (isSafeToRequest(path)) return
+    const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
+    if (!parseNamedPaths(Buffer.from(found.get(smokeTestFile) ?? []).toString()).paths.includes(path))
+      throw new Fault('input/invalid', `a trial requests ${path} only if ${smokeTestFile} names it`)
+  }
+
   const pages = serve(publisherApi.tryPage, host.publishers, async call => {
     const { version, ...page } = call.body
     const label = call.caller.grant.name
@@ -145,11 +162,12 @@ export function trialRoute(
     // Any other host could be that of another site, or of the edge's own interface.
     if (page.host !== startPageOf(label).host && sites.labelOf(page.host) !== label)
       throw new Fault('input/invalid', `${page.host} is not a host of ${label}`)
-    if (version === 'live') {
-      const root = sites.rootOf(label)
-      return root === undefined ? { status: 404 } : pageOf(label, root, page, call.signal)
-    }
     const root = formatCid(parseCid(call.params.root))
+    await requireTestable(root, page.path, call.signal)
+    if (version === 'live') {
+      const live = sites.rootOf(label)
+      return live === undefined ? { status: 404 } : pageOf(label, live, page, call.signal)
+    }
     await rereadSecrets(label)
     const tried = await pageOf(label, root, page, call.signal)
     logFailure(label, root, page.path, tried)
