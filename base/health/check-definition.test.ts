@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkText, parseCheck, requireFittingPort } from './check-definition.ts'
+import { checkText, parseCheck } from './check-definition.ts'
 import { CheckResults } from './check-results.ts'
 
 test('the checks of earlier releases keep their spelling', () => {
@@ -31,7 +31,6 @@ test('an invalid check is refused with its cause', () => {
     'http:/ failures=1 failures=2': /twice/,
   }
   for (const [text, cause] of Object.entries(causes)) assert.throws(() => parseCheck(text), cause, text)
-  assert.throws(() => requireFittingPort(parseCheck('http:443/'), 443), /begin it with https/)
 })
 
 /** One character for each check: what was added, and whether the target fails after it. */

@@ -104,12 +104,6 @@ export function checkText(check: Check): string {
   return [place === '' ? check.protocol : `${check.protocol}:${place}`, ...words].join(' ')
 }
 
-/** Fault input/invalid for plain HTTP at the port of HTTPS, which could never pass. */
-export function requireFittingPort(check: Check, port: number): void {
-  if (check.protocol === 'http' && port === 443)
-    throw invalidCheck(checkText(check), 'would send plain HTTP to port 443: begin it with https')
-}
-
 export function hasStatus(statuses: string, status: number): boolean {
   return spansOf(statuses).some(([from, to = from]) => from! <= status && status <= to!)
 }

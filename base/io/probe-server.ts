@@ -62,6 +62,8 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
     return healthy
   })
   if (protocol === 'https') return { ...result, usedTls: true }
+  if (place.port === 443 && result.state === 'failing')
+    return { ...result, reason: `${result.reason}. For HTTPS, begin the check with https` }
   if (redirect === undefined) return result
   const secure = { ...check, protocol: 'https', path: redirect.pathname + redirect.search } as const
   const second = await probeHttp({ ...place, port: Number(redirect.port || 443) }, secure)

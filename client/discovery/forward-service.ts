@@ -144,7 +144,7 @@ class Tunnel {
     const web = this.#kind.type === originType ? originTunnelName(this.#host) : this.#host
     const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : web
     const target = { host: request.host ?? 'localhost', port: request.port }
-    const check = localCheck(checkOf(request.check ?? 'tcp', target.port), target.host, target.port)
+    const check = localCheck(checkOf(request.check ?? 'tcp'), target.host, target.port)
     const works = (await check?.()) ?? true
     // The registration at another edge has another key, and must not end a maintenance.
     if (this.#hasRegistered || !request.maintenance)

@@ -145,7 +145,7 @@ async function checkFor(
   host: string,
   { type }: ServiceKind,
 ): Promise<{ check: string; note?: string }> {
-  if (check !== undefined) return { check: checkOf(check, port) }
+  if (check !== undefined) return { check: checkOf(check) }
   if (!type.endsWith('._tcp')) return { check: 'none' }
   const listens = async () =>
     (await probeServer({ address: host, port }, { protocol: 'tcp' })).state === 'healthy'

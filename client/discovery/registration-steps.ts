@@ -1,7 +1,7 @@
 // The steps that a registration and a tunnel through edges share.
 
 import { withoutFault } from '../../base/fault.ts'
-import { checkText, isHttp, parseCheck, requireFittingPort } from '../../base/health/check-definition.ts'
+import { checkText, isHttp, parseCheck } from '../../base/health/check-definition.ts'
 import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
@@ -60,10 +60,9 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
 }
 
 /** Returns the one spelling of the value of --check. Fault input/invalid. */
-export function checkOf(text: string, port: number): string {
+export function checkOf(text: string): string {
   if (text === 'none' || text.startsWith(scriptPrefix)) return text
   const check = parseCheck(text)
-  requireFittingPort(check, check.port ?? port)
   return checkText(isHttp(check) ? { path: '/', ...check } : check)
 }
 

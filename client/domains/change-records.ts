@@ -1,12 +1,7 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
 import { Fault } from '../../base/fault.ts'
-import {
-  checkText,
-  invalidCheck,
-  parseCheck,
-  requireFittingPort,
-} from '../../base/health/check-definition.ts'
+import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
@@ -154,7 +149,6 @@ function recordCheckOf(text: string): string {
   const check = parseCheck(text)
   const port = check.port ?? { http: 80, https: 443, tcp: undefined, udp: undefined }[check.protocol]
   if (port === undefined) throw invalidCheck(text, `needs a port, as in ${check.protocol}:5432`)
-  requireFittingPort(check, port)
   return checkText({ ...check, port })
 }
 
