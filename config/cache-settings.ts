@@ -9,9 +9,13 @@ export const cacheSettings = {
     advice: 'Turn it off to serve only the published files of such sites.',
   },
   'origin.defaultCheck': {
-    ...onOff,
+    default: 'auto',
+    unit: 'label',
+    pattern: /^(auto|on|off)$/,
+    expected: 'auto, on or off',
     description:
-      'Whether the edges of a private network check origins that have no health check of their own.',
+      'Whether the edges of a private network check origins that have no health check of their own. ' +
+      'With auto, they do unless they have run release 0.5.0 or an earlier one.',
     advice: 'Give all edges the same value. For one origin, set `"check": "none"` in `_proxy.json`.',
   },
   'origin.connectionsMax': {

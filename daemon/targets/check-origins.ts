@@ -9,8 +9,9 @@ import type { Domains } from '../../services/domains/domains.ts'
 import { type HealthChecks, observersMax } from '../../services/health/health-checks.ts'
 import { SiteTargets } from '../../services/health/site-targets.ts'
 import type { Host, Service } from '../../services/host.ts'
+import { readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
 import { originServers } from '../http/origins.ts'
-import { originTargets } from './origin-targets.ts'
+import { type CheckedSite, originTargets } from './origin-targets.ts'
 
 export interface OriginParts {
   readonly services: Service
@@ -51,6 +52,12 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
     const holders = peers.responsibleFor(root, Math.min(observersMax, settings['content.replicas']))
     return holders.map(({ peer }) => peer).filter(peer => able.includes(peer))
   }
+  const isUpgraded = (readEarlierRelease(host.folder)?.format ?? 0) > 0
+  const defaultCheck = (): CheckedSite['defaultCheck'] => {
+    const setting = isPrivateNetwork ? settings['origin.defaultCheck'] : 'off'
+    if (setting === 'auto') return isUpgraded ? 'withheld' : 'on'
+    return setting === 'on' ? 'on' : 'off'
+  }
   const targets = new SiteTargets(host, {
     // A test restore must not disturb the origins of its original.
     labels: () => (host.mayBeTrial() ? [] : isPrivateNetwork ? SiteTargets.allSites(host) : storedSites()),
@@ -60,7 +67,7 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
         label,
         tenure,
         clock,
-        checksByDefault: isPrivateNetwork && settings['origin.defaultCheck'] === 'on',
+        defaultCheck: defaultCheck(),
         checksOwnChoice:
           isPrivateNetwork && sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self),
         observers: () => observersOf(label, root),

@@ -7,12 +7,17 @@ import { ServerState } from '../../edge/proxy/server-states.ts'
 import { noBody, noTrailers } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { readRules } from '../../edge/sites/rule-files.ts'
-import { originTargets } from './origin-targets.ts'
+import { type CheckedSite, originTargets } from './origin-targets.ts'
 
 type Answer = (asked: string) => number | string
 
 /** `answer` gets the server, method, host and path, and returns a status or the address of a redirect. */
-function setUp(redirects: string, origin: object | undefined, answer: Answer, checksByDefault = true) {
+function setUp(
+  redirects: string,
+  origin: object | undefined,
+  answer: Answer,
+  defaultCheck: CheckedSite['defaultCheck'] = 'on',
+) {
   const proxy = origin && { '_proxy.json': utf8(JSON.stringify({ origins: { 'http://a.test': origin } })) }
   const { rules, errors } = readRules({ _redirects: utf8(redirects), ...proxy })
   assert.deepEqual(errors, [])
@@ -23,7 +28,7 @@ function setUp(redirects: string, origin: object | undefined, answer: Answer, ch
     label: 'shop',
     tenure: 'shop',
     clock: realClock,
-    checksByDefault,
+    defaultCheck,
     checksOwnChoice: true,
     observers: () => [],
     hosts: () => ['shop.test', 'www.shop.test', 'shop.inxt'],
@@ -74,10 +79,10 @@ test('the default check asks for the folder of the rule, and fails only for an o
 })
 
 test('the default check can be switched off, and an open network has none', () => {
-  const count = (origin: object, isPrivate: boolean) =>
-    setUp(whole, origin, () => 200, isPrivate).targets.length
+  const count = (origin: object, defaultCheck: 'on' | 'off') =>
+    setUp(whole, origin, () => 200, defaultCheck).targets.length
   assert.deepEqual(
-    [count({ check: 'none' }, true), count({}, false), count({ healthPath: '/up' }, false)],
+    [count({ check: 'none' }, 'on'), count({}, 'off'), count({ healthPath: '/up' }, 'off')],
     [0, 0, 1],
   )
 })
@@ -113,4 +118,11 @@ test('the edge uses its own results to choose a server', async () => {
   const states = []
   for (let i = 0; i < 2; i++) states.push(await probe().then(() => new ServerState(notes, 0).isHealthy))
   assert.deepEqual(states, [true, false])
+})
+
+test('an upgraded edge sends no default check, and names the setting', async () => {
+  const { asked, probe } = setUp(whole, undefined, () => 502, 'withheld')
+  assert.match(await probe(), /^not-checked .*origin\.defaultCheck=on$/)
+  assert.deepEqual(asked, [])
+  assert.match(await setUp(whole, { healthPath: '/up' }, () => 502, 'withheld').probe(), /^failing /)
 })

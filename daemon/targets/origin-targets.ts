@@ -24,8 +24,8 @@ export interface CheckedSite {
   readonly label: string
   readonly tenure: string
   readonly clock: Clock
-  /** Whether origins without a health path are checked. */
-  readonly checksByDefault: boolean
+  /** Whether origins without a health path are checked. With `withheld`, they are shown as not checked. */
+  readonly defaultCheck: 'on' | 'withheld' | 'off'
   /** Whether this edge checks the servers among which it chooses, even without visitors. */
   readonly checksOwnChoice: boolean
   readonly observers: () => readonly string[]
@@ -52,7 +52,8 @@ const triedHostsMax = 3
 export function originTargets({ redirects, proxy }: SiteRules, site: CheckedSite): Target[] {
   return redirects.origins.flatMap(origin => {
     const settings = proxy?.origins.get(origin)
-    if (settings?.check === 'none' || (settings?.health === undefined && !site.checksByDefault)) return []
+    if (settings?.check === 'none' || (settings?.health === undefined && site.defaultCheck === 'off'))
+      return []
     const check =
       settings?.health ?? defaultCheckOf(redirects.rules.filter(rule => rule.proxiedTo === origin))
     const urls = [origin, ...(settings?.fallbacks ?? [])]
@@ -97,6 +98,8 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
     isAlwaysChecked: state !== undefined && site.checksOwnChoice,
     pace: { intervalS, retryS: Math.min(intervalS, retryS), failures, successes, successesMax: 4 },
     async probe() {
+      if (check.isDefault && site.defaultCheck === 'withheld')
+        return notChecked('it has no check of its own, and upgraded edges need origin.defaultCheck=on')
       const beganAt = site.clock.now()
       const result = { ...(await probeOrigin(server, site)), usedTls: url.startsWith('https:') }
       // Visitors may send a host that the server knows.
