@@ -245,8 +245,10 @@ export class PublicationTest implements Disposable {
 
   #refusal(broken: readonly PageResult[]): Error {
     const { label } = this.#next.name
-    const cause =
-      broken.map(originHint).find(Boolean) ?? `\`inxt logs ${label}\` shows the errors of functions.`
+    const usual = broken.some(({ status }) => status === 502 || status === 504)
+      ? 'Check the address of the origin, and that it runs.'
+      : `\`inxt logs ${label}\` shows the errors of functions.`
+    const cause = broken.map(originHint).find(Boolean) ?? usual
     if (this.#isLiveAlready)
       return brokenFault('the migration', broken, { meaning: 'This version was live already.', hint: cause })
     return brokenFault(what, broken, {
