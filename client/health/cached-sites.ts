@@ -36,7 +36,7 @@ function askBothWays(edge: EdgeEndpoint, host: string): Promise<boolean>[] {
   return httpsPort ? [plain, hasCopy(edge, httpsPort === 443 ? host : `${host}:${httpsPort}`)] : [plain]
 }
 
-/** The statistics of a site leave this User-Agent out. The last member of Cache-Status (RFC 9211) is the edge's. */
+/** The last member of Cache-Status (RFC 9211) is the edge's. */
 async function hasCopy(edge: EdgeEndpoint, host: string): Promise<boolean> {
   const headers = {
     host,
