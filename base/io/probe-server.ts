@@ -3,12 +3,13 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { type IncomingMessage, request as requestHttp } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { type Check, isHttp } from '../health/check-definition.ts'
 import { checkUserAgent, judgeResponse, secureRedirectOf, timedOut } from '../health/check-http.ts'
 import { type CheckResult, failing, healthy } from '../health/check-results.ts'
+import { http } from './node-http.ts'
 
 export interface ProbedServer {
   readonly address: string
@@ -50,7 +51,7 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
   let redirect: URL | undefined
   const result = await withSocket(place, check, async socket => {
     const headers = { host, 'user-agent': checkUserAgent, accept: '*/*', connection: 'close' }
-    const request = requestHttp({ createConnection: () => socket, path, headers }).on('error', () => {})
+    const request = http.request({ createConnection: () => socket, path, headers }).on('error', () => {})
     const body = await new Promise<IncomingMessage>((resolve, reject) => {
       request.once('response', resolve).once('error', reject)
       request.once('close', () => reject(new Error('it closed the connection without a response'))).end()

@@ -9,7 +9,7 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { sample } from '../../base/random.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { type RegistryParts, wrongParts } from '../../registry-contract/io/compare-with-contracts.ts'
+import type { RegistryParts } from '../../registry-contract/io/compare-with-contracts.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { agreedRpc } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
@@ -56,7 +56,11 @@ export async function openMissedEvents(
       const found = (await differences(names, witness).catch(withoutFault)) ?? []
       return sample(realRandom, found, labelsMax).map(({ label }) => label)
     },
-    wrongParts: parts => wrongParts(rpc, addresses, registry, parts),
+    async wrongParts(parts) {
+      // Most edges never need ethers.
+      const { wrongParts } = await import('../../registry-contract/io/compare-with-contracts.ts')
+      return wrongParts(rpc, addresses, registry, parts)
+    },
     follower,
     deployedAtBlock: addresses.deployedAtBlock,
     restored: wrong,
