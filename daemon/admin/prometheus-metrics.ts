@@ -174,7 +174,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
         if (typeof found === 'number') gauge.set(found)
         else for (const [labels, number] of found) gauge.set(labels, number)
       }
-      setTargets(lifecycle.targets?.() ?? [])
+      setTargets(lifecycle.targets?.())
       events.reset()
       for (const [event, count] of Object.entries(status?.counts ?? {}))
         if (!isOldName(event)) events.inc({ event }, count)

@@ -10,8 +10,8 @@ const labelNames = ['kind', 'site', 'name', 'target']
 
 const labelText = (text = ''): string => printableText(text.slice(0, labelMax))
 
-/** Returns a function that replaces all samples. It takes the failing targets first. */
-export function createTargetMetrics(registry: Registry): (targets: readonly TargetHealth[]) => void {
+/** Returns a function that replaces all samples. It takes the failing targets first, and none during the start. */
+export function createTargetMetrics(registry: Registry): (targets?: readonly TargetHealth[]) => void {
   const gauge = (name: string, help: string, labels: string[]) =>
     new Gauge({ name, help, labelNames: labels, registers: [registry] })
   const counts = gauge('inxt_targets', 'Origins, records, services and applications', ['kind', 'state'])
@@ -32,6 +32,7 @@ export function createTargetMetrics(registry: Registry): (targets: readonly Targ
   )
   return targets => {
     for (const one of [counts, states, affects, changed]) one.reset()
+    if (targets === undefined) return
     for (const kind of targetKinds) for (const state of healthStates) counts.set({ kind, state }, 0)
     for (const { kind, state } of targets) counts.inc({ kind, state })
     // One server may have several checks, and then the worst result is set last.
