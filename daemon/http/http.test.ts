@@ -1,27 +1,31 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { processKey } from '../../base/io/pinned/key-certificate.ts'
+import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { openHttp } from './http.ts'
 import type { HttpSources } from './http-sources.ts'
 
 /** The edge has only what it needs to make its table of routes. */
-function openWith(route: string): Promise<void> {
+async function openWith(route: string): Promise<void> {
+  await using stack = new AsyncDisposableStack()
   const onChange = (): void => {}
   const overlay = { key: processKey(), publicKey: new Uint8Array(32) }
   const sources = {
     network: { onChange, overlay, follower: { registry: {} } },
     content: { onDenyListChange: onChange, blocks: {} },
     payments: { onChange },
+    readers: { group: { handle: onChange } },
+    origins: {},
     otherVersions: {},
     privacy: {},
     domains: {},
     routes: { health: { 'GET /inxt/condition': {} } },
     services: { routes: { [route]: {} } },
   }
-  const context = { settings: settingsFrom([]), folder: 'data' }
-  return openHttp(context as ServiceContext, sources as unknown as HttpSources)
+  const context = { settings: settingsFrom([]), folder: 'data', stack, meter: createMeter() }
+  await openHttp(context as ServiceContext, sources as unknown as HttpSources)
 }
 
 test('an edge does not start if a service has one of its routes', async () => {
