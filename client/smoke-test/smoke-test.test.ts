@@ -148,3 +148,16 @@ test('a silent edge does not hold back what the others have counted', async t =>
   assert.deepEqual(visits.visited, visited)
   assert.ok(performance.now() - begunAt < 4900, 'it ends before the time limit of a request')
 })
+
+test('a page that fails at one edge only is still guarded', async () => {
+  let status = 200
+  const target: SmokeTarget = {
+    ...siteWith({ '/api': [] }),
+    edges: ['192.0.2.1', '192.0.2.2'].map(address => ({ address, httpPort: 80 })),
+    visit: async ({ address }) => ({ status: address === '192.0.2.1' ? 502 : status, about: '' }),
+  }
+  const before = await visitPages(target)
+  assert.deepEqual((await comparePages(target, before)).broken, [])
+  status = 500
+  assert.deepEqual(pathsOf((await comparePages(target, before)).broken), ['/api'])
+})

@@ -69,11 +69,15 @@ export const workingPages = (results: readonly PageResult[]): PageResult[] =>
 export function visitPages(target: SmokeTarget, again = target): Promise<PageResult[]> {
   let turn = 0
   return withinBudget(target, target.pages, async page => {
-    const firstTurn = turn
-    let first = await visitAt(target, firstTurn, page)
-    if (first.status === null && !first.isLate && target.edges.length > 1)
-      first = await visitAt(target, (turn = firstTurn + 1), page)
-    return works(first) ? visitAt(again, turn, page) : first
+    let ownTurn = turn
+    let first = await visitAt(target, ownTurn, page)
+    // One edge may be down, or fail this page alone.
+    if (!works(first) && !first.isLate && target.edges.length > 1) {
+      if (first.status === null) turn = ownTurn + 1
+      const second = await visitAt(target, ++ownTurn, page)
+      if (second.status !== null || first.status === null) first = second
+    }
+    return works(first) ? visitAt(again, ownTurn, page) : first
   })
 }
 
