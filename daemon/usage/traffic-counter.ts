@@ -83,8 +83,7 @@ export class TrafficCounter {
     if (status >= 400) sums.errors++
     const isComputed = source?.()?.from === 'function'
     if (isComputed) sums.functions++
-    if (status >= 500 && status !== 501 && status !== 505 && !fieldValue(fields, 'x-inxt-maintenance'))
-      sums.failures++
+    if (status >= 500 && failsVisitor(response, request)) sums.failures++
     if (status >= 500) sums.serverErrors++
     // RFC 9211: a cache that forwarded a request says `fwd`.
     else if (!isComputed && fieldValue(fields, 'cache-status')?.includes('fwd=') !== true) sums.hits++
@@ -171,6 +170,12 @@ function isRepeatable(path: string, request: Parameters<OnResponse>[5]): boolean
   if (request?.method !== 'GET' || request.target.length !== path.length) return false
   if (path.length > pathLengthMax || hasField(request.fields, 'authorization')) return false
   return fieldValue(request.fields, 'user-agent') !== smokeTestAgent
+}
+
+/** A smoke test undoes what it finds broken, so its errors say nothing about the site. */
+function failsVisitor({ status, fields }: IngressResponse, request: Parameters<OnResponse>[5]): boolean {
+  if (status === 501 || status === 505 || fieldValue(fields, 'x-inxt-maintenance')) return false
+  return fieldValue(request?.fields ?? [], 'user-agent') !== smokeTestAgent
 }
 
 const sizeOf = ({ results, path, worked, missing, clients }: RequestDetails): number =>
