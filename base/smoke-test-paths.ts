@@ -53,11 +53,18 @@ const probes = /^(\.|xmlrpc\.php|wp-(login|admin|config)|phpmyadmin|phpinfo|cgi-
 /** A long run of letters and digits, or a UUID. */
 const token = /(?=[a-z]*\d)[a-z\d]{20}|[\da-f]{8}(-[\da-f]{4}){3}/
 
+/** Whether a GET of the path may well change something. */
+export const isAction = (path: string): boolean =>
+  path
+    .toLowerCase()
+    .split('/')
+    .some(segment => actions.test(segment))
+
 /** Whether a path that visitors chose may be requested again without the owner's word. */
 export function isSafeToRequest(path: string): boolean {
   if (!isPlainPath(path) || /%(2[5ef]|[0-13-7][\da-f])/i.test(path)) return false
   const segments = path.toLowerCase().split('/')
-  return !segments.some(one => actions.test(one) || probes.test(one) || token.test(one))
+  return !isAction(path) && !segments.some(one => probes.test(one) || token.test(one))
 }
 
 /** Returns the target of a redirect, if a smoke test may follow it from the page at `url`. */

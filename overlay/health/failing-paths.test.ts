@@ -183,6 +183,8 @@ test('only GET and HEAD are repeated, and nothing that may be a credential', () 
     ],
     [{ method: 'POST', target: '/pay?to=1', origin: 'https://example.org' }, ['origin /pay', 'page /']],
     [{ method: 'DELETE', target: '/api/orders?id=1' }, ['page /api/orders', 'page /']],
+    [{ target: '/items/7/delete' }, ['page /']],
+    [{ target: '/wp-cron.php?a=1', origin: '' }, ['origin /wp-cron.php', 'page /']],
     [{ target: 'http://other.inxt/', origin: '' }, []],
     [{ target: '/\x1b[2J' }, []],
   ]

@@ -5,6 +5,7 @@
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
+import { isAction } from '../../base/smoke-test-paths.ts'
 
 export const targetLengthMax = 1024
 
@@ -67,9 +68,9 @@ export function checksFor(failure: VisitorFailure): Map<string, PathCheck> {
     if (v.is(pathCheckSchema, check)) checks.set(`${host} ${kind} ${key}`, check)
   }
   if (origin !== undefined) add('origin', path, origin || path.split('/', 2)[1])
-  if (method !== 'GET' && method !== 'HEAD') {
+  if ((method !== 'GET' && method !== 'HEAD') || isAction(path)) {
     // A function also runs for a GET of its path.
-    if (origin === undefined) add('page', path)
+    if (origin === undefined && !isAction(path)) add('page', path)
     add('page', '/')
     return checks
   }
