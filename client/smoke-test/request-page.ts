@@ -63,9 +63,11 @@ async function requestOnce(
 ): Promise<PageAnswer> {
   const { host } = sent
   const client = createHttpClient({ connectionsMax: 1 })
+  const chunks: Buffer[] = []
+  const onChunk = (chunk: Buffer): void => void chunks.push(chunk)
   try {
     const connection = connect && { stream: await connect() }
-    const request = { headers: sent, bytesMax, connectMs, totalMs: pageMs, ...limits, ...connection }
+    const request = { headers: sent, bytesMax, onChunk, connectMs, totalMs: pageMs, ...limits, ...connection }
     let response = await requestEdge(edge, path, request, client)
     // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
     if (response.status === 421 && edge.peerKey !== undefined) {
@@ -77,7 +79,7 @@ async function requestOnce(
     const { status, headers, body } = response
     if (status === 503 && headers['x-inxt-maintenance'])
       return { status, about: 'a rule shows the maintenance page', isMaintenance: true }
-    const text = body?.toString() ?? ''
+    const text = (status === 200 ? Buffer.concat(chunks) : body)?.toString() ?? ''
     const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
     const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined
     const about =
@@ -90,6 +92,9 @@ async function requestOnce(
       ...(location !== undefined && headers['set-cookie'] !== undefined && { setsCookie: true as const }),
     }
   } catch (error) {
+    // An edge that has sent status 200 can report a failure only by closing the connection.
+    if (chunks.length > 0 && !(error instanceof DeadlineError))
+      return { status: 502, about: 'the response began with status 200, and broke off' }
     return {
       status: null,
       about: (error as Error).message,

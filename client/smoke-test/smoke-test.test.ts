@@ -161,3 +161,17 @@ test('a page that fails at one edge only is still guarded', async () => {
   status = 500
   assert.deepEqual(pathsOf((await comparePages(target, before)).broken), ['/api'])
 })
+
+test('a response that breaks off is a broken page', async () => {
+  let isWhole = true
+  await using server = createServer((_, response) =>
+    response.write('<html>', () => (isWhole ? response.end() : response.socket!.end())),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
+  const target = { edges, pages: [{ host, path: '/' }], clock: siteWith({}).clock! }
+  const before = await visitPages(target)
+  isWhole = false
+  const { broken } = await comparePages(target, before)
+  assert.match(`${broken[0]?.about}`, /broke off/)
+})
