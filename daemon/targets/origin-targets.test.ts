@@ -126,3 +126,9 @@ test('an upgraded edge sends no default check, and names the setting', async () 
   assert.deepEqual(asked, [])
   assert.match(await setUp(whole, { healthPath: '/up' }, () => 502, 'withheld').probe(), /^failing /)
 })
+
+test('a folder that looks like an action is not asked', async () => {
+  const { asked, probe } = setUp('/tick http://a.test/cron/ 200', undefined, () => 200)
+  await probe()
+  assert.deepEqual(asked, ['http://a.test HEAD /'])
+})

@@ -15,6 +15,7 @@ import {
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
 import { openServer, type ServerSources } from '../../edge/proxy/origin-server.ts'
 import { ServerState } from '../../edge/proxy/server-states.ts'
+import { checkedFolder } from '../../edge/sites/checked-folder.ts'
 import type { OriginSettings } from '../../edge/sites/proxy-settings.ts'
 import { applicationIn, type Redirect, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
@@ -68,11 +69,8 @@ export function originTargets({ redirects, proxy }: SiteRules, site: CheckedSite
   })
 }
 
-/** Asks for the shortest folder that a rule sends visitors to, because the origin may serve nothing else. */
 function defaultCheckOf(rules: readonly Redirect[]): OriginCheck {
-  const starts = rules.map(({ to: [first] }) => (first?.name === undefined ? (first?.text ?? '') : ''))
-  const folders = starts.map(start => /^\/([^?]*\/)?/.exec(start)?.[0] ?? '/')
-  const [path = '/'] = folders.sort((a, b) => a.length - b.length)
+  const [path = '/'] = rules.map(checkedFolder).sort((a, b) => a.length - b.length)
   const isWholeSite = path === '/' && rules.some(rule => rule.keepsPath && rule.pattern.before.length === 0)
   return { ...defaultOriginCheck, path, isUnvisited: !isWholeSite }
 }

@@ -6,6 +6,7 @@
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, requestedAddress, required } from '../request-context.ts'
 import { emptyResponse, fieldValue } from '../semantics/message.ts'
+import { checkedFolder } from '../sites/checked-folder.ts'
 import { firstOutcome } from '../sites/redirects.ts'
 
 export function originForOtherMethods(pull: OriginPull): IngressStep {
@@ -14,8 +15,11 @@ export function originForOtherMethods(pull: OriginPull): IngressStep {
     const { redirects } = required(context, 'rules')
     if (check === 'origin') {
       // The path may take only POST, or need a password, so it does not reach the origin.
-      const found = firstOutcome(redirects, requestedAddress(context))
-      return found?.kind === 'origin' ? pull(context, { ...found, path: '/' }) : emptyResponse(204, [])
+      const address = requestedAddress(context)
+      const outcome = firstOutcome(redirects, address)
+      if (outcome?.kind !== 'origin') return emptyResponse(204, [])
+      const { rule } = (redirects.find(address, true) ?? redirects.find(address, false))!
+      return pull(context, { ...outcome, path: checkedFolder(rule) })
     }
     if (method === 'GET' || method === 'HEAD' || redirects.origins.length === 0) return next(context)
     // RFC 9110 §7.6.2: the request is about this hop.

@@ -60,7 +60,7 @@ function outcomeOf({ status, fields, failure }: IngressResponse, kind: PathCheck
   // This edge's own limits for functions, which a visitor can exhaust.
   if (status === 503 && failure !== undefined && hasField(fields, 'retry-after')) return 'unclear'
   if (status === 503) return 'unavailable'
-  // The start page of an origin need not work, and the origin need not know HEAD.
+  // The folder at an origin need not be a page that works, and the origin need not know HEAD.
   if (kind === 'origin') return status === 502 || status === 504 ? 'fails' : 'works'
   return status >= 500 ? 'fails' : 'works'
 }
