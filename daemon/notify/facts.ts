@@ -100,8 +100,25 @@ export interface TargetFacts {
   endingOf(target: NonNullable<Fact['target']>): Ending | undefined
 }
 
+/** Each edge that carries a tunnel has a target for it, with the edge's address. The worst one stands for all. */
+function withOnePerTunnel(targets: readonly TargetHealth[]): TargetHealth[] {
+  const rank = ({ state, isPending }: TargetHealth): number =>
+    state === 'failing' ? 0 : state === 'healthy' ? 1 : isPending ? 2 : 3
+  const tunnels = Map.groupBy(
+    targets.filter(({ isTunnel }) => isTunnel),
+    ({ site, name }) => `tunnel ${site} ${name}`,
+  )
+  const merged = [...tunnels].map(([id, carried]) => ({
+    ...carried.sort((a, b) => rank(a) - rank(b))[0]!,
+    id,
+    target: 'the end of its tunnel',
+  }))
+  return [...targets.filter(({ isTunnel }) => !isTunnel), ...merged]
+}
+
 /** `isComplete` is false while the edge may not know all targets yet. */
-export function targetFacts(targets: readonly TargetHealth[], isComplete: boolean): TargetFacts {
+export function targetFacts(all: readonly TargetHealth[], isComplete: boolean): TargetFacts {
+  const targets = withOnePerTunnel(all)
   let byId: Map<string, TargetHealth> | undefined
   const factOf = (one: TargetHealth): Fact => ({
     kind: one.kind,

@@ -115,6 +115,10 @@ function withFlappingHint(fact: Fact, returns: number): Fact {
   }
 }
 
+/** The hint of a target describes a failure that goes on. */
+const withPastHint = (fact: Fact, ending: Ending | undefined): Fact =>
+  ending?.outcome === 'healthy' ? { ...fact, hint: 'This failure ended before it could be reported.' } : fact
+
 export class Incidents {
   readonly #pace: Pace
   readonly #tracks = new Map<string, Track>()
@@ -198,7 +202,7 @@ export class Incidents {
         if (!isOver && (track.quietMs > 0 || track.badMs < pace.joiningMs)) continue
         if (room-- <= 0) continue
         isDue ||= isOver || track.badMs >= pace.lastingMs
-        news.began.push(isOver ? fact : withFlappingHint(fact, returns))
+        news.began.push(isOver ? withPastHint(fact, ending) : withFlappingHint(fact, returns))
         if (isOver) news.ended.push({ ...fact, ...ending })
         news.told.push({ ...fact, isOpen: !isOver, at: date, returns })
       }

@@ -208,3 +208,36 @@ test('an edge that returns does not repeat an incident that ended while it was d
   await world.pass(10)
   assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
 })
+
+test('a failure that is over before its message does not ask for attention', async () => {
+  const world = await World.of(2)
+  world.targets = [failing()]
+  await world.pass(1 / 6)
+  world.targets = [healthy()]
+  await world.pass(2)
+  assert.equal(world.attempts.length, 1)
+  assert.match(
+    lastText(world),
+    /^cdn.test has recovered .*\nProblem: .*\n {2}This failure ended before .*\nOver: /,
+  )
+})
+
+test('a tunnel is one incident, however many edges carry it', async () => {
+  const world = await World.of(2)
+  const carried = (...states: ('failing' | 'healthy')[]) =>
+    states.map((state, i) => ({
+      ...testTarget('shop', { kind: 'service', name: 'home.shop', isTunnel: true, state }),
+      id: `tunnel ${i}`,
+      target: `192.0.2.${i + 1}:80`,
+    }))
+  world.targets = carried('failing', 'failing')
+  await world.pass(1)
+  assert.match(lastText(world), /home.shop of shop at the end of its tunnel is failing/)
+  assert.equal(world.attempts[0]!.message.began.length, 1)
+  world.targets = carried('healthy', 'failing')
+  await world.pass(1)
+  assert.deepEqual(world.taken, ['+service shop'])
+  world.targets = carried('healthy', 'healthy')
+  await world.pass(1)
+  assert.deepEqual(world.taken, ['+service shop', '-service shop'])
+})

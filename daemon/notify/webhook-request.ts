@@ -3,7 +3,7 @@
 
 import type { WebhookFormat } from '../../base/api/notifications.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { Fact } from './facts.ts'
+import { type Fact, keyOf } from './facts.ts'
 
 export interface Message {
   readonly id: string
@@ -78,7 +78,8 @@ const forDiscord = (line: string): string => line.replace(/[\\*_~`|<>[\]#@:]/g, 
 function textOf({ began, ended, isTrial }: Message, network: string, escaped: (line: string) => string) {
   const hasRecovered = ended.some(({ outcome = 'healthy' }) => outcome === 'healthy')
   const end = hasRecovered ? 'has recovered from a problem' : 'no longer checks what was failing'
-  const state = began.length > 0 ? 'needs attention' : end
+  const endedKeys = new Set(ended.map(keyOf))
+  const state = began.some(one => !endedKeys.has(keyOf(one))) ? 'needs attention' : end
   const title = escaped(isTrial ? `${network} will send its notifications here.` : `${network} ${state}.`)
   const lineOf = (start: string, text: string, lengthMax = 400): string => {
     const short = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
