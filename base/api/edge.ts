@@ -510,3 +510,6 @@ export type WhyResponse = ResponseOf<typeof edgeApi.why>
 export type PortsResponse = ResponseOf<typeof edgeApi.ports>
 export type HoldersResponse = ResponseOf<typeof edgeApi.holders>
 export type RecordsResponse = ResponseOf<typeof edgeApi.records>
+
+/** A problem names at most this many subjects. */
+export const problemSubjectsMax = 50

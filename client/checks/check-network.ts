@@ -89,6 +89,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     isDevnet(network),
     isWhole ? viewpoint.own?.address : undefined,
     covered,
+    site,
   )
   const isPrivate = isEdgeUrls(network.rpc)
   const unlisted =

@@ -189,6 +189,15 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
   assert.match(await readers([]), /cannot reach any name server/)
 })
 
+test('the check of one site leaves out the failing pages of others', () => {
+  const [report] = reportsOf({})
+  const problems = [{ kind: 'pages', what: 'shop fails', hint: '', subjects: ['shop'] }]
+  const reports = [{ ...report!, status: { ...report!.status, problems } as EdgeStatus }]
+  const warns = (site?: string) =>
+    checkEdges(reports, false, undefined, [], site).some(({ name }) => name === 'pages')
+  assert.deepEqual([warns(), warns('shop'), warns('blog')], [true, true, false])
+})
+
 test('the hint of an edge names that edge, because it is read on other machines', () => {
   const [report] = reportsOf({})
   const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.' }]

@@ -1,6 +1,6 @@
 // Judges what the edges report: whether they answer, and whether a change could be made now. No change is made.
 
-import { type EdgeStatus, isFailing } from '../../base/api/edge.ts'
+import { type EdgeProblem, type EdgeStatus, isFailing, problemSubjectsMax } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { unsupportedEdges } from '../edge-features.ts'
@@ -15,6 +15,9 @@ const kindsForReaders = ['certificate', 'signature', 'damage']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']
 
+/** The subjects of these kinds of problems are sites. */
+const siteKinds = ['pages', 'errors']
+
 export const doctorHint = (address: string): string => `Run \`sudo inxt doctor\` on ${address}.`
 
 export function startHint(address: string, isDevnet: boolean): string {
@@ -25,22 +28,33 @@ export function startHint(address: string, isDevnet: boolean): string {
   )
 }
 
+function isOfOtherSites({ kind, subjects = [] }: EdgeProblem, site: string | undefined): boolean {
+  const isComplete = subjects.length > 0 && subjects.length < problemSubjectsMax
+  return site !== undefined && siteKinds.includes(kind) && isComplete && !subjects.includes(site)
+}
+
 const statusesOf = (reports: readonly EdgeReport[]): EdgeStatus[] =>
   reports.flatMap(({ status }) => status ?? [])
 
-/** The warnings of the edge at `ownAddress` are left out, because the checks of its machine have them. */
+/**
+ * The warnings of the edge at `ownAddress` are left out, because the checks of its machine have them. With `site`, so
+ * are those about other sites.
+ */
 export function checkEdges(
   reports: readonly EdgeReport[],
   isDevnet: boolean,
   ownAddress?: string,
   alsoCovered: readonly string[] = [],
+  site?: string,
 ): CheckResult[] {
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
   if (silent.length === reports.length)
     return [readersFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
   const results = statusesOf(reports).flatMap((status, _, all) => {
-    const problems = status.problems?.filter(({ kind }) => !alsoCovered.includes(kind))
+    const problems = status.problems?.filter(
+      one => !alsoCovered.includes(one.kind) && !isOfOtherSites(one, site),
+    )
     const found = problemsOf({ ...status, problems }, isLeftOut(status.address, all))
     return status.address === ownAddress ? found.filter(({ state }) => state === 'failed') : found
   })

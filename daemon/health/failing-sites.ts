@@ -1,5 +1,8 @@
 // Finds the sites that keep answering with server errors. Only sites with recent errors take memory and time.
 
+import type { TargetHealth } from '../../base/api/health.ts'
+import { causesErrors, failsOnlyAt } from '../../base/text/target-text.ts'
+
 interface Suspect {
   requests: number
   errors: number
@@ -14,7 +17,9 @@ const answersMin = 5
 const failingShare = 0.2
 /** Longer than the errors of a restarting application last. */
 const lastingMs = 60_000
-/** A site without readers gets no good answers either. */
+/** A site without visitors gets no good answers either, so it counts as failing only this long after an error. */
+const recentMs = 3 * 60_000
+/** The errors of rare visitors add up within this time. */
 const forgetMs = 15 * 60_000
 const suspectsMax = 10_000
 
@@ -26,6 +31,7 @@ export function isForReaders(host: string, suffix: string): boolean {
 
 export class FailingSites {
   readonly #suspects = new Map<string, Suspect>()
+  #explained = new Set<string>()
 
   /** Adds the totals of a few seconds. */
   add(site: string, requests: number, errors: number, now: number): void {
@@ -40,9 +46,16 @@ export class FailingSites {
     if (errors > 0) suspect.lastAt = now
   }
 
-  /** Drops the errors of a site, when their cause has ended. */
-  forget(site: string): void {
-    this.#suspects.delete(site)
+  /** Drops the errors of the sites for which a failure of a target has ended. Returns whether one has. */
+  followTargets(targets: readonly TargetHealth[], ownAddress: string): boolean {
+    const failsHere = ({ kind, reason }: TargetHealth): boolean =>
+      kind === 'origin' && reason.startsWith(failsOnlyAt(ownAddress))
+    const causes = targets.filter(one => (one.state === 'failing' ? causesErrors(one) : failsHere(one)))
+    const explained = new Set(causes.flatMap(({ site }) => site ?? []))
+    const recovered = this.#explained.difference(explained)
+    this.#explained = explained
+    for (const site of recovered) this.#suspects.delete(site)
+    return recovered.size > 0
   }
 
   /** Judges the answers since the last verdict about each site. */
@@ -57,7 +70,7 @@ export class FailingSites {
       }
       if (isBad && errors >= answersMin && lastAt - firstAt >= lastingMs)
         Object.assign(suspect, { requests: 0, errors: 0, isFailing: true })
-      if (suspect.isFailing) failing.push(site)
+      if (suspect.isFailing && now - lastAt <= recentMs) failing.push(site)
     }
     return failing
   }

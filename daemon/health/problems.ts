@@ -1,7 +1,7 @@
 // The present problems of this edge. The log names each one when it begins and ends; status, metrics, `inxt doctor`
 // and notifications show the list.
 
-import type { EdgeProblem, ProblemKind } from '../../base/api/edge.ts'
+import { type EdgeProblem, type ProblemKind, problemSubjectsMax } from '../../base/api/edge.ts'
 import { repairHint } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Finding } from './warnings.ts'
@@ -200,7 +200,6 @@ export function lostIpv6Hint(isPrivate: boolean): string {
 export const effectOf = (kind: ProblemKind): string => texts[kind].effect
 
 const causesMax = 3
-const subjectsMax = 50
 
 export class Problems {
   readonly #log: Log
@@ -243,7 +242,7 @@ export class Problems {
     if (sorted.length > causesMax) causes.push(`and ${sorted.length - causesMax} more`)
     const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
     this.set(kind, causes.join(separator), first.hint, first.isFailing)
-    const subjects = [...new Set(sorted.map(({ subject }) => subject))].slice(0, subjectsMax)
+    const subjects = [...new Set(sorted.map(({ subject }) => subject))].slice(0, problemSubjectsMax)
     this.#present.set(kind, { ...this.#present.get(kind)!, subjects })
   }
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { testTarget } from '../../base/api/testing-targets.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { failsOnlyAt } from '../../base/text/target-text.ts'
 import { FailingSites, isForReaders } from './failing-sites.ts'
 import { Problems } from './problems.ts'
 import { endFinding, isFilling } from './warnings.ts'
@@ -71,8 +73,23 @@ test('a burst or a small share of errors is not a failure', () => {
   assert.equal(verdicts(...times(6, 1000, 100)), '......')
 })
 
-test('a failing site without readers is forgotten', () => {
-  assert.match(verdicts(...times(3, 9, 9), ...times(40, 0, 0)), /^\.\.x{31}\.+$/)
+test('a failing site counts as such only while its errors are recent', () => {
+  assert.match(verdicts(...times(3, 9, 9), ...times(40, 0, 0)), /^\.\.x{7}\.+$/)
+  assert.match(verdicts(...times(3, 9, 9), ...times(20, 0, 0), [1, 1]), /^\.\.x{7}\.+x$/)
+})
+
+test('the errors of a site end when its origin recovers, also if that failed only at this edge', () => {
+  const onlyAt = (edge: string) =>
+    testTarget('shop', { state: 'healthy', reason: `${failsOnlyAt(edge)}its port is closed` })
+  const listed = [testTarget('shop'), onlyAt('192.0.2.1'), onlyAt('192.0.2.10')].map(cause => {
+    const sites = new FailingSites()
+    for (const now of [0, 60_000]) sites.add('shop', 9, 9, now)
+    sites.followTargets([cause], '192.0.2.1')
+    assert.deepEqual(sites.list(60_000), ['shop'])
+    sites.followTargets([testTarget('shop', { state: 'healthy', reason: '' })], '192.0.2.1')
+    return sites.list(65_000)
+  })
+  assert.deepEqual(listed, [[], [], ['shop']])
 })
 
 test('previews and earlier versions do not count for a site', () => {

@@ -144,7 +144,8 @@ export class Watch {
   /** The hosting service reports applications itself, with their failed updates. */
   #checkTargets(): void {
     const { problems, targets } = this.#sources
-    const failing = targets().filter(({ state }) => state === 'failing')
+    const all = targets()
+    const failing = all.filter(({ state }) => state === 'failing')
     const findingOf = (one: TargetHealth): Finding => ({
       subject: subjectOfTarget(one),
       cause: targetText(one),
@@ -153,11 +154,8 @@ export class Watch {
     })
     for (const kind of ['origin', 'record', 'service'] as const)
       problems.setAll(kind, failing.filter(one => one.kind === kind).map(findingOf))
-    const down = new Set(failing.filter(causesErrors).flatMap(({ site }) => site ?? []))
-    const recovered = [...problems.downSites].filter(site => !down.has(site))
-    problems.downSites = down
-    for (const site of recovered) this.#sites.forget(site)
-    if (recovered.length > 0) this.#checkSites()
+    problems.downSites = new Set(failing.filter(causesErrors).flatMap(({ site }) => site ?? []))
+    if (this.#sites.followTargets(all, this.#context.settings['edge.address'])) this.#checkSites()
   }
 
   #checkSites(): void {

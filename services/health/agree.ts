@@ -1,5 +1,6 @@
 // Combines the verdicts of the observers of a target into the state that all edges show.
 
+import { failsOnlyAt } from '../../base/text/target-text.ts'
 import type { Standing, Verdict } from './target.ts'
 
 export interface Vote {
@@ -37,7 +38,7 @@ export function agree(
   if (awaited > 0 && mayFail && (wasFailing || passed.length === 0)) return undefined
   if (passed.length === 0 && (awaited > 0 || (wasFailing && first !== undefined))) return undefined
   if (first !== undefined)
-    return { state: 'healthy', standing: 'doubted', reason: `only from ${first.edge}, ${first.reason}` }
+    return { state: 'healthy', standing: 'doubted', reason: failsOnlyAt(first.edge) + first.reason }
   // An edge of release 0.5.0 is also silent about a check that it may not run.
   if (passed.length > 0 || (silent > 0 && unchecked === undefined))
     return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }

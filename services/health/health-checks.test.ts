@@ -82,7 +82,7 @@ test('one observer only casts doubt, and a check that may not run is not checked
   await pass(5000)
   const checks = edges.get(1)!
   assert.deepEqual([states(), checks.standingOf('a')], [['healthy'], 'doubted'])
-  assert.equal(checks.healthOf('a')!.reason, 'only from 192.0.2.2, closed')
+  assert.equal(checks.healthOf('a')!.reason, 'it fails only at the edge 192.0.2.2, where closed')
   assert.deepEqual([checks.healthOf('b')!.state, checks.healthOf('b')!.reason], ['not-checked', 'private'])
 })
 
