@@ -137,7 +137,7 @@ test('the program accepts every inxt command in the documentation', () => {
     const words = /^(?:\$ )?(?:npx )?inxt ([a-z].*?)(?: \| [a-z]+)?$/.exec(one.text)?.[1]
     return words === undefined || words.includes('${')
       ? []
-      : [{ ...one, words: words.match(/"[^"]*"|\S+/g)! }]
+      : [{ ...one, words: words.match(/"[^"]*"|'[^']*'|\S+/g)! }]
   })
   assert.ok(commands.length > 80, `${commands.length} commands are named`)
   const wrong = commands.flatMap(({ path, text, words, isWhole }) => {

@@ -58,7 +58,7 @@ async function checksFor(
   if (isFault(chain)) throw chain
   if ((await listClaims(chain, domain)).length === 0)
     throw new Fault('input/invalid', `nobody has claimed the domain ${domain}`, {
-      hint: 'Specify a site, or a domain that `inxt domain list` shows.',
+      hint: 'Specify a site, or a domain that `inxt sites` shows.',
     })
   return (await checkNetwork({ ...options, domain })).checks
 }
