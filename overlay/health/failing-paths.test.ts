@@ -185,6 +185,7 @@ test('only GET and HEAD are repeated, and nothing that may be a credential', () 
     [{ method: 'DELETE', target: '/api/orders?id=1' }, ['page /api/orders', 'page /']],
     [{ target: '/items/7/delete' }, ['page /']],
     [{ target: '/wp-cron.php?a=1', origin: '' }, ['origin /wp-cron.php', 'page /']],
+    [{ target: '/count', origin: 'app:web' }, ['origin /count']],
     [{ target: 'http://other.inxt/', origin: '' }, []],
     [{ target: '/\x1b[2J' }, []],
   ]

@@ -68,6 +68,8 @@ export function checksFor(failure: VisitorFailure): Map<string, PathCheck> {
     if (v.is(pathCheckSchema, check)) checks.set(`${host} ${kind} ${key}`, check)
   }
   if (origin !== undefined) add('origin', path, origin || path.split('/', 2)[1])
+  // Edges reach an application alike for all paths, and a repeated request could write to its volumes.
+  if (origin?.startsWith('app:')) return checks
   if ((method !== 'GET' && method !== 'HEAD') || isAction(path)) {
     // A function also runs for a GET of its path.
     if (origin === undefined && !isAction(path)) add('page', path)
