@@ -69,6 +69,31 @@ test('steady use waits only at first, also while the other edges are silent, and
   assert.ok(state.asked <= 11, `${state.asked} comparisons`)
 })
 
+test('an open connection causes a comparison only every third second, and the lease does not run out', async () => {
+  const { clock, state, rights } = createEdge()
+  await rights.caughtUp()
+  state.answerMs = 100
+  for (let i = 0; i < 30; i++) {
+    await clock.pass(1000)
+    assert.equal(rights.holds(), true)
+  }
+  assert.equal(state.asked, 11)
+  // The clock stands still, so a wait would never end.
+  await rights.caughtUp()
+})
+
+test('an open connection ends with the lease if another edge is ahead', async () => {
+  for (const ahead of [{ answerMs: 100 }, { answerMs: 2500, isOutrun: true }]) {
+    const { clock, state, rights } = createEdge()
+    await rights.caughtUp()
+    Object.assign(state, ahead, { isBehind: true })
+    for (const holds of [true, true, true, false]) {
+      await clock.pass(1000)
+      assert.equal(rights.holds(), holds)
+    }
+  }
+})
+
 test('a team takes no change that spreads while silent edges may know of a revocation', async () => {
   const { state, rights } = createEdge()
   await rights.confirm()

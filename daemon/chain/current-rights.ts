@@ -26,6 +26,8 @@ export interface CurrentRightsOptions {
 const leaseMs = 4000
 /** Age at which the lease is renewed in the background, so that steady use never waits. */
 const renewMs = 1000
+/** Replaces `renewMs` for open connections, which never wait. An idle tunnel would cause a comparison each second. */
+const renewOpenMs = 2500
 const patienceMs = { usual: 3000, afterSilence: 1000, certain: 4000 }
 const triesMax = 2
 const meaning = 'The edge cannot tell whether the key was revoked.'
@@ -47,13 +49,13 @@ export class CurrentRights {
     if (this.#options.isOutrun() && (await this.#renew()).isBehind) throw behind()
     for (let tries = 0; this.#ageMs() >= leaseMs; tries++)
       if (tries === triesMax || (await this.#renew()).isBehind) throw behind()
-    this.holds()
+    if (this.#ageMs() >= renewMs) this.#renewInBackground()
   }
 
   /** For open connections, which cannot wait for an answer. It is false once this edge has stayed behind. */
   holds(): boolean {
     const ageMs = this.#ageMs()
-    if (ageMs >= renewMs) this.#renew().catch(withoutFault).catch(this.#options.onBug)
+    if (ageMs >= renewOpenMs || (ageMs >= renewMs && this.#options.isOutrun())) this.#renewInBackground()
     return ageMs < leaseMs || !this.#isBehind
   }
 
@@ -76,6 +78,10 @@ export class CurrentRights {
         hint: 'Use an edge that reaches the sequencer. If that is permanently lost, run `inxt network take-over`.',
       },
     )
+  }
+
+  #renewInBackground(): void {
+    this.#renew().catch(withoutFault).catch(this.#options.onBug)
   }
 
   #renew(): Promise<Comparison> {
