@@ -113,11 +113,13 @@ export const suites: Readonly<Record<string, Suite>> = {
   capacity: {
     summary: '30 active sites on one server with 4 GB of memory, and with 1 GB',
     command: 'test/capacity/main.ts',
+    usualS: 652,
     covers: ['services/functions', 'services/key-value'],
   },
   volumes: {
     summary: 'PostgreSQL on three servers loses no row in restarts, a partition and updates',
     command: 'test/volumes/main.ts',
+    usualS: 636,
     covers: hosting,
     debian: ['postgresql'],
   },
@@ -231,6 +233,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   miniflare: {
     summary: "random calls to KV and the Cache API, compared with Cloudflare's simulator",
     command: 'test/bindings/main.ts',
+    usualS: 92,
     covers: ['services/functions', 'services/key-value'],
   },
   fuzz: {
