@@ -28,6 +28,12 @@ export const features = {
   'sign-in-test': { release: '0.6.0', phrase: 'the test of sign-in services' },
   'content-rights': { release: '0.6.0', phrase: 'rights to content' },
   'health-checks': { release: '0.6.0', phrase: 'the states and options of health checks' },
+  'added-domains': { release: '0.6.0', phrase: 'domains without a site or a token' },
+  'shared-name-servers': { release: '0.6.0', phrase: 'name servers below the suffix' },
+  'removable-implied-records': { release: '0.6.0', phrase: 'the removal of implied records' },
+  'single-family-aliases': { release: '0.6.0', phrase: 'ALIAS records for IPv4 or IPv6 alone' },
+  'partial-zone-reads': { release: '0.6.0', phrase: 'reads of a part of a zone' },
+  'query-statistics': { release: '0.6.0', phrase: 'statistics of DNS queries' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -65,6 +65,7 @@ export function eventsForKeys(
     if (event.kind !== 'changed') return sites.has(event.site) ? event : undefined
     const { change } = event
     if (change.kind === 'keysRequired') return event
+    if (change.kind === 'domainsAdded' || change.kind === 'domainsRemoved') return undefined
     if (change.kind === 'invited') return invitations.has(change.key) ? event : undefined
     if (change.kind !== 'founded') return accounts.has(change.account) ? event : undefined
     const administrators = change.administrators.filter(account => accounts.has(account))

@@ -6,6 +6,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { changeRefusal } from '../names/change-refusal.ts'
+import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { isTaken, nameTaken } from '../names/member-names.ts'
 import { type Action, hintForEnded, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
@@ -191,12 +192,13 @@ function claimantOf(request: Request, isMeant: (claim: { name: string; domain: s
   const claims = request.admission.team.claims().filter(isMeant)
   const claim = claims.find(({ owner }) => owner === request.call.from) ?? claims[0]
   if (claim === undefined) return request.call.from
-  request.require('dns', { ...request.site(claim.site), domain: claim.name })
+  const label = request.admission.team.labelOf(claim.site)
+  request.require('dns', { owner: claim.owner, label, domain: claim.name })
   return claim.owner
 }
 
 function claim(request: Request): string {
-  const domain = textAt(request.values, 0)
+  const domain = domainOfSpelling(textAt(request.values, 0))
   request.require('dns', { ...request.site(wordAt(request.values, 1)), domain })
   return claimantOf(request, ({ name }) => name === domain)
 }

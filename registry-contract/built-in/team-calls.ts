@@ -4,7 +4,8 @@
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { decodeEvent, type Log } from '../names/decode-events.ts'
-import type { ClaimEntry } from '../names/domain-claims.ts'
+import { type ClaimEntry, noSite } from '../names/domain-claims.ts'
+import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { eventsOf } from '../names/event-signatures.ts'
 import type { TeamEvent } from '../names/team.ts'
 import { signerOfHash } from '../signed/signed-text.ts'
@@ -22,7 +23,6 @@ export interface MembersCall {
 }
 
 const hashOf = (text: string): string => toHex(keccak_256(utf8(text)))
-const noSite = '0'.repeat(64)
 
 const join = selector('join(uint8,string,bytes)')
 const invite = selector('invite((address,uint8,uint40,uint32))')
@@ -39,7 +39,7 @@ const claimChange = selector('edges()') + hashOf('INXT change of an inherited cl
 
 /** Returns the data of the call by which the holder of a claim moves it to a site, or releases it without one. */
 export function claimChangeData({ owner, domain }: ClaimEntry, site?: string): string {
-  return claimChange + owner.slice(2) + domain.slice(2) + (site?.slice(2) ?? noSite)
+  return claimChange + owner.slice(2) + domain.slice(2) + (site ?? noSite).slice(2)
 }
 
 /** Returns whether a call moves or releases an inherited claim. */
@@ -125,7 +125,7 @@ function eventOfCall(
   if (!fields) return undefined
   const [, owner, domain, site] = fields
   const claim = { domain: `0x${domain}`, owner: `0x${owner}`, by: from }
-  return site === noSite
+  return `0x${site}` === noSite
     ? { block, kind: 'released', claim }
     : { block, kind: 'moved', site: `0x${site}`, claim }
 }
@@ -150,7 +150,7 @@ function eventOfLog(
     case 'DomainReleased': {
       const claim = { domain: event.domain, owner: event.owner, by: event.owner }
       if (event.event === 'DomainReleased') return { block, kind: 'released', claim }
-      return { block, kind: 'claimed', name: event.name, site: event.site, claim }
+      return { block, kind: 'claimed', name: domainOfSpelling(event.name), site: event.site, claim }
     }
     default:
       return undefined

@@ -12,6 +12,7 @@
 import { hashFlaw } from './contenthash.ts'
 import type { ClaimEvent, EdgeEvent, LabelEvent, NameEvent, PartialEvent } from './decode-events.ts'
 import { Claim, claimKey, domainHash, tokenOf } from './domain-claims.ts'
+import { domainOfSpelling } from './domain-spelling.ts'
 import { ipText } from './edge-address.ts'
 import { isOwnerSigned } from './edge-owner.ts'
 import { isLabel } from './label.ts'
@@ -234,7 +235,8 @@ function changeClaim(table: RegistryState, event: ClaimEvent): Outcome {
     if (table.claims.get(key)) table.claims.set(key, null)
     return applied
   }
-  const { name, site } = event
+  const { site } = event
+  const name = domainOfSpelling(event.name)
   const token = tokenOf(domain, owner)
   if (domainHash(name) !== domain) return { refused: 'domain', why: 'its hash is not that of a valid domain' }
   if (event.token !== `0x${token}`)

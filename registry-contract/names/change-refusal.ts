@@ -1,4 +1,4 @@
-// Says who may change the members and keys of a team (team-change.ts).
+// Says who may change the members, keys and domains of a team (team-change.ts).
 
 import { nameOf, type Rights, refusalOf, stateOf } from './rights.ts'
 import type { Roster } from './roster.ts'
@@ -19,6 +19,10 @@ export function changeRefusal(
   if (roster === undefined) return 'there is no team'
   if (change.kind === 'founded') return 'the network is a team already'
   if (change.kind === 'key') return keyRefusal(team, owner, by, change, now)
+  if (change.kind === 'domainsAdded' || change.kind === 'domainsRemoved')
+    return change.domains
+      .map(domain => refusalOf(team, by, 'dns', { owner, domain }, now))
+      .find(refusal => refusal !== undefined)
   const unlessAdministrator = refusalOf(team, by, 'administer', { owner }, now)
   if (change.kind === 'invited' || change.kind === 'keysRequired') return unlessAdministrator
   const { account } = change

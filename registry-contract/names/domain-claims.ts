@@ -9,7 +9,10 @@
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
-import { isLabel } from './label.ts'
+import { claimSpelling, isDomainName } from './domain-spelling.ts'
+
+/** The `site` of a domain that a team has added without one. No name has this node. */
+export const noSite = `0x${'0'.repeat(64)}`
 
 export interface ClaimEntry {
   /** keccak256 of the domain in wire format. */
@@ -17,10 +20,12 @@ export interface ClaimEntry {
   /** The domain as text, without a trailing dot. */
   readonly name: string
   readonly owner: string
-  /** Node of the site that the domain serves. */
+  /** Node of the site that the domain serves, or `noSite`. */
   readonly site: string
   /** 32 hexadecimal digits, used as a label in the host names of the owner's name servers. */
   readonly token: string
+  /** Whether the team of a private network has added the domain, which then needs no token. */
+  readonly isAdded?: true | undefined
   /** Only for an inherited claim (team.ts). `owner` remains the account that made the claim. */
   readonly holders?: readonly string[] | undefined
 }
@@ -132,11 +137,10 @@ function shortOf(key: string): number {
   return (Number.parseInt(key.slice(2, 10), 16) ^ Number.parseInt(key.slice(-8), 16)) & 0x3fff_ffff
 }
 
-/** keccak256 of a domain in wire format (RFC 1035 section 3.1); undefined if it does not consist of LDH labels. */
+/** keccak256 of a domain's spelling in wire format (RFC 1035 section 3.1); undefined if `name` is no domain. */
 export function domainHash(name: string): string | undefined {
-  if (name.length === 0 || name.length + 2 > 255) return undefined
-  const labels = name.split('.')
-  if (!labels.every(isLabel)) return undefined
+  if (!isDomainName(name)) return undefined
+  const labels = claimSpelling(name).split('.')
   const wire = `${labels.map(label => String.fromCharCode(label.length) + label).join('')}\0`
   return `0x${toHex(keccak_256(utf8(wire)))}`
 }

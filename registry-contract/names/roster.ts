@@ -229,6 +229,9 @@ export class Roster {
       case 'keysRequired':
         this.#requiresKeys = true
         break
+      case 'domainsAdded':
+      case 'domainsRemoved':
+        break
       case 'invited':
         this.#invitations.set(change.key, { role: change.role, sites: change.sites, by })
         break

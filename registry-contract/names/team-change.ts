@@ -1,4 +1,4 @@
-// The changes of a team's members and keys. They are stored on chain, so a field never changes its meaning.
+// The changes of a team's members, keys and domains. They are stored on chain, so a field never changes its meaning.
 
 import * as v from 'valibot'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
@@ -37,6 +37,7 @@ const domain = v.pipe(
   v.string(),
   v.check(name => domainHash(name) !== undefined),
 )
+const domains = v.pipe(v.array(domain), v.maxLength(listMax))
 
 /** A name cannot be mistaken for an address, and is safe in a terminal, a URL and a TSIG key's name. */
 export const isKeyName = (text: string): boolean => /^(?!0x)[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(text)
@@ -49,6 +50,10 @@ export const teamChangeSchema = v.variant('kind', [
   }),
   /** Members, history, lists of sites, zones and images need a key from here on. */
   v.strictObject({ kind: v.literal('keysRequired') }),
+  /** The edges answer for these domains without a token. A domain that has a claim keeps its site. */
+  v.strictObject({ kind: v.literal('domainsAdded'), domains }),
+  /** Applies to domains without a site. The others are released through the contract. */
+  v.strictObject({ kind: v.literal('domainsRemoved'), domains }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
   /** Adds sites for a publisher who is limited to named sites. */
@@ -56,7 +61,7 @@ export const teamChangeSchema = v.variant('kind', [
     kind: v.literal('granted'),
     account,
     sites: labels,
-    domains: v.pipe(v.array(domain), v.maxLength(listMax)),
+    domains,
   }),
   v.strictObject({ kind: v.literal('role'), account, role, sites }),
   v.strictObject({
@@ -65,7 +70,7 @@ export const teamChangeSchema = v.variant('kind', [
     name: v.pipe(v.string(), v.check(isKeyName)),
     /** Sites that the key covers, with their domains. `domains` lists further domains. */
     sites,
-    domains: v.pipe(v.array(domain), v.maxLength(listMax)),
+    domains,
     scopes: v.pipe(v.array(v.picklist(keyScopes)), v.minLength(1), v.maxLength(keyScopes.length)),
     /** Expiry of the key, in ms since the epoch. */
     untilAt: v.optional(v.pipe(wholeNumber, v.maxValue(8e15))),

@@ -3,7 +3,7 @@
 // All of it follows from events of the chain in their order, so an edge that joins later gets the same result. An open
 // network has no such events.
 
-import { Claim, type ClaimEntry, claimKey } from './domain-claims.ts'
+import { Claim, type ClaimEntry, claimKey, noSite } from './domain-claims.ts'
 import { Roster, type RosterEvent } from './roster.ts'
 
 /** Accounts, nodes and hashes of domains are 0x and lower-case hexadecimal digits. */
@@ -112,6 +112,8 @@ export class Team {
       case 'changed':
         this.#roster.apply(event)
         if (event.change.kind === 'founded') this.#keepRights()
+        if (event.change.kind === 'domainsAdded') this.#addDomains(event.change.domains, event.by)
+        if (event.change.kind === 'domainsRemoved') this.#removeDomains(event.change.domains)
         break
       case 'delegated': {
         const { site, ...fields } = event
@@ -154,6 +156,22 @@ export class Team {
     }
   }
 
+  #addDomains(names: readonly string[], by: string): void {
+    const claimsOf = Map.groupBy(this.#claims.values(), ({ name }) => name)
+    for (const name of names) {
+      const claims = claimsOf.get(name) ?? []
+      const claim =
+        claims.find(({ isAdded }) => isAdded) ?? claims.find(({ owner }) => owner === by) ?? claims[0]
+      if (claim === undefined) this.#hold({ name, owner: by, site: noSite }, by, true)
+      else this.#put(keyOf(claim), { ...claim, isAdded: true })
+    }
+  }
+
+  #removeDomains(names: readonly string[]): void {
+    for (const claim of this.#claims.values())
+      if (claim.site === noSite && names.includes(claim.name)) this.#put(keyOf(claim), undefined)
+  }
+
   #ownerOf(site: string): string | undefined {
     return this.#sites.get(site)?.owners.at(-1)
   }
@@ -194,12 +212,14 @@ export class Team {
       this.#hold({ name, owner, site: event.site }, by)
   }
 
-  #hold(fields: Pick<ClaimEntry, 'name' | 'owner' | 'site'>, holder: string): void {
+  #hold(fields: Pick<ClaimEntry, 'name' | 'owner' | 'site'>, holder: string, isBeingAdded = false): void {
     const { domain, name, owner, site, token } = new Claim(fields)
     const key = keyOf({ domain, owner })
     const holders = endingWith(this.#signers.get(key) ?? [], holder)
     this.#signers.set(key, holders)
-    this.#put(key, { domain, name, owner, site, token, ...(holders.length > 1 && { holders }) })
+    const isAdded = isBeingAdded || this.#claims.get(key)?.isAdded
+    const optional = { ...(isAdded && { isAdded }), ...(holders.length > 1 && { holders }) }
+    this.#put(key, { domain, name, owner, site, token, ...optional })
   }
 
   #put(key: string, claim: ClaimEntry | undefined): void {

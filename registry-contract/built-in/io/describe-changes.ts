@@ -7,6 +7,7 @@ import { teamEventsIn, teamMethod } from '../../io/read-team.ts'
 import type { Rpc } from '../../io/rpc-endpoint.ts'
 import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
 import { domainHash } from '../../names/domain-claims.ts'
+import { domainOfSpelling } from '../../names/domain-spelling.ts'
 import { nameOf } from '../../names/rights.ts'
 import type { RosterEvent } from '../../names/roster.ts'
 import { Team, type TeamEvent } from '../../names/team.ts'
@@ -143,7 +144,7 @@ export class ChainHistory {
         return BigInt(event.delegate) === 0n ? `removed the ${key} of ${site}` : `gave ${site} a ${key}`
       }
       case 'DomainClaimed':
-        return `claimed ${event.name} for ${this.#siteOf(event.site)}`
+        return `claimed ${domainOfSpelling(event.name)} for ${this.#siteOf(event.site)}`
       case 'DomainReleased':
         return `released ${this.#domains.get(event.domain) ?? event.domain}`
       default:
@@ -170,6 +171,10 @@ export class ChainHistory {
       }
       case 'keysRequired':
         return 'made the network require keys'
+      case 'domainsAdded':
+        return `added ${sitesText(change.domains)}`
+      case 'domainsRemoved':
+        return `released ${sitesText(change.domains)}`
       case 'role':
         return `made ${name} ${roleText(change.role, change.sites)}`
       case 'granted':

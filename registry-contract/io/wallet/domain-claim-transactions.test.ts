@@ -20,9 +20,19 @@ test('typed domains are normalised or rejected', () => {
     ['example.com', 'example.com'],
     ['Example.COM.', 'example.com'],
     ['bücher.example', 'xn--bcher-kva.example'],
-    ...['', '.', 'a..b', '-a.com', 'a_b.com', '127.0.0.1', 'a b.com', `${'a'.repeat(64)}.com`].map(
-      (typed): [string, undefined] => [typed, undefined],
-    ),
+    ['_acme-challenge.example.org', '_acme-challenge.example.org'],
+    ['0/26.2.0.192.IN-ADDR.ARPA.', '0/26.2.0.192.in-addr.arpa'],
+    ...[
+      '',
+      '.',
+      'a..b',
+      '-a.com',
+      'a.com/b.html',
+      '192.0.2.0/24',
+      '127.0.0.1',
+      'a b.com',
+      `${'a'.repeat(64)}.com`,
+    ].map((typed): [string, undefined] => [typed, undefined]),
   ]
   for (const [typed, domain] of rows) {
     if (domain !== undefined) assert.equal(requireDomain(typed), domain)

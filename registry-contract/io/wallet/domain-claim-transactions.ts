@@ -14,6 +14,7 @@ import { claimCalls } from '../../deployment/contract-functions.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
 import type { ClaimEntry } from '../../names/domain-claims.ts'
 import { domainHash, tokenOf } from '../../names/domain-claims.ts'
+import { claimSpelling } from '../../names/domain-spelling.ts'
 import { followedContracts, type Source } from '../../names/event-signatures.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
@@ -27,11 +28,14 @@ const claims = new Interface(claimCalls)
 
 /** The domain as claims spell it: A-labels in lower case, no dot at the end. Fault `name/invalid`. */
 export function requireDomain(typed: string): string {
-  const name = domainToASCII(typed.replace(/\.$/, ''))
-  if (domainHash(name) !== undefined && !/^[0-9.]+$/.test(name)) return name
+  const text = typed.replace(/\.$/, '')
+  const name = text.includes('/') ? text.toLowerCase() : domainToASCII(text)
+  // Only a slash after a number delegates addresses (RFC 2317). Any other is that of a path.
+  const hasPath = /\/[^.]*$/.test(name) || /[^0-9]\//.test(name)
+  if (domainHash(name) !== undefined && !/^[0-9.]+$/.test(name) && !hasPath) return name
   throw new Fault('name/invalid', `${JSON.stringify(typed.slice(0, 80))} is not a domain.`, {
     meaning: 'A domain has no scheme, port or path, and is not an IP address.',
-    hint: 'Give a name such as example.com, of letters, digits and hyphens with dots between.',
+    hint: 'Give a name such as example.com, or 2.0.192.in-addr.arpa for a reverse zone.',
   })
 }
 
@@ -43,7 +47,10 @@ export function claimOf(addresses: Addresses, domain: string, owner: string, lab
 }
 
 export function claimCall({ contracts }: Addresses, { name, site }: ClaimEntry): Call {
-  return { to: contracts.DomainClaims.address, data: claims.encodeFunctionData('claim', [name, site]) }
+  return {
+    to: contracts.DomainClaims.address,
+    data: claims.encodeFunctionData('claim', [claimSpelling(name), site]),
+  }
 }
 
 export function releaseCall({ contracts }: Addresses, domain: string): Call {
