@@ -2,6 +2,7 @@
 
 import { Resolver } from 'node:dns/promises'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { isPublicName } from '../../base/name-server-pair.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -118,12 +119,9 @@ export function isLastNameServer(
   return !isCutOff(edges) && isCutOff(edges.filter(edge => edge.peerKey !== peerKey))
 }
 
-/** Names that public DNS never delegates (RFC 6762 appendix G, RFC 8375). */
-const internalNames = /(^|\.)(internal|intranet|private|corp|home|lan|local|home\.arpa)$/
-
 /** A suffix of one label or an internal one has no parent zone, and resolvers ask no other port than 53. */
 export function isDelegable(suffix: string, edges: readonly Pick<Edge, 'dnsPort'>[]): boolean {
-  return suffix.includes('.') && !internalNames.test(suffix) && edges.some(({ dnsPort }) => dnsPort === 53)
+  return isPublicName(suffix) && edges.some(({ dnsPort }) => dnsPort === 53)
 }
 
 /** The resolvers of a company may send the suffix to the edges at these addresses, without any public record. */

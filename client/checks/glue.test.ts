@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { secondServerHint } from '../../base/text/second-server-hint.ts'
-import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
 import { glueChanges } from './glue.ts'
 
 const claim = { name: 'example.com', token: 'abc' }
@@ -27,8 +27,11 @@ test('only the glue of an edge whose addresses have changed must change', () => 
 
 test('the only edge gets a second name for registrars that require two', () => {
   const edges = [1, 2].map(n => ({ peerKey: `0x0${n}`, dnsPort: 53, addresses: [`192.0.2.${n}`] }))
-  assert.match(secondServerHint(nameServersOf(claim, edges.slice(1)))!, /add ns2\.abc\.example\.com with/)
-  assert.equal(secondServerHint(nameServersOf(claim, edges)), undefined)
+  assert.match(
+    secondServerHint(serversBelowDomain(claim, edges.slice(1)))!,
+    /add ns2\.abc\.example\.com with/,
+  )
+  assert.equal(secondServerHint(serversBelowDomain(claim, edges)), undefined)
 })
 
 test('a domain that depends on one of several edges gets a second one', () => {

@@ -3,7 +3,7 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { type NameServer, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 
@@ -69,7 +69,7 @@ export function glueChanges(
   const own = servers.filter(
     ({ host }) => host.endsWith(`.${claim.name}`) && host.split('.').includes(claim.token),
   )
-  const all = [...nameServersOf(claim, edges), ...edges.filter(({ dnsPort }) => dnsPort === 53)]
+  const all = [...serversBelowDomain(claim, edges), ...edges.filter(({ dnsPort }) => dnsPort === 53)]
   const places = [...new Map(all.map(({ addresses }) => [addresses[0], addresses])).values()]
   const placeOf = ({ addresses }: NameServer) =>
     places.find(place => place.some(one => addresses.includes(one)))

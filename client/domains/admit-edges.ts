@@ -2,13 +2,14 @@
 
 import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
-import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
 import { addressesOf } from '../network-profile.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { askParent } from './ask-parent.ts'
 import type { DomainSession } from './domain-session.ts'
 import { type Admission, parseAdmission } from './give-secrets.ts'
+import { nameServersToEnter } from './name-servers.ts'
 
 /**
  * Returns the edges of `--edges`, or those that the domain admits already. A private network admits all its edges.
@@ -58,7 +59,6 @@ export function admit(draft: Draft, edges: Admission | undefined): void {
 /** Returns the name servers to enter at the registrar. */
 export async function nameServersFor(session: DomainSession): Promise<NameServer[]> {
   const { edges } = session.zone.log.settings
-  const registered = await listEdges(await session.chain())
-  const admitted = registered.filter(({ addresses }) => !Array.isArray(edges) || edges.includes(addresses[0]))
-  return nameServersOf((await session.claim()).claim, admitted)
+  const chain = await session.chain()
+  return nameServersToEnter(chain, (await session.claim()).claim, await listEdges(chain), edges)
 }

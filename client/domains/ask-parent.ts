@@ -17,7 +17,8 @@ export interface Parent {
   readonly hosts: readonly NameServer[]
   /** RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
-  /** Whether one of the hosts contains the owner's token. */
+  /** The hosts that lead to the edges for this owner: by its token, or in a private network by any name. */
+  readonly ownHosts: readonly NameServer[]
   readonly isDelegated: boolean
   /** Whether an edge answers for the domain, possibly because of its TXT record. */
   readonly isServed: boolean
@@ -48,7 +49,9 @@ export async function askParent(
   const isClear = new Set(clear.map(textOf)).size === 1
   const { hosts = [], ds = [] } = isClear ? clear[0]! : {}
   const token = tokenOf(domainHash(domain)!, owner)
-  const isOurs = ({ host }: NameServer): boolean => host.split('.').includes(token)
+  const isServed = answers.some(({ servedFor }) => servedFor === owner)
+  const isOurs = ({ host, isEdge = false }: DelegationResponse['hosts'][number]): boolean =>
+    host.split('.').includes(token) || (isServed && isEdge)
   // One edge alone must not name the server from which a zone is imported.
   const isAgreed = (address: string): boolean =>
     clear.every(answer => answer.hosts.some(({ addresses }) => addresses.includes(address)))
@@ -57,9 +60,10 @@ export async function askParent(
     isClear,
     isUnanswered: answers.length === 0,
     hosts,
+    ownHosts: hosts.filter(isOurs),
     ds: ds.map(text => fromHex(text)!),
     isDelegated: hosts.some(isOurs),
-    isServed: answers.some(({ servedFor }) => servedFor === owner),
+    isServed,
     otherServers: [...new Set(others)].sort((a, b) => Number(a.includes(':')) - Number(b.includes(':'))),
   }
 }

@@ -45,9 +45,7 @@ export async function checkDomain(
     session.claim(),
   ])
   const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
-  const hosts = parent.isDelegated
-    ? parent.hosts.filter(({ host }) => host.includes(claim.token))
-    : await nameServersFor(session)
+  const hosts = parent.isDelegated ? parent.ownHosts : await nameServersFor(session)
   const newServers = hosts.flatMap(({ addresses }) =>
     addresses
       .filter(address => !address.includes(':'))

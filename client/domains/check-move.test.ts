@@ -41,7 +41,7 @@ async function problemsOf(
   const otherServers = isDelegated ? [] : ['127.0.0.1']
   const { problems } = await checkMove({
     domain: 'example.com',
-    parent: { isClear: true, hosts: [], ds: [], isDelegated, isServed: true, otherServers },
+    parent: { isClear: true, hosts: [], ownHosts: [], ds: [], isDelegated, isServed: true, otherServers },
     sets: readExport({ file: 'export', text: zone }, apex).sets,
     ownKeys: [],
     oldServers: [await serve(t, other)],

@@ -17,7 +17,7 @@ import {
 import { callAsTeam } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
@@ -29,6 +29,7 @@ import { requireForeign, silentServers } from './domain-lookup.ts'
 import { heldClaim, ownClaims } from './held-claim.ts'
 import { type HostRecord, hostRecords } from './host-records.ts'
 import { keepZoneOf, requireMailMoved } from './keep-records.ts'
+import { nameServersToEnter } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
 
 export interface ClaimRequest extends SignedRequest {
@@ -91,7 +92,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   })
   const claim = claimOf(addresses, domain, claimant!, label)
   const [edges, claims] = await Promise.all([listEdges(chain), listClaims(chain, domain)])
-  const servers = nameServersOf(claim, edges)
+  const servers = await nameServersToEnter(chain, claim, edges)
   return {
     claim,
     site: label,

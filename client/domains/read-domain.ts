@@ -2,7 +2,7 @@
 
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
@@ -12,6 +12,7 @@ import type { SignedRequest } from '../signed-request.ts'
 import { claimantNames } from './claimant-names.ts'
 import { type Signer, signerOf } from './describe-signer.ts'
 import { answersFor, delegationOf, domainState, requireRoots, securityAt } from './domain-lookup.ts'
+import { nameServersToEnter } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
 
 export interface DomainReport {
@@ -71,7 +72,7 @@ export async function readDomain(
   const isConfirmedByText = evaluated.kind !== 'served' && (await answersFor(edges, domain))
   const pending =
     served && evaluated.kind !== 'served'
-      ? { claim: served, servers: nameServersOf(served, edges) }
+      ? { claim: served, servers: await nameServersToEnter(chain, served, edges) }
       : undefined
   const servers = parent.hosts.map(server => ({ ...server, host: server.host.replace(/\.$/, '') }))
   const glue = evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges) : []

@@ -8,7 +8,6 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
-import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
 import {
@@ -29,6 +28,7 @@ import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
 import { keysAt } from '../domains/check-move.ts'
 import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
+import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
 import type { PublishedFile } from '../domains/published-file.ts'
 import type { RemoteZone } from '../domains/remote-zone.ts'
@@ -186,7 +186,7 @@ export class PublicationTarget {
     if (claim === undefined) return records => records
     const hosts = this.#parent?.isDelegated
       ? this.#parent.hosts
-      : nameServersOf(claim, await listEdges(this.#site.chain))
+      : await nameServersToEnter(this.#site.chain, claim, await listEdges(this.#site.chain))
     const made = (name: string, type: string, data: string) =>
       recordsOfSet({ name, type, entries: [{ ttlS: 3600, data }] }, apex)
     return records => {

@@ -10,6 +10,7 @@ import { claimantNames } from '../../client/domains/claimant-names.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
 import { hostRecords } from '../../client/domains/host-records.ts'
+import { nameServersToEnter } from '../../client/domains/name-servers.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type OwnSite, ownSites } from '../../client/own-sites.ts'
 import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
@@ -21,7 +22,6 @@ import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { publicStatus } from '../../daemon/health/public-status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { nameServersOf } from '../../registry-contract/names/name-servers.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
 import type { NetworkOverview } from '../overviews/edge-summaries.ts'
 import {
@@ -146,7 +146,7 @@ export class NetworkAnswers {
     const isServed = result.kind === 'served' && held.some(({ claim }) => claim.owner === result.claim.owner)
     const own = held.find(({ claim }) => claim.owner === account) ?? held[0]
     const isMissing = own !== undefined && !isServed
-    const nameServers = isMissing ? nameServersOf(own.claim, edges) : []
+    const nameServers = isMissing ? await nameServersToEnter(chain, own.claim, edges) : []
     const security = isServed ? await securityAt(edges, domain, result.delegation.ds) : undefined
     return {
       domain,

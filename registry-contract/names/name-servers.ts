@@ -1,30 +1,83 @@
-// The name servers that the owner of a claimed domain enters at its registrar: a few edges, the same whenever they are
-// computed, and spread over the network by the name of the domain.
+// The name servers that the owner of a domain enters at its registrar. Commands and edges compute the same ones.
 
+import { isPublicName, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { ClaimEntry } from './domain-claims.ts'
+import { isLabel } from './label.ts'
+import { holderOf, type Team } from './team.ts'
 
 /** Two are required (RFC 1034 §4.1); four remain available without any two edges. */
 const countMax = 4
 const dnsPort = 53
+/** Longest domain for which `ns1.TOKEN.DOMAIN` fits into 253 characters. Anybody can claim a longer one. */
+export const domainCharsMax = 216
 
 export interface NameServer {
-  /** Below the domain, so that the parent zone accepts glue for it. */
   readonly host: string
+  /** The parent zone needs them only if the host lies below the domain. */
   readonly addresses: readonly string[]
 }
 
 interface NameServerEdge {
   readonly peerKey: string
   readonly dnsPort: number
+  /** IPv4 first. */
   readonly addresses: readonly string[]
 }
 
-/** Edges at the usual DNS port; a devnet has none, so all of its edges count. */
+export interface Naming {
+  readonly suffix: string
+  /** Whether the claim is confirmed without its token (`needsNoToken`). */
+  readonly isTrusted: boolean
+  /** Whether an edge lacks the feature `shared-name-servers`, and so denies the names of the pair. */
+  readonly hasOldEdges: boolean
+  /** IPv4 addresses of the only edges that may answer, if the owner has listed them. */
+  readonly admitted?: readonly string[] | undefined
+}
+
+/**
+ * Whether name servers without a token confirm a claim of a private network. A member who is limited to some sites can
+ * claim any domain, and must not get a colleague's. The claims of a member stay valid after the member has left.
+ */
+export function needsNoToken(
+  team: Pick<Team, 'rosterOf'>,
+  claim: Pick<ClaimEntry, 'owner' | 'holders' | 'isAdded'>,
+): boolean {
+  if (claim.isAdded) return true
+  const holder = holderOf(claim)
+  const roster = team.rosterOf(holder)
+  const key = roster?.member(holder) === undefined ? roster?.key(holder) : undefined
+  const member = roster?.member(key?.sponsor ?? holder)
+  if (member === undefined || (key !== undefined && key.sites !== 'all')) return false
+  return member.role === 'administrator' || (member.role === 'publisher' && member.sites === 'all')
+}
+
 export function nameServersOf(
+  claim: Pick<ClaimEntry, 'name' | 'token'>,
+  edges: readonly NameServerEdge[],
+  { suffix, isTrusted, hasOldEdges, admitted }: Naming,
+): NameServer[] {
+  const able = edges.filter(({ addresses }) => admitted?.includes(addresses[0]!) ?? true)
+  const fitsHosts = claim.name.length <= domainCharsMax && claim.name.split('.').every(isLabel)
+  const isPairResolvable = isPublicName(suffix) || (isTrusted && !(fitsHosts && isPublicName(claim.name)))
+  if (hasOldEdges || !isPairResolvable) return serversBelowDomain(claim, able)
+  const token = isTrusted && admitted === undefined ? undefined : claim.token
+  const ring = new ServerRing(
+    able.map(edge => ({ ...edge, address: edge.addresses[0]!, hasIpv6: edge.addresses.length > 1 })),
+  )
+  const pair = ring.pair(token)
+  return pairHosts(suffix, token).map((host, i) => ({
+    host,
+    addresses: pair[i]!.flatMap(({ addresses }) => addresses),
+  }))
+}
+
+/** Returns hosts that work without the suffix, because the parent zone accepts glue for them. */
+export function serversBelowDomain(
   { name, token }: Pick<ClaimEntry, 'name' | 'token'>,
   edges: readonly NameServerEdge[],
 ): NameServer[] {
+  // A devnet has no edge at the usual port, so all of its edges count.
   const usual = edges.filter(edge => edge.dnsPort === dnsPort)
   const addresses = new Map(
     (usual.length > 0 ? usual : edges).map(({ peerKey, addresses }) => [peerKey, addresses]),
@@ -34,6 +87,10 @@ export function nameServersOf(
     addresses: addresses.get(peerKey)!,
   }))
 }
+
+/** Whether the parent zone of `domain` must have the addresses of a name server. */
+export const needsGlue = (domain: string, { host }: Pick<NameServer, 'host'>): boolean =>
+  host.endsWith(`.${domain}`)
 
 /** A TXT record with the token at this host confirms a claim while the name servers are elsewhere. */
 export const confirmationHost = (domain: string): string => `_inxt.${domain}`

@@ -9,7 +9,7 @@
 import { LRUCache } from 'lru-cache'
 import { withoutFault } from '../../base/fault.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf } from '../../registry-contract/names/name-servers.ts'
+import { type NameServer, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
@@ -72,7 +72,7 @@ export function serversOfClaim(
   log: ChangeLog | undefined,
 ): NameServer[] {
   const able = edges.filter(({ address }) => !log?.settings.signing || log.admits(address)).map(withAddresses)
-  return nameServersOf(claim, able)
+  return serversBelowDomain(claim, able)
 }
 
 /** Whether resolvers ask edges for a domain, or for a zone above it. A host without glue is known by its token. */
