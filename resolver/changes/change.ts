@@ -38,6 +38,8 @@ const signedEntry = v.object({
   isBackup: v.optional(v.literal(true)),
   /** Address of an edge near the server. */
   near: v.optional(address),
+  /** Limits an ALIAS to the IPv4 or IPv6 addresses of its target (feature `single-family-aliases`). */
+  family: v.optional(v.picklist([4, 6])),
 })
 
 const entry = v.pipe(

@@ -21,11 +21,12 @@ import type { Author } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type CompactionTerms, compactionOf } from './compaction.ts'
 import { latestStamps } from './merge-writes.ts'
+import { dropOverrides, isOverrideSet, overrideLine } from './overrides.ts'
 import {
-  choiceText,
   dataOfEntry,
   entriesBeyond,
   entryLine,
+  isChosenPerQuery,
   isMadeByEdges,
   isSameData,
   type RecordSet,
@@ -69,6 +70,14 @@ export class Draft {
     this.log = log
   }
 
+  get apex(): ChangeLog['apex'] {
+    return this.log.apex
+  }
+
+  get settings(): ChangeLog['settings'] {
+    return { ...this.log.settings, ...this.extras }
+  }
+
   entriesOf(name: string, type: string): readonly Entry[] {
     return this.#edited.get(setKey({ name, type }))?.entries ?? this.log.entriesOf(name, type)
   }
@@ -77,7 +86,7 @@ export class Draft {
   recordSets(): RecordSet[] {
     const all = new Map<string, RecordSet>(this.log.recordSets().map(set => [setKey(set), set]))
     for (const [key, set] of this.#edited) all.set(key, set)
-    return [...all.values()].filter(({ entries }) => entries.length > 0)
+    return [...all.values()].filter(set => set.entries.length > 0 && !isOverrideSet(set))
   }
 
   typesAt(name: string): string[] {
@@ -87,7 +96,10 @@ export class Draft {
 
   #typesAt(name: string, edited: readonly Pick<RecordSet, 'type'>[]): string[] {
     const types = new Set([...this.log.names.setsAt(name), ...edited].map(({ type }) => type))
-    return [...types].filter(type => this.entriesOf(name, type).length > 0)
+    return [...types].filter(type => {
+      const entries = this.entriesOf(name, type)
+      return entries.length > 0 && !isOverrideSet({ type, entries })
+    })
   }
 
   /** The other records of the set get the TTL of the new one (RFC 2181 §5.2). */
@@ -104,11 +116,20 @@ export class Draft {
   /** Gives a set these entries. Records that a concurrent change adds stay. */
   edit(set: RecordSet): void {
     const isWhole = this.#edited.get(setKey(set))?.isWhole ?? singleTypes.includes(set.type)
-    this.#edited.set(setKey(set), { ...set, isWhole })
+    this.#put(set, isWhole)
   }
 
   replace(set: RecordSet): void {
-    this.#edited.set(setKey(set), { ...set, isWhole: true })
+    this.#put(set, true)
+  }
+
+  /** A host that gets a site or an ALIAS gets all its records, whatever a tool had deleted of the earlier ones. */
+  #put(set: RecordSet, isWhole: boolean): void {
+    const { name, type, entries } = set
+    const isNew = ({ data }: Entry): boolean => !this.log.entriesOf(name, type).some(old => old.data === data)
+    if ((type === 'SITE' || type === 'ALIAS') && entries.some(isNew))
+      dropOverrides(this, name, ({ kind, type }) => kind !== 'implied' && type !== 'SOA')
+    this.#edited.set(setKey(set), { ...set, isWhole })
   }
 
   replaceAll(sets: readonly RecordSet[]): void {
@@ -119,6 +140,7 @@ export class Draft {
   /** Takes the zone of a primary server as it is, with its NS set and signatures. */
   *transfer(sets: readonly RecordSet[]): Work<void> {
     this.#isTransfer = true
+    for (const set of this.log.names.overrides.values()) this.replace({ ...set, entries: [] })
     for (const own of this.log.names.all.values()) {
       for (const { name, type } of own) this.replace({ name, type, entries: [] })
       yield
@@ -165,6 +187,7 @@ export class Draft {
     this.#requireEditable()
     const byName = yield* writesByName(writes)
     for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
+      if (isOverrideSet({ type, entries: after })) continue
       if (!this.#isTransfer && isMadeByEdges({ name, type }))
         throw invalid(`the edges generate ${name} ${type} themselves`, 'The NS set follows the registrar.')
       const problem =
@@ -183,7 +206,7 @@ export class Draft {
 
   #requireEditable(): void {
     const { domain } = this.log.id
-    const { published, primary } = { ...this.log.settings, ...this.extras }
+    const { published, primary } = this.settings
     if (published) {
       const hint = `Edit that file and publish it again, or move it in: inxt domain import ${domain} FILE`
       throw invalid(`${domain} is served from a published zone file`, hint)
@@ -328,9 +351,13 @@ export function keyRefused(why: string, domain: string): Fault {
 export function differenceLines(writes: readonly Write[]): string[] {
   return writes.flatMap(write => {
     const { after, before = after } = write
+    const lineOf = (entry: Entry, isAdded: boolean): string =>
+      isOverrideSet({ type: write.type, entries: [entry] })
+        ? overrideLine(write.name, entry, isAdded)
+        : `${isAdded ? '+' : '-'} ${entryLine(write, entry)}`
     return [
-      ...entriesBeyond(before, after).map(entry => `- ${entryLine(write, entry)}`),
-      ...entriesBeyond(after, before).map(entry => `+ ${entryLine(write, entry)}`),
+      ...entriesBeyond(before, after).map(entry => lineOf(entry, false)),
+      ...entriesBeyond(after, before).map(entry => lineOf(entry, true)),
     ]
   })
 }
@@ -344,8 +371,10 @@ function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
     return invalid(`${name} cannot have an SOA record`, 'Delegate it with NS.')
   if (singleTypes.includes(type) && entries.length > 1)
     return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt domain dns set`.')
-  if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(entry => choiceText(entry) !== ''))
+  if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(isChosenPerQuery))
     return invalid(`${name} ${type} cannot have weights, checks or places`, 'Use A, AAAA or ALIAS records.')
+  if (type !== 'ALIAS' && entries.some(({ family }) => family))
+    return invalid(`${name} ${type} cannot be limited to an address family`, 'Only an ALIAS can.')
   if (type === 'SITE') return undefined
   const sizes = entries.map(entry => recordHeadBytes + dataOctets(dataOfEntry(type, entry)).length)
   if (sizes.reduce((sum, size) => sum + size) <= zoneLimits.setBytesMax) return undefined

@@ -1,7 +1,8 @@
 // The keys of a log, and what each may change.
 
 import { matchesParts } from '../../base/text/wildcard.ts'
-import { type Change, type Grant, settingNames } from './change.ts'
+import { type Change, type Grant, settingNames, type Write } from './change.ts'
+import { isOverrideSet, overrideOf } from './overrides.ts'
 import { setKey } from './record-sets.ts'
 
 export type Authored = Pick<Change, 'by' | 'id' | 'writes'> & Partial<Change>
@@ -41,7 +42,22 @@ export class KeyRights {
       return `the key ${name} may change records only`
     const isIn = (patterns: readonly string[], text: string): boolean =>
       patterns.some(pattern => matchesParts(pattern.split('*'), text))
-    const outside = change.writes.find(write => !isIn(names, write.name) || !isIn(types, write.type))
-    return outside && `the key ${name} may not change ${setKey(outside)}`
+    for (const write of change.writes) {
+      const isAllowed = (type: string): boolean => isIn(names, write.name) && isIn(types, type)
+      if (isAllowed(write.type)) continue
+      const overridden = overriddenTypes(write)
+      if (overridden === undefined) return `the key ${name} may not change ${setKey(write)}`
+      // A key that may give a host an address can already displace its site.
+      const mayOverride = isAllowed('SITE') || isAllowed('A')
+      if (!mayOverride || !overridden.filter(type => ['NS', 'DS', 'SOA'].includes(type)).every(isAllowed))
+        return `the key ${name} may not change the generated records of ${write.name}`
+    }
+    return undefined
   }
+}
+
+/** Returns undefined for a write of records. */
+function overriddenTypes({ type, before = [], after }: Write): string[] | undefined {
+  const entries = [...before, ...after]
+  return isOverrideSet({ type, entries }) ? entries.map(entry => overrideOf(entry)!.type) : undefined
 }

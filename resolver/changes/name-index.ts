@@ -8,6 +8,7 @@ import { canonicalKey, foldCase, isWithin, type Name, rootName } from '../wire/n
 import { dataOctets } from '../wire/rdata.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
 import type { Entry } from './change.ts'
+import { isOverrideSet, overrideType } from './overrides.ts'
 import { dataOfEntry, isMadeByEdges, type RecordSet, relativeName } from './record-sets.ts'
 
 /** `clash` is a CNAME beside other records, and `to NAME` a CNAME or ALIAS with that target in the zone. */
@@ -19,12 +20,15 @@ export type NamedSets = readonly RecordSet[]
 export interface IndexPatch {
   readonly all: MapPatch
   readonly marks: MapPatch
+  readonly overrides: MapPatch
   readonly recordCount: number
 }
 
 export class NameIndex {
   /** Keyed by `nameKey`. */
   readonly all: SortedMap<NamedSets>
+  /** Keyed by `nameKey`. They are kept apart, because an override does not make its name exist. */
+  readonly overrides: SortedMap<RecordSet>
   readonly recordCount: number
   readonly #apex: Name
   readonly #marks: SortedMap<string>
@@ -34,7 +38,9 @@ export class NameIndex {
     all = new SortedMap<NamedSets>(),
     marks = new SortedMap<string>(),
     recordCount = 0,
+    overrides = new SortedMap<RecordSet>(),
   ) {
+    this.overrides = overrides
     this.all = all
     this.recordCount = recordCount
     this.#apex = apex
@@ -42,7 +48,14 @@ export class NameIndex {
   }
 
   setsAt(name: string): readonly RecordSet[] {
-    return this.all.get(nameKey(name)) ?? []
+    const key = nameKey(name)
+    const sets = this.all.get(key) ?? []
+    const overrides = this.overrides.get(key)
+    return overrides === undefined ? sets : [...sets, overrides]
+  }
+
+  entriesOf(name: string, type: string): readonly Entry[] {
+    return this.setsAt(name).find(set => set.type === type)?.entries ?? []
   }
 
   marked(mark: Mark): string[] {
@@ -61,16 +74,31 @@ export class NameIndex {
     return {
       all: this.all.patchFrom(earlier?.all, plain),
       marks: this.#marks.patchFrom(earlier === undefined ? undefined : earlier.#marks),
+      overrides: this.overrides.patchFrom(earlier?.overrides),
       recordCount: this.recordCount,
     }
   }
 
-  patched({ all, marks, recordCount }: IndexPatch): NameIndex {
-    return new NameIndex(this.#apex, this.all.patched(all), this.#marks.patched(marks), recordCount)
+  patched({ all, marks, overrides, recordCount }: IndexPatch): NameIndex {
+    return new NameIndex(
+      this.#apex,
+      this.all.patched(all),
+      this.#marks.patched(marks),
+      recordCount,
+      this.overrides.patched(overrides),
+    )
   }
 
   /** A set without entries is removed. Throws a Fault for invalid data. */
   with(set: RecordSet): NameIndex {
+    const { name, type, entries } = set
+    if (type !== overrideType) return this.#with(set, this.overrides)
+    const isOverride = entries.length > 0 && isOverrideSet(set)
+    const overrides = this.overrides.with(nameKey(name), isOverride ? { name, type, entries } : undefined)
+    return this.#with(isOverride ? { name, type, entries: [] } : set, overrides)
+  }
+
+  #with(set: RecordSet, overrides: SortedMap<RecordSet>): NameIndex {
     const key = nameKey(set.name)
     const before = this.all.get(key) ?? []
     const others = before.filter(({ type }) => type !== set.type)
@@ -81,7 +109,7 @@ export class NameIndex {
     for (const mark of marksOf(after, this.#apex)) marks = marks.with(`${mark}\n${key}`, set.name)
     const removed = before.find(({ type }) => type === set.type)?.entries.length ?? 0
     const all = this.all.with(key, after.length === 0 ? undefined : after)
-    return new NameIndex(this.#apex, all, marks, this.recordCount + set.entries.length - removed)
+    return new NameIndex(this.#apex, all, marks, this.recordCount + set.entries.length - removed, overrides)
   }
 }
 

@@ -60,13 +60,19 @@ export function withDifference(
 }
 
 /** Describes how edges choose among the servers of a name. It is empty for an ordinary record. */
-export function choiceText({ weight, check, isBackup, near }: Entry): string {
+export function choiceText({ weight, check, isBackup, near, family }: Entry): string {
   const words = [
+    family && `family=${family}`,
     weight !== undefined && `weight=${weight}`,
     check && `check=${check}`,
     near && `near=${near}`,
   ]
   return [...words, isBackup && 'backup'].filter(Boolean).join(' ')
+}
+
+/** Whether edges decide for each query if they answer with this server. */
+export function isChosenPerQuery({ weight, check, isBackup, near }: Entry): boolean {
+  return weight !== undefined || Boolean(check || isBackup || near)
 }
 
 /** Returns `name`, which lies in the zone `apex`, as a record set names it. */

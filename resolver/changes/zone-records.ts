@@ -16,9 +16,9 @@ import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { addressData, linkSet } from '../zone/suffix-zone.ts'
 import type { Entry } from './change.ts'
 import type { ChangeLog, LogContent } from './change-log.ts'
+import { hasAddresses, showsClaimedSite } from './implied-records.ts'
 import { nameKey, targetOf } from './name-index.ts'
 import {
-  addressKinds,
   choiceText,
   isMadeByEdges,
   type RecordSet,
@@ -26,6 +26,8 @@ import {
   relativeName,
   singleTypes,
 } from './record-sets.ts'
+
+export { showsClaimedSite }
 
 /** What a zone depends on beside its log. It is plain data, so an edge can compare it with that of the last build. */
 export interface Surroundings {
@@ -102,21 +104,6 @@ export function aliasTargets(log: ChangeLog): string[] {
 function targetIn(log: LogContent, entry: Entry): string | undefined {
   const name = targetOf(entry, log.apex)
   return name !== undefined && (hasAddresses(log, name) || showsClaimedSite(log, name)) ? name : undefined
-}
-
-function hasAddresses(log: Pick<ChangeLog, 'entriesOf'>, name: string): boolean {
-  return addressKinds.some(type => log.entriesOf(name, type).length > 0)
-}
-
-/** The domain and its `www` show the site of the claim, unless the owner's records say otherwise. */
-export function showsClaimedSite(
-  log: Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>,
-  name: string,
-): boolean {
-  if (hasAddresses(log, name) || log.settings.primary) return false
-  if (name !== 'www') return name === '@'
-  const isTaken = log.entriesOf('www', 'NS').length + log.entriesOf('@', 'DNAME').length > 0
-  return !isTaken && !hasAddresses(log, '*') && log.apex.length + 4 <= nameBytesMax
 }
 
 /** Whether a primary server has signed the zone, so that nothing may be added. */

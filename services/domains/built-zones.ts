@@ -23,6 +23,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import type { BaseHost, Peer } from '../host.ts'
 import type { AliasTargets } from './alias-targets.ts'
+import type { ChildZone } from './child-zones.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface BuiltZonesOptions {
@@ -91,8 +92,15 @@ export class BuiltZones {
     return this.#zones.delete(domain)
   }
 
-  /** Returns whether the zone was replaced. */
-  update(log: ChangeLog, confirmed: ConfirmedClaim<ClaimEntry>): boolean {
+  /**
+   * Returns whether the zone was replaced. `children` are the zones whose closest served parent this is, so call it
+   * again when one of them comes, goes or changes.
+   */
+  update(
+    log: ChangeLog,
+    confirmed: ConfirmedClaim<ClaimEntry>,
+    _children: readonly ChildZone[] = [],
+  ): boolean {
     const { domain } = log.id
     const found = this.#zones.get(domain)
     const before = found?.log.id.owner === log.id.owner ? found : undefined

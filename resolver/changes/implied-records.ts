@@ -1,0 +1,56 @@
+// The SITE records that a claim implies: the domain and its `www` show the claim's site, unless the owner's records say
+// otherwise or the owner has removed them. A claim without a site implies nothing.
+//
+// Edges without the feature `removable-implied-records` store a removal, but go on answering with the site.
+
+import { nameBytesMax } from '../wire/name.ts'
+import type { ChangeLog } from './change-log.ts'
+import type { Draft } from './draft.ts'
+import { addOverride, dropOverrides, findOverride, type Override } from './overrides.ts'
+import { addressKinds, type RecordSet } from './record-sets.ts'
+
+type Records = Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>
+
+export const impliedNames: readonly string[] = ['@', 'www']
+
+const removal: Override = { kind: 'implied', type: 'A' }
+/** For listings only, because edges choose the TTL of a site's addresses. */
+const listedTtlS = 300
+
+export function hasAddresses(zone: Pick<Records, 'entriesOf'>, name: string): boolean {
+  return addressKinds.some(type => zone.entriesOf(name, type).length > 0)
+}
+
+/** Whether `name` shows the site of the claim, provided that the claim has one. */
+export function showsClaimedSite(zone: Records, name: string): boolean {
+  if (!impliedNames.includes(name) || zone.settings.primary) return false
+  if (hasAddresses(zone, name) || findOverride(zone, name, removal) !== undefined) return false
+  if (name === '@') return true
+  const isTaken = zone.entriesOf('www', 'NS').length + zone.entriesOf('@', 'DNAME').length > 0
+  return !isTaken && !hasAddresses(zone, '*') && zone.apex.length + 4 <= nameBytesMax
+}
+
+/** `zone` is a log or a draft. `site` is the label of the claim's site, or undefined if it has none. */
+export function impliedRecords(zone: Records, site: string | undefined): RecordSet[] {
+  if (site === undefined) return []
+  return impliedNames
+    .filter(name => showsClaimedSite(zone, name))
+    .map(name => ({ name, type: 'SITE', entries: [{ ttlS: listedTtlS, data: site }] }))
+}
+
+/** Returns false, and changes nothing, if `name` has no implied record. The removal outlasts later records and imports. */
+export function removeImpliedRecord(draft: Draft, name: string): boolean {
+  if (!showsClaimedSite(draft, name)) return false
+  addOverride(draft, name, removal)
+  return true
+}
+
+/** From now on, a host of the zone shows a site only through a SITE record. */
+export function removeAllImpliedRecords(draft: Draft): void {
+  const names = draft.apex.length + 4 <= nameBytesMax ? impliedNames : ['@']
+  for (const name of names) addOverride(draft, name, removal)
+}
+
+export function restoreImpliedRecords(draft: Draft): void {
+  for (const name of impliedNames) dropOverrides(draft, name, ({ kind }) => kind === 'implied')
+}

@@ -1,0 +1,63 @@
+// What an owner or a tool has changed about the records that edges generate at a name.
+//
+// Overrides are entries of the name's NSEC set, such as `removed. HTTPS`. So they are merged, compacted and undone like
+// records. Release 0.5.0 stores such a set, and neither serves nor lists it (decision 94).
+
+import type { Entry } from './change.ts'
+import type { Draft } from './draft.ts'
+import type { RecordSet } from './record-sets.ts'
+
+export interface Override {
+  /**
+   * `implied`: the name does not show the site of the claim. `removed`: the generated records of the type are left out.
+   * `ttl`: transfers show them with the TTL of the entry.
+   */
+  readonly kind: 'implied' | 'removed' | 'ttl'
+  readonly type: string
+}
+
+export const overrideType = 'NSEC'
+
+type Entries = Pick<Draft, 'entriesOf'>
+
+const dataOf = ({ kind, type }: Override): string => `${kind}. ${type}`
+
+export function overrideOf({ data }: Entry): Override | undefined {
+  const [, kind, type] = /^(implied|removed|ttl)\. (\w+)$/.exec(data) ?? []
+  return type === undefined ? undefined : { kind: kind as Override['kind'], type }
+}
+
+/** A zone from a primary server may have real NSEC records. */
+export function isOverrideSet({ type, entries }: Pick<RecordSet, 'type' | 'entries'>): boolean {
+  return type === overrideType && entries.every(entry => overrideOf(entry) !== undefined)
+}
+
+export function findOverride(zone: Entries, name: string, override: Override): Entry | undefined {
+  return zone.entriesOf(name, overrideType).find(({ data }) => data === dataOf(override))
+}
+
+export function isRemoved(zone: Entries, name: string, type: string): boolean {
+  return findOverride(zone, name, { kind: 'removed', type }) !== undefined
+}
+
+export function addOverride(draft: Draft, name: string, override: Override, ttlS = 0): void {
+  const data = dataOf(override)
+  const others = draft.entriesOf(name, overrideType).filter(entry => entry.data !== data)
+  draft.edit({ name, type: overrideType, entries: [...others, { ttlS, data }] })
+}
+
+export function dropOverrides(draft: Draft, name: string, isMeant: (override: Override) => boolean): void {
+  const before = draft.entriesOf(name, overrideType)
+  const entries = before.filter(entry => {
+    const override = overrideOf(entry)
+    return override === undefined || !isMeant(override)
+  })
+  if (entries.length < before.length) draft.edit({ name, type: overrideType, entries })
+}
+
+/** Returns the line of a difference for an override that is added or dropped. */
+export function overrideLine(name: string, entry: Entry, isAdded: boolean): string {
+  const { kind, type } = overrideOf(entry)!
+  if (kind === 'ttl') return `${isAdded ? '+' : '-'} ${name} ${entry.ttlS} ${type} ; TTL of generated records`
+  return `${isAdded ? '-' : '+'} ${name} ${kind === 'implied' ? 'SITE ; implied' : `${type} ; generated`}`
+}
