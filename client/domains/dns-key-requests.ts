@@ -40,7 +40,7 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly edges?: string | undefined
   /** A TSIG key of another provider, in BIND's format, to use instead of a new secret. */
   readonly tsigFile?: string | undefined
-  /** Output file, which must not exist. Defaults to `NAME.DOMAIN.key` in the working directory. */
+  /** Output file, which must not exist. Defaults to `NAME.DOMAIN.key` in the working directory, with `_` for `/`. */
   readonly file?: string | undefined
 }
 
@@ -81,7 +81,7 @@ export async function createDnsKey(request: NewDnsKeyRequest): Promise<NewDnsKey
   const { grant, secret } = await newGrant(session, { name, ...scope }, edges, imported)
   const tsig = tsigIdentityOf(grant, session.domain)
   const begin = await zoneOpener(session)
-  const file = request.file ?? `${name}.${session.domain}.key`
+  const file = request.file ?? `${name}.${session.domain.replaceAll('/', '_')}.key`
   await writeNewSecret(file, keyFileText(zone.log.id, tsig, secret)).catch(cause => {
     throw unwritten(file, cause)
   })

@@ -50,15 +50,16 @@ export async function authorOf(chain: Chain, wallet: Wallet, domain: ClaimedDoma
   if (refusal === undefined) return { by: 'owner', sign: text => wallet.sign(text) }
   if (team.rosterOf(claim.owner) === undefined && wallet.address !== holderOf(claim))
     throw unclaimed(claim.name, wallet.address)
+  const publishers = domain.label === undefined ? 'Publishers of all sites' : `Publishers of ${domain.label}`
   throw new Fault('access/denied', refusal, {
     meaning: 'Nothing was changed.',
-    hint: `Publishers of ${domain.label ?? 'its site'} may change ${claim.name}, and keys with the scope dns.`,
+    hint: `${publishers} may change ${claim.name}, and keys with the scope dns.`,
   })
 }
 
 export function unclaimed(domain: string, wallet?: string): Fault {
   return new Fault('input/invalid', `${domain} is not claimed${wallet ? ` by ${wallet}` : ''}`, {
     meaning: 'The records of a domain belong to the team or wallet that claimed it.',
-    hint: `Use such a wallet or --key, or claim the domain: inxt domain claim ${domain} SITE`,
+    hint: `Use such a wallet or --key, or add the domain: inxt domain add ${domain}`,
   })
 }

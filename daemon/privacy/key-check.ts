@@ -46,7 +46,7 @@ interface Refusal {
 /** The command with which a member leaves still has to report what remains to be done. */
 const leavingMs = 120_000
 const signersMax = 2000
-const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9a-f]{40}):([\w.-]{1,253}))$/
+const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9a-f]{40}):([\w./-]{1,253}))$/
 
 /** The first hint that applies to one of the caller's keys is the most useful. */
 const hints = {

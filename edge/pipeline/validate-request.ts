@@ -11,6 +11,8 @@ import { emptyResponse, type IngressRequest, type IngressResponse } from '../sem
 import { malformedTarget, parseTarget, type Target } from '../semantics/request-target.ts'
 import { siteMethods } from './allowed-methods.ts'
 
+const domainPath = /^\/inxt\/domains\/(?:[\w.-]|%2F)+(?:\/[\w-]+)*(?:\?|$)/i
+
 export function validateRequest(): IngressStep {
   return (context, next) => {
     // An edge is not a forward proxy, and TRACE could reveal credentials (RFC 9110 §9.3.6, §9.3.8).
@@ -29,11 +31,11 @@ export function validateRequest(): IngressStep {
   }
 }
 
-/** Refuses the paths that only programs and origins may answer. */
+/** Refuses the paths that only programs and origins may answer. The name of a zone may have a slash (RFC 2317). */
 export function fitPathsOnly(): IngressStep {
   return (context, next) => {
-    const { unfit } = required(context, 'target')
-    return unfit === undefined ? next(context) : unfitPath(unfit)
+    const { unfit, text } = required(context, 'target')
+    return unfit === undefined || domainPath.test(text) ? next(context) : unfitPath(unfit)
   }
 }
 

@@ -5,7 +5,7 @@ import type { TsigKey } from '../transfer/tsig.ts'
 import { parseName } from '../wire/name.ts'
 import { keyAlgorithm } from './change-key.ts'
 
-/** Returns the name of the log, and of the TSIG key. Nobody can claim a domain with an underscore. */
+/** Returns the name of the log, and of the TSIG key. No top-level domain begins with an underscore. */
 export const keyLogName = (account: string): string => `${account.slice(2)}._inxt`
 
 /** Returns undefined for the log of a domain. */

@@ -165,6 +165,25 @@ test('the members of a team change one log, and the changes of those who left st
   await assert.rejects(late.logs.addFromEdge(claimant, [signed]), { code: 'access/denied' })
 })
 
+test('a domain that a team has added shows only sites to which the author has a right', async t => {
+  const { logs, change, propose } = await startTeam(t)
+  const key = keyAuthor(Uint8Array.of(1))
+  await propose(authorOf(bob), granting(key))
+  change(wallet, { kind: 'domainsAdded', domains: [claimant.domain] })
+  await propose(authorOf(admin), adding('a SITE intranet'))
+  for (const by of [authorOf(bob), key]) {
+    await assert.rejects(propose(by, adding('b SITE intranet')), /needs a right to its site.*to intranet/)
+    const before = logs.get(claimant)
+    const { signed } = await changeOf(before, adding('b SITE intranet'), by)
+    assert.equal(await logs.add(claimant, [signed]), before)
+  }
+  await propose(authorOf(bob), draft => {
+    adding('b SITE shop')(draft)
+    draft.extras.isComplete = true
+  })
+  assert.deepEqual(dataAt(logs.get(claimant), 'a', 'SITE'), ['intranet'])
+})
+
 test('a key of a domain ends with the rights of its maker, until a member adopts it', async t => {
   const { logs, remove, propose, assertRefused } = await startTeam(t)
   const key = keyAuthor(Uint8Array.of(1))

@@ -150,7 +150,7 @@ export class ChangeLogs {
       throw new Fault('name/invalid', `the edge knows no valid key ${key} with the scope dns`)
     throw new Fault('name/invalid', `${claimant.domain} is not claimed by ${claimant.owner}`, {
       meaning: 'The edge knows no such claim.',
-      hint: 'Claim the domain with `inxt domain claim`. An edge sees a new claim with the next block.',
+      hint: 'Add the domain with `inxt domain add`. An edge sees a new domain with the next block.',
     })
   }
 
@@ -187,7 +187,9 @@ export class ChangeLogs {
   }
 
   #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> {
-    return this.rights.isKeyLog(claimant) ? 'served' : this.#options.standingOf(claimant)
+    if (accountOfKeyLog(claimant) === undefined) return this.#options.standingOf(claimant)
+    // A claim of a domain with such a name must not open the log of a key.
+    return this.rights.isKeyLog(claimant) ? 'served' : undefined
   }
 
   /** Writes a log again from memory if its file is damaged. */
@@ -213,7 +215,7 @@ export class ChangeLogs {
   async #withPermitted(log: ChangeLog, changes: readonly SignedChange[]): Promise<ChangeLog> {
     const all = await this.#with(log, changes)
     const refused = new Set(
-      all.since(log).added.flatMap(one => (this.rights.refusalOf(all, one) === undefined ? [] : one.id)),
+      all.since(log).added.flatMap(one => (this.rights.refusalOf(all, one, log) === undefined ? [] : one.id)),
     )
     return refused.size === 0
       ? all

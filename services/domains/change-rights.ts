@@ -1,13 +1,14 @@
 // Says who may write to a log on this edge: that of a domain, or that of a key for programs.
 
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import {
   type ClaimedDomain,
   domainRefusal,
   hasEverHeld,
   hasValidMaker,
 } from '../../registry-contract/names/domain-rights.ts'
-import { stateOf } from '../../registry-contract/names/rights.ts'
-import type { Team } from '../../registry-contract/names/team.ts'
+import { refusalOf, stateOf } from '../../registry-contract/names/rights.ts'
+import { holderOf, type Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Change, LogId } from '../../resolver/changes/change.ts'
 import type { ChangeLog, IsOwner } from '../../resolver/changes/change-log.ts'
@@ -62,12 +63,18 @@ export class ChangeRights {
     return domainRefusal(this.#team(), account, this.#domainOf(id), this.#date())
   }
 
-  /** Returns why the author of a change may not make it now, or undefined. It verifies no signature of a key. */
-  refusalOf(log: ChangeLog, change: Change): string | undefined {
+  /**
+   * Returns why the author of a change may not make it now, or undefined. It verifies no signature of a key. `before`
+   * is the log without the change.
+   */
+  refusalOf(log: ChangeLog, change: Change, before = log): string | undefined {
     if (accountOfKeyLog(log.id) !== undefined) return undefined
-    if (change.by === 'owner' || change.certificate !== undefined)
-      return this.refusalOfAccount(log.id, log.accountOf(change, signerOfText))
-    return this.refusalOfKey(log, change.by)
+    if (change.by !== 'owner' && change.certificate === undefined) {
+      const refusal = this.refusalOfKey(log, change.by)
+      return refusal ?? this.#refusalOfSites(before, change, log.makersOf(change.by, signerOfText))
+    }
+    const account = log.accountOf(change, signerOfText)
+    return this.refusalOfAccount(log.id, account) ?? this.#refusalOfSites(before, change, [account])
   }
 
   refusalOfKey(log: ChangeLog, keyId: string): string | undefined {
@@ -86,7 +93,26 @@ export class ChangeRights {
     )
   }
 
-  #domainOf(id: Claimant): ClaimedDomain {
+  /** One of `accounts` needs a right to each site that the change newly shows at a host. */
+  #refusalOfSites(log: ChangeLog, change: Change, accounts: readonly (string | undefined)[]) {
+    const { claim, label } = this.#domainOf(log.id)
+    // Domains that were only claimed keep the rule of release 0.5.0, and may show every site of the team.
+    if (!claim.isAdded) return undefined
+    const owner = holderOf(claim)
+    for (const { name, type, after } of change.writes) {
+      if (type !== 'SITE') continue
+      for (const { data: site } of after) {
+        if (site === label || log.entriesOf(name, type).some(({ data }) => data === site)) continue
+        const target = { owner, label: site }
+        const refusals = accounts.map(one => refusalOf(this.#team(), one, 'dns', target, this.#date()))
+        if (refusals.includes(undefined)) continue
+        return `a SITE record needs a right to its site, and ${refusals.at(-1)}`
+      }
+    }
+    return undefined
+  }
+
+  #domainOf(id: Claimant): ClaimedDomain & { readonly claim: Pick<ClaimEntry, 'isAdded'> } {
     const { domain: name, owner } = id
     const claim = claimsTo(this.#team().claims(), name).find(one => one.owner === owner) ?? { name, owner }
     return { claim, label: this.#siteOf(id) }

@@ -61,7 +61,7 @@ export const checkLogFile = (path: string): Promise<boolean> =>
 /** Returns the domain that the start of a damaged file names, if that part is readable. */
 export async function domainOfLogFile(path: string): Promise<string | undefined> {
   const bytes = await readWholeFile(path, fileLimits.large).catch(withoutFault)
-  return /"domain":"([\w.-]+)"/.exec(bytes?.toString('latin1', 0, 512) ?? '')?.[1]
+  return /"domain":"([\w./-]+)"/.exec(bytes?.toString('latin1', 0, 512) ?? '')?.[1]
 }
 
 /** Fault config/unreadable. */
