@@ -44,6 +44,18 @@ export const usageUnits = {
  */
 export const detailDaysMax = 31
 
+const dayMs = 86_400_000
+
+/** Returns the day in UTC, as in `2026-12-23`. */
+export function dayOf(at: number): string {
+  return new Date(at).toISOString().slice(0, 10)
+}
+
+/** Returns `count` days, which end with that of `now`. */
+export function lastDays(count: number, now: number): string[] {
+  return Array.from({ length: count }, (_, i) => dayOf(now - (count - 1 - i) * dayMs))
+}
+
 export type UsageService = keyof typeof usageUnits
 
 export interface Usage {

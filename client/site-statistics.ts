@@ -1,13 +1,11 @@
 // Statistics of a site for its owner: the sums of what all edges counted.
-//
-// Each edge reports what it counted itself, and nobody can check that. Impossible figures are left out, and their edge
-// is named, like one that does not answer.
 
 import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
-import { Fault, isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
+import { dayOf, lastDays } from '../base/usage.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
+import { collectFigures, requireDays } from './edge-figures.ts'
 import { type Signer, signedGrant } from './signed-grant.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from './signed-request.ts'
 
@@ -96,8 +94,7 @@ export const statisticsDaysMax = 400
 /** Returns the traffic of each site, as its edges counted it. Faults: input/invalid, access/denied, net/*. */
 export async function readStatistics(request: TrafficRequest): Promise<SiteStatistics[]> {
   const { days, details } = request
-  if (!Number.isInteger(days) || days < 1 || days > statisticsDaysMax)
-    throw new Fault('input/invalid', `days must be from 1 to ${statisticsDaysMax}, not ${days}`)
+  requireDays(days, statisticsDaysMax)
   const names = await Promise.all(request.sites.map(labelOf))
   await using stack = new AsyncDisposableStack()
   const asked = { ...(await openWayToEdges(request, stack)), days, details, now: Date.now() }
@@ -133,23 +130,17 @@ function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<st
 async function askEdges(request: StatisticsRequest, authorization: string): Promise<SiteStatistics> {
   const { edges, name, days, now } = request
   const query = { days, details: request.details ? ('yes' as const) : undefined }
-  const dates = Array.from({ length: days }, (_, i) => dateOf(now - (days - 1 - i) * dayMs))
-  const ask = async (edge: EdgeEndpoint) => {
-    const { address } = edge
-    try {
-      const call = { params: { name }, query, authorization, timeoutMs }
-      const { usage } = await callEdge(edge, publisherApi.usage, call)
-      if (!isPlausible(usage, dateOf(now + dayMs))) return { address, why: 'it reports impossible figures' }
-      return { address, usage: usage.filter(({ day }) => dates.includes(day)) }
-    } catch (error) {
-      if (!isFault(error)) throw error
-      return { address, why: error.message, fault: error }
-    }
-  }
-  const answers = await Promise.all(edges.map(ask))
-  const valid = answers.flatMap(({ address, usage }) => (usage === undefined ? [] : [{ address, usage }]))
-  const failed = answers.find(({ fault }) => fault !== undefined)
-  if (valid.length === 0 && failed !== undefined) throw failed.fault
+  const dates = lastDays(days, now)
+  const { answers, missingEdges, fault } = await collectFigures(
+    edges,
+    edge => callEdge(edge, publisherApi.usage, { params: { name }, query, authorization, timeoutMs }),
+    ({ usage }) => isPlausible(usage, dayOf(now + dayMs)),
+  )
+  if (fault !== undefined) throw fault
+  const valid = answers.map(({ address, figures }) => ({
+    address,
+    usage: figures.usage.filter(({ day }) => dates.includes(day)),
+  }))
   const all = valid.flatMap(({ usage }) => usage)
   return {
     name,
@@ -158,15 +149,10 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
       return { day, ...trafficOf(ofDay), countries: Object.fromEntries(countriesOf(ofDay)) }
     }),
     edges: valid.map(({ address, usage }) => ({ address, ...trafficOf(usage) })),
-    missingEdges: answers.flatMap(({ address, why }) => (why === undefined ? [] : [{ address, why }])),
+    missingEdges,
     services: servicesOf(all),
     ...(request.details && { details: detailsOf(all) }),
   }
-}
-
-/** The day in UTC. */
-function dateOf(at: number): string {
-  return new Date(at).toISOString().slice(0, 10)
 }
 
 /** Adds up the traffic in the units that begin with `kind`, by the rest of their names. */

@@ -1,8 +1,8 @@
 // `inxt stats`: how many requests a site had, as its edges counted them.
 
 import { sizeText } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
+import { requireDays } from '../../client/edge-figures.ts'
 import {
   readStatistics,
   type SiteStatistics,
@@ -24,8 +24,7 @@ export async function stats(
   options: AccountOptions & { json: boolean; days: number; details: boolean },
 ): Promise<void> {
   const { days, details } = options
-  if (days < 1 || days > statisticsDaysMax)
-    throw new Fault('input/invalid', `--days must be from 1 to ${statisticsDaysMax}, not ${days}`)
+  requireDays(days, statisticsDaysMax, '--days')
   const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
   const all = await readStatistics({ ...(await requestFor(options)), sites: names, days, details })
   const isOne = names.length === 1

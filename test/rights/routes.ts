@@ -18,7 +18,8 @@ export const administratorPaths: Readonly<Record<string, string>> = {
 
 export const otherPaths = {
   'the answer depends on the key': paths(`
-    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/health`),
+    /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/health
+    /inxt/queries /inxt/queries/details`),
   'only for edges': paths(`
     /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
     /inxt/chain/repair`),

@@ -13,7 +13,7 @@ import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
-import { detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
+import { dayOf, detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
 import { runToEnd, type Work } from '../../../base/work-in-steps.ts'
 import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
@@ -162,11 +162,6 @@ function firstBatch(unwritten: ReadonlyMap<string, SiteSums>): [string, SiteSums
     if (rows >= batchRows) break
   }
   return sites
-}
-
-/** Returns the day in UTC, as in `2026-12-23`. */
-function dayOf(at: number): string {
-  return new Date(at).toISOString().slice(0, 10)
 }
 
 function addTo({ services }: SiteSums, { service, unit, amount }: Usage): void {
