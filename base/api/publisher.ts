@@ -144,7 +144,8 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/trial/<root>/page',
     summary:
-      'Requests a page of this version or of the live one, without access rules. The grant is that of a trial.',
+      'Requests a page of this version or of the live one, without access rules. ' +
+      'The grant is that of a trial, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',
@@ -158,7 +159,8 @@ export const publisherApi = defineRoutes({
   migrateVersion: {
     method: 'POST',
     path: '/inxt/uploads/migrations/<root>',
-    summary: 'Applies the migrations of a version to the live databases. The grant is that of a trial.',
+    summary:
+      'Applies the migrations of a version to the live databases. The grant is that of a trial, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',

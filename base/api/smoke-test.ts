@@ -33,8 +33,8 @@ export const smokeTestApi = defineRoutes({
     method: 'GET',
     path: '/inxt/visits/<name>',
     summary:
-      'Returns the pages that a smoke test may request. A grant for a trial or for stored values also opens it, ' +
-      'and in a private network one for an upload.',
+      'Returns the pages that a smoke test may request. A grant for a trial or for stored values also opens it. ' +
+      'The grant must name its holder.',
     caller: 'publisher',
     action: 'statistics',
     response: siteVisits,

@@ -68,8 +68,6 @@ export interface PreparedUpload {
   readonly session: Session
   readonly owned: OwnedName
   readonly imported: ImportedSite
-  /** Value of the Authorization header. */
-  readonly grant: string
   /** Resolves when edges store the folder. */
   readonly upload: () => Promise<FolderSummary & StoredSite & StoredCode>
 }
@@ -98,7 +96,7 @@ export async function prepareUpload(
     const stored = await uploadMissingBlocks(session, imported, grant)
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)) }
   }
-  return { session, owned, imported, grant, upload }
+  return { session, owned, imported, upload }
 }
 
 async function storeCode(

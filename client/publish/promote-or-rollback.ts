@@ -60,7 +60,7 @@ export async function switchVersion(
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
   using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
-  const next = { name: owned, root: cid, get: blocks.get, grant }
+  const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await requireSupported(request, blocks.get, cid)

@@ -2,12 +2,13 @@
 // which points a name to content that edges store.
 
 import type { CID } from 'multiformats/cid'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
 import type { Ask, ConsentQuestion } from '../question.ts'
@@ -115,6 +116,7 @@ export class Session implements Delivery, AsyncDisposable {
   readonly deadlineMs: number
   readonly confirm: ConfirmCost
   readonly #options: SessionOptions
+  #channel: Promise<PrivateEdges> | undefined
 
   constructor(options: SessionOptions, account: Account, edges: readonly NetworkEdge[], copies: number) {
     this.account = account
@@ -143,6 +145,11 @@ export class Session implements Delivery, AsyncDisposable {
     const { onWarning } = this.#options
     const terms = { clearsFirst, onWarning, action: isLive ? 'publish' : 'publish-previews' } as const
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
+  }
+
+  /** Returns the way to the edges for grants that name a holder. Throws the Faults of the chain. */
+  channel(): Promise<PrivateEdges> {
+    return (this.#channel ??= PrivateEdges.open(this.account.chain))
   }
 
   /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */
@@ -199,6 +206,8 @@ export class Session implements Delivery, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.monitor[Symbol.dispose]()
+    const channel = await this.#channel?.catch(withoutFault)
+    await channel?.[Symbol.asyncDispose]()
     await this.account.chain[Symbol.asyncDispose]()
   }
 }

@@ -19,9 +19,9 @@ export interface Publication extends FolderSummary, StoredSite, StoredCode, Test
 export async function publishFolder(request: PublishRequest, changes?: DataChanges): Promise<Publication> {
   const { source, dropEarlier, newKey } = request
   await using stack = new AsyncDisposableStack()
-  const { session, owned, imported, grant, upload } = await prepareUpload(request, true, stack)
+  const { session, owned, imported, upload } = await prepareUpload(request, true, stack)
   const { root } = imported
-  const next = { name: owned, root, get: localTree(imported).get, grant, isEncrypted: !!request.siteKey }
+  const next = { name: owned, root, get: localTree(imported).get, isEncrypted: !!request.siteKey }
   using test = new PublicationTest(session, request, next)
   const summary = await upload()
   const live = await test.deploy({

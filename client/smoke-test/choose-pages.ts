@@ -11,7 +11,7 @@ export interface Page {
 }
 
 export interface VisitsRequest {
-  /** With a grant that names a holder, these must be the edges of its channel. */
+  /** The edges on the channel of the grant's holder. */
   readonly edges: readonly EdgeEndpoint[]
   readonly label: string
   readonly suffix: string

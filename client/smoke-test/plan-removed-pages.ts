@@ -2,13 +2,12 @@
 
 import { isFault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
-import { statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { statisticsRoot, trialRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import type { SiteTree } from '../publish/compare-versions.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
-import { signGrant } from '../publish/upload-missing-blocks.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { readVisits } from './choose-pages.ts'
 import { findRemovedPages, type RemovedPage, removedPagesText, summed } from './removed-pages.ts'
@@ -29,21 +28,15 @@ export async function planRemovedPages(
     const isPrivate = chain.addresses.builtIn !== undefined
     if (!isPrivate && openWallet !== undefined) return []
     const wallet = await chain.openWallet()
-    // A key for deployments may lack the right to statistics, but only a private network takes the grant of an upload.
-    await using channel = isPrivate ? undefined : await PrivateEdges.open(chain)
-    const terms = {
-      name: label,
-      root: statisticsRoot,
-      untilAt: Date.now() + grantMs,
-      holder: channel?.holder,
-    }
+    await using channel = await PrivateEdges.open(chain)
+    // A key for deployments may lack the right to statistics.
+    const root = isPrivate ? trialRoot + formatCid(next.root) : statisticsRoot
+    const terms = { name: label, root, untilAt: Date.now() + grantMs, holder: channel.holder }
     const { visited } = await readVisits({
-      edges: channel?.wayTo(edges).edges ?? edges,
+      edges: channel.wayTo(edges).edges,
       label,
       suffix: network.suffix,
-      authorization: await (isPrivate
-        ? signGrant(wallet, label, formatCid(next.root))
-        : signedGrant(wallet, terms)),
+      authorization: await signedGrant(wallet, terms),
     })
     const pages = summed(await findRemovedPages(versionFiles(next.get, next.root), visited))
     if (pages.length > 0) await (onWarning ?? steps.note)(removedPagesText(pages))

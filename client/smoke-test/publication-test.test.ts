@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { fileLimits } from '../../base/io/file.ts'
+import { createPinnedServer } from '../../base/io/pinned/testing-server.ts'
 import { generatedFile } from '../../content/io/scan-folder.ts'
 import { locate } from '../../edge/sites/find-file.ts'
 import { noRules } from '../../edge/sites/rule-files.ts'
+import { decodeGrant, type GrantHolder } from '../../registry-contract/signed/upload-grant.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
 import { createSteps } from '../progress.ts'
 import { hashFiles } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
@@ -20,18 +23,45 @@ const visited = ['/', '/about'].map(path => ({
   hasSeveralVisitors: true,
 }))
 
+interface Setting {
+  /** The edge cannot prove its key, as behind a front that drops upgrades. */
+  readonly isPlain?: boolean
+  readonly wallet?: 'external' | 'key of the dashboard'
+  /** The status of the live pages once the version's migrations are applied. */
+  readonly migratedStatus?: number
+}
+
+const withFunctions = { '_functions.json': '{}', '_worker.js': '' }
+
 /** Starts the test of a version at an edge that gives `answers` for its routes, and 200 for pages. */
-async function publishing(t: TestContext, texts: Record<string, string>, answers: Record<string, object>) {
+async function publishing(
+  t: TestContext,
+  texts: Record<string, string>,
+  answers: Record<string, object>,
+  { isPlain = false, wallet, migratedStatus = 200 }: Setting = {},
+) {
   const requests: string[] = []
-  const server = createServer(({ url = '' }, response) => {
+  /** The holder that the grant named, by route. */
+  const holders = new Map<string, GrantHolder | undefined>()
+  const signed: string[] = []
+  const listener: RequestListener = ({ url = '', headers }, response) => {
     const route = url.replace(/\/baf\w+/, '')
     requests.push(route)
+    if (headers.authorization) holders.set(route, decodeGrant(headers.authorization, Date.now()).holder)
     const answer = answers[route]
-    response.writeHead(answer || !route.startsWith('/inxt/') ? 200 : 404).end(JSON.stringify(answer))
-  })
-  t.after(() => server.close().closeAllConnections())
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const edge = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+    const pageStatus = requests.includes('/inxt/uploads/trial') ? migratedStatus : 200
+    const status = route.startsWith('/inxt/') ? 404 : pageStatus
+    response.writeHead(answer ? 200 : status).end(JSON.stringify(answer))
+  }
+  const [plain, pinned] = [createServer(listener), createPinnedServer(listener)]
+  for (const server of [plain, pinned]) {
+    t.after(() => server.close().closeAllConnections())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+  }
+  const [httpPort, httpsPort] = [plain, pinned].map(server => (server.address() as AddressInfo).port)
+  const edge = { address: '127.0.0.1', httpPort: httpPort!, httpsPort }
+  const registered = isPlain ? [] : [{ ...edge, peerKey: pinned.peerKey, overlayPort: 0 }]
+  const channel = new PrivateEdges('1:0xaa', registered)
   const files = new Map(Object.entries(texts).map(([path, text]) => [path, generatedFile(path, utf8(text))]))
   const imported = await hashFiles({
     root: { path: '', entries: files },
@@ -40,26 +70,33 @@ async function publishing(t: TestContext, texts: Record<string, string>, answers
     skipped: [],
     sourcesElsewhere: [],
   })
+  const sign = async (text: string): Promise<string> => {
+    signed.push(text)
+    return `0x${'1'.repeat(130)}`
+  }
   const session = {
-    account: { wallet: { sign: async () => `0x${'1'.repeat(130)}` }, chain: { addresses: { builtIn: {} } } },
+    account: { wallet: { sign, signsUnasked: wallet === 'key of the dashboard' } },
     monitor: { live: () => [edge], signalOf() {} },
     steps: createSteps(),
+    channel: async () => channel,
   }
+  const options = { network: { suffix: 'inxt' }, openWallet: wallet && (() => {}) }
   const name = { label: 'shop', contenthash: '0x01', isClearedFirst: false }
-  const next = { name, root: imported.root, get: localTree(imported).get, grant: 'INXT grant' }
-  const asked = once(server, 'request')
-  const smokeTest = new PublicationTest(session as never, { network: { suffix: 'inxt' } } as never, next)
-  await asked
+  const next = { name, root: imported.root, get: localTree(imported).get }
+  const asked = once(pinned, 'request')
+  const smokeTest = new PublicationTest(session as never, options as never, next)
   const goLive = async () => {
     requests.push('live')
     return { edges: [], refusedBy: [] } as never
   }
-  return { requests, deploy: () => smokeTest.deploy({ holders: [], goLive }) }
+  const deploy = () => smokeTest.deploy({ holders: [], goLive })
+  return { requests, holders, holder: channel.holder, signed, asked, deploy }
 }
 
 test('a static site costs one request, which runs during the upload', async t => {
   const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], visited } }
-  const { requests, deploy } = await publishing(t, { 'index.html': '', 'about.html': '' }, answers)
+  const { requests, asked, deploy } = await publishing(t, { 'index.html': '', 'about.html': '' }, answers)
+  await asked
   assert.deepEqual(requests, ['/inxt/visits/shop'])
   assert.deepEqual((await deploy()).removedPages, [])
   assert.deepEqual(requests, ['/inxt/visits/shop', 'live'])
@@ -70,7 +107,7 @@ test('an edge of release 0.5.0 still stops a version whose start page fails', as
   const answers = {
     '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
   }
-  const { requests, deploy } = await publishing(t, { '_functions.json': '{}', '_worker.js': '' }, answers)
+  const { requests, deploy } = await publishing(t, withFunctions, answers)
   await assert.rejects(deploy(), {
     code: 'publish/broken',
     message: /shop\.inxt\/ answers 500/,
@@ -87,4 +124,40 @@ test('a page named _smoke-test, which earlier releases serve, is not lost', asyn
   assert.equal((await locate(files, { segments: ['_smoke-test'], directory: false, query: '' })).kind, 'file')
   const { deploy } = await publishing(t, { '_smoke-test': 'x'.repeat(fileLimits.text + 1) }, answers)
   assert.deepEqual((await deploy()).removedPages, [])
+})
+
+test('each grant of a publication names its holder, and a wallet signs once', async t => {
+  const answers = { '/inxt/uploads/trial': { tried: { status: 200 } } }
+  const { holders, holder, signed, deploy } = await publishing(t, withFunctions, answers, {
+    wallet: 'external',
+  })
+  await deploy()
+  const routes = ['visits/shop', 'uploads/trial/page', 'uploads/migrations', 'uploads/trial']
+  assert.deepEqual(holders, new Map(routes.map(route => [`/inxt/${route}`, holder])))
+  assert.equal(signed.length, 1)
+})
+
+test('without an encrypted channel, only the trial of release 0.5.0 gets a grant', async t => {
+  const answers = { '/inxt/uploads/trial': { tried: { status: 200 } } }
+  const { holders, signed, deploy } = await publishing(t, withFunctions, answers, { isPlain: true })
+  await deploy()
+  assert.deepEqual([...holders], [['/inxt/uploads/trial', undefined]])
+  assert.equal(signed.length, 1)
+  const files = await publishing(t, { 'index.html': '' }, answers, { isPlain: true })
+  await files.deploy()
+  assert.deepEqual([files.requests, files.signed], [['live'], []])
+})
+
+test('a static site asks an external wallet for nothing, but a key of the dashboard signs', async t => {
+  const external = await publishing(t, { 'index.html': '' }, {}, { wallet: 'external' })
+  await external.deploy()
+  assert.deepEqual([external.requests, external.signed], [['live'], []])
+  const { holders, holder, deploy } = await publishing(
+    t,
+    { 'index.html': '' },
+    {},
+    { wallet: 'key of the dashboard' },
+  )
+  await deploy()
+  assert.deepEqual([...holders], [['/inxt/visits/shop', holder]])
 })

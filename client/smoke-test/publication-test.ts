@@ -55,8 +55,6 @@ export interface NextVersion {
   readonly name: OwnedName
   readonly root: CID
   readonly get: GetBlock
-  /** The grant of the upload. */
-  readonly grant: string
   /** Whether the paths of its files say nothing about its pages. */
   readonly isEncrypted?: boolean
 }
@@ -130,24 +128,22 @@ export class PublicationTest implements Disposable {
   }
 
   async #readVisits(): Promise<SiteVisits> {
-    const { name } = this.#next
+    const access = (await this.#needsVisits()) ? await this.#trial.access() : undefined
     return readVisits({
-      edges: this.#trial.edges,
-      label: name.label,
+      edges: access?.edges ?? [],
+      label: this.#next.name.label,
       suffix: this.#options.network.suffix,
-      authorization: await this.#grantForVisits(),
+      authorization: access?.authorization,
       signal: this.#ended.signal,
     })
   }
 
-  async #grantForVisits(): Promise<string | undefined> {
-    const { name, grant } = this.#next
+  async #needsVisits(): Promise<boolean> {
     const { needsTest, hasFunctions } = await this.#traits
-    if (name.contenthash === '0x' || (this.#isLiveAlready && !hasFunctions)) return undefined
-    if (this.#session.account.chain.addresses.builtIn !== undefined) return grant
+    if (this.#next.name.contenthash === '0x' || (this.#isLiveAlready && !hasFunctions)) return false
     // A warning alone is not worth another question from an external wallet.
-    const isWorthSigning = this.#options.openWallet === undefined || (needsTest && !this.#options.skipTrial)
-    return isWorthSigning ? this.#trial.grant() : undefined
+    const signsUnasked = this.#options.openWallet === undefined || this.#session.account.wallet.signsUnasked
+    return signsUnasked === true || (needsTest && !this.#options.skipTrial)
   }
 
   async #deployTested(deployment: Deployment, changes: DataChanges): Promise<LiveVersion> {

@@ -1,22 +1,30 @@
 // Has edges run a version before it is live, with the secrets and the data of the live site.
+//
+// The grant names this process as its holder, so an edge that receives it cannot use it at another one.
 
 import { publisherApi } from '../../base/api/publisher.ts'
 import { refuseMissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { DeadlineError } from '../../base/io/http-client.ts'
-import { trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { grantLifeMsMax, trialRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { DataChanges } from '../databases/data-changes.ts'
 import { missingFeature } from '../edge-features.ts'
+import type { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Session } from '../publish/publication-session.ts'
-import { signGrant } from '../publish/upload-missing-blocks.ts'
+import { signedGrant } from '../signed-grant.ts'
 import { edgeReports } from '../status.ts'
 import type { Page } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
 import { followRedirects } from './visit-page.ts'
 
-type TrialSession = Pick<Session, 'account' | 'monitor' | 'steps'>
+type TrialSession = Pick<Session, 'account' | 'monitor' | 'steps' | 'channel'>
+
+export interface TrialAccess {
+  readonly authorization: string
+  readonly edges: readonly EdgeEndpoint[]
+}
 
 const edgesAsked = 8
 const migrationMs = 120_000
@@ -31,6 +39,7 @@ export class VersionTrial {
   readonly #root: string
   /** Edges that do not run trials: those up to release 0.5.0, and those that the site does not admit. */
   readonly #refusing = new Set<NetworkEdge>()
+  #channel: Promise<PrivateEdges | undefined> | undefined
   #grant: Promise<string | undefined> | undefined
   /** Addresses of the edges that store the version. */
   holders: readonly string[] = []
@@ -50,21 +59,22 @@ export class VersionTrial {
       .slice(0, edgesAsked)
   }
 
-  /** Asks the wallet once. Undefined if the owner is a contract that cannot sign. Faults: wallet/*. */
-  grant(): Promise<string | undefined> {
-    const { wallet } = this.#session.account
-    this.#grant ??= signGrant(wallet, this.#label, trialRoot + this.#root).catch(error => {
-      if (!wallet.print || !isFault(error, 'wallet/refused')) throw error
-      return undefined
-    })
-    return this.#grant
+  /**
+   * Returns the grant of this process, and the edges on the channel where it is valid. Undefined if there is no such
+   * channel, or if the owner is a contract that cannot sign. Faults: wallet/*.
+   */
+  async access(): Promise<TrialAccess | undefined> {
+    const channel = await this.#provenChannel()
+    const authorization = channel && (await this.#signOnce())
+    if (channel === undefined || authorization === undefined) return undefined
+    return { authorization, edges: channel.wayTo(this.edges).edges }
   }
 
   /** Access rules do not apply. Without an edge that can run the trial, the status is null. Faults: wallet/*. */
   visit(version: 'live' | 'new', first: { readonly address: string }, page: Page): Promise<PageAnswer> {
     const isFirst = ({ address }: NetworkEdge): number => Number(address === first.address)
     return followRedirects(page, async path => {
-      const authorization = await this.grant()
+      const authorization = (await this.access())?.authorization
       for (const edge of this.edges.sort((a, b) => isFirst(b) - isFirst(a))) {
         if (authorization === undefined || this.#refusing.has(edge)) continue
         const call = {
@@ -72,7 +82,11 @@ export class VersionTrial {
           body: { version, host: page.host, path },
         }
         try {
-          const { status, cause = '', location } = await callEdge(edge, publisherApi.tryPage, call)
+          const {
+            status,
+            cause = '',
+            location,
+          } = await callEdge(await this.#wayTo(edge), publisherApi.tryPage, call)
           return { status, about: cause, ...(location !== undefined && { location }) }
         } catch (error) {
           if (!isFault(error)) throw error
@@ -92,12 +106,15 @@ export class VersionTrial {
     const { account, steps } = this.#session
     const label = this.#label
     // A printed transaction may never be sent.
-    const authorization = account.wallet.print && !isStrict ? undefined : await this.grant()
+    if (account.wallet.print && !isStrict) return
+    if ((await this.#provenChannel()) === undefined) return this.#noteUnchecked()
+    const authorization = await this.#signOnce()
     if (authorization === undefined) return
-    const { edges } = this
-    for (const edge of edges) {
+    for (const edge of this.edges) {
       const call = this.#callTo(edge, authorization, migrationMs)
-      const answer = await callEdge(edge, publisherApi.migrateVersion, call).catch(withoutFault)
+      const answer = await callEdge(await this.#wayTo(edge), publisherApi.migrateVersion, call).catch(
+        withoutFault,
+      )
       if (answer === undefined) continue
       changes.add(answer.appliedMigrations, answer.restorePoints)
       for (const line of answer.appliedMigrations) await steps.note(line)
@@ -108,10 +125,7 @@ export class VersionTrial {
       }
       return
     }
-    if (missingFeature(await edgeReports({ edges }), 'deployment-migrations') === undefined)
-      await steps.note(
-        `no edge could check the migrations. \`inxt logs ${label}\` names any that are missing`,
-      )
+    await this.#noteUnchecked()
   }
 
   /**
@@ -119,7 +133,7 @@ export class VersionTrial {
    * new version if only that one fails. Faults: publish/broken for missing migrations, wallet/*.
    */
   async tryAtEarlierEdges(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
-    const authorization = await this.grant()
+    const authorization = await this.#signOnce()
     if (authorization === undefined) return 'untested'
     const failures: PageAnswer[] = []
     let liveWorks = false
@@ -127,7 +141,9 @@ export class VersionTrial {
     while (waiting.length > 0 && failures.length < failuresMax) {
       const edge = waiting.shift()!
       const call = this.#callTo(edge, authorization, migrationMs)
-      const answer = await callEdge(edge, publisherApi.tryVersion, call).catch(withoutFault)
+      const answer = await callEdge(await this.#wayTo(edge), publisherApi.tryVersion, call).catch(
+        withoutFault,
+      )
       if (answer === undefined) continue
       changes.add(answer.appliedMigrations ?? [])
       refuseMissingMigrations(this.#label, answer.missingMigrations ?? [])
@@ -137,6 +153,51 @@ export class VersionTrial {
       waiting.push(edge)
     }
     return liveWorks ? failures[0]! : 'untested'
+  }
+
+  async #noteUnchecked(): Promise<void> {
+    if (missingFeature(await edgeReports({ edges: this.edges }), 'deployment-migrations') !== undefined)
+      return
+    await this.#session.steps.note(
+      `no edge could check the migrations. \`inxt logs ${this.#label}\` names any that are missing`,
+    )
+  }
+
+  /** Undefined if no edge proves its key, as behind a front that lets only plain HTTP through. */
+  #provenChannel(): Promise<PrivateEdges | undefined> {
+    const open = async (): Promise<PrivateEdges | undefined> => {
+      const channel = await this.#session.channel().catch(withoutFault)
+      if (channel === undefined) return undefined
+      try {
+        await Promise.any(this.edges.map(edge => channel.prove(edge)))
+        return channel
+      } catch (error) {
+        for (const cause of (error as AggregateError).errors) withoutFault(cause)
+        return undefined
+      }
+    }
+    return (this.#channel ??= open())
+  }
+
+  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only the trial of release 0.5.0. */
+  async #signOnce(): Promise<string | undefined> {
+    const { wallet } = this.#session.account
+    const holder = (await this.#provenChannel())?.holder
+    const terms = {
+      name: this.#label,
+      root: trialRoot + this.#root,
+      untilAt: Date.now() + grantLifeMsMax,
+      holder,
+    }
+    this.#grant ??= signedGrant(wallet, terms).catch(error => {
+      if (!wallet.print || !isFault(error, 'wallet/refused')) throw error
+      return undefined
+    })
+    return this.#grant
+  }
+
+  async #wayTo(edge: NetworkEdge): Promise<EdgeEndpoint> {
+    return (await this.#provenChannel())?.encrypted(edge) ?? edge
   }
 
   #callTo(edge: NetworkEdge, authorization: string, timeoutMs: number) {

@@ -4,21 +4,33 @@ import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { hostingApi } from '../../base/api/hosting.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
+import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import {
   commandRoot,
+  decodeGrant,
   encodeGrant,
+  type GrantHolder,
   grantText,
+  statisticsRoot,
   trialRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
 import { accessFor } from '../chain/testing-access.ts'
 import { createGrantCheck } from './check-grant.ts'
+import { createVisitsRoutes } from './visits-routes.ts'
 
 const [owner, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const body = JSON.stringify({ machine: 'self', service: 'db', command: ['ls', '-l'] })
 const now = 1_800_000_000_000
+
+const holder = { network: '1:0xaa', key: 'the command' }
+
+async function grantOf(signer: Wallet, root: string, holder?: GrantHolder): Promise<string> {
+  const terms = { name: 'myapp', root, untilAt: now + 1000, holder }
+  return encodeGrant({ ...terms, signature: await signer.signMessage(grantText(terms)) })
+}
 
 function setUp() {
   const commands: string[] = []
@@ -82,9 +94,8 @@ test('a trial and a migration need their own grant, of a key that still has the 
     ...serve(migrateVersion, check, async () => migrated),
   }
   const send = async (route: typeof tryVersion | typeof migrateVersion, root: string): Promise<unknown> => {
-    const terms = { name: 'myapp', root, untilAt: now + 1000 }
-    const authorization = encodeGrant({ ...terms, signature: await stranger.signMessage(grantText(terms)) })
-    return callRoute(routes, route, { params: { root: cid }, authorization })
+    const authorization = await grantOf(stranger, root, holder)
+    return callRoute(routes, route, { params: { root: cid }, authorization, peer: holder.key })
   }
   assert.deepEqual(await send(tryVersion, trialRoot + cid), { tried: { status: 200 } })
   assert.deepEqual(await send(migrateVersion, trialRoot + cid), migrated)
@@ -95,4 +106,59 @@ test('a trial and a migration need their own grant, of a key that still has the 
       await assert.rejects(send(route, root), /another name or purpose/)
     await assert.rejects(send(route, trialRoot + cid), /myapp belongs to/)
   }
+})
+
+const version = `bafkrei${'a'.repeat(52)}`
+
+/** Returns a function that lists the routes of a smoke test that a grant opens for `peer`. */
+function smokeTestRoutes() {
+  const check = createGrantCheck(
+    { access: accessFor(() => [owner]), now: () => now },
+    { countSignature() {} },
+  )
+  const { tryVersion, tryPage, migrateVersion } = publisherApi
+  const visits = { now: () => now, sites: { find: () => 'unknown' }, trafficDetails: { read: () => [] } }
+  const routes = {
+    ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
+    ...serve(tryPage, check, async () => ({ status: 200 })),
+    ...serve(migrateVersion, check, async () => ({ appliedMigrations: [], missingMigrations: [] })),
+    ...createVisitsRoutes(visits as never, check),
+  }
+  const rows = { tryVersion, tryPage, migrateVersion, visits: smokeTestApi.visitsOfSite }
+  const params = { name: 'myapp', root: version }
+  const body = JSON.stringify({ version: 'live', host: 'myapp.inxt', path: '/report' })
+  return async (authorization: string, peer?: string): Promise<string[]> => {
+    const opened: string[] = []
+    for (const [name, row] of Object.entries(rows))
+      await callRoute(routes, row, { params, body, authorization, ...(peer && { peer }) }).then(
+        () => opened.push(name),
+        error => assert.match(error.code, /^(access\/denied|publish\/refused)$/),
+      )
+    return opened
+  }
+}
+
+test('the grant of a trial is useless to an edge that has received it', async () => {
+  const openedBy = smokeTestRoutes()
+  const grant = await grantOf(owner, trialRoot + version, holder)
+  assert.deepEqual(await openedBy(grant, holder.key), ['tryVersion', 'tryPage', 'migrateVersion', 'visits'])
+  assert.deepEqual(await openedBy(grant, 'an edge'), [])
+  assert.deepEqual(await openedBy(grant), [])
+  for (const forged of [undefined, { ...holder, key: 'an edge' }])
+    assert.deepEqual(
+      await openedBy(encodeGrant({ ...decodeGrant(grant, now), holder: forged }), 'an edge'),
+      [],
+    )
+  const elsewhere = await grantOf(owner, trialRoot + version, { ...holder, network: '1:0xbb' })
+  assert.deepEqual(await openedBy(elsewhere, holder.key), [])
+})
+
+test('a grant without a holder opens only the trial of release 0.5.0', async () => {
+  const openedBy = smokeTestRoutes()
+  for (const peer of [undefined, holder.key]) {
+    assert.deepEqual(await openedBy(await grantOf(owner, trialRoot + version), peer), ['tryVersion'])
+    for (const root of [version, statisticsRoot])
+      assert.deepEqual(await openedBy(await grantOf(owner, root), peer), [])
+  }
+  assert.deepEqual(await openedBy(await grantOf(owner, statisticsRoot, holder), holder.key), ['visits'])
 })

@@ -66,6 +66,8 @@ export function createGrantCheck(
     const root = await requiredRoot(route.action, request, grant)
     if (name !== (params['name'] ?? name) || root === undefined)
       throw new Fault('access/denied', 'the grant is for another name or purpose')
+    if (grant.holder === undefined && needsHolder(route))
+      throw new Fault('access/denied', 'the grant has no holder')
     requireHolder(grant, access.network, peer)
     if (!signers.has(authorization!)) {
       countSignature(client)
@@ -103,6 +105,12 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
 /** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
 const isTrial = ({ path }: UncheckedRequest['route']): boolean =>
   [publisherApi.tryVersion, publisherApi.tryPage, publisherApi.migrateVersion].some(
+    route => route.path === path,
+  )
+
+/** Whoever has seen a grant without a holder can repeat it, so it opens only the routes that release 0.5.0 had. */
+const needsHolder = ({ path }: UncheckedRequest['route']): boolean =>
+  [publisherApi.tryPage, publisherApi.migrateVersion, smokeTestApi.visitsOfSite].some(
     route => route.path === path,
   )
 

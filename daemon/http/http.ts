@@ -64,7 +64,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const ownRoutes = createRoutes({
     visits: {
       suffix: settings['edge.suffix'],
-      isPrivateNetwork: sources.isPrivateNetwork,
       hasLocalSecret: sources.hasLocalSecret,
       sites,
       storedSites: () =>

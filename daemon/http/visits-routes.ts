@@ -18,19 +18,13 @@ import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
-import {
-  decodeGrant,
-  statisticsRoot,
-  trialRoot,
-  valuesRoot,
-} from '../../registry-contract/signed/upload-grant.ts'
+import { decodeGrant, trialRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { GrantCheck } from './check-grant.ts'
 import type { UsageRouteOptions } from './usage-route.ts'
 
 export interface VisitsOptions extends UsageRouteOptions {
   readonly suffix: string
-  readonly isPrivateNetwork: boolean
   readonly sites: Pick<Sites, 'find' | 'labelOfDomain'>
   /** Returns the labels of the sites that this edge stores. */
   readonly storedSites: () => readonly string[]
@@ -69,7 +63,7 @@ export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck):
 }
 
 /** Whoever may change a site has to know what the change could break, and needs no further signature for it. */
-function anyChanger({ now, isPrivateNetwork }: VisitsOptions, granted: GrantCheck): GrantCheck {
+function anyChanger({ now }: VisitsOptions, granted: GrantCheck): GrantCheck {
   return {
     caller: 'publisher',
     check(request) {
@@ -77,9 +71,7 @@ function anyChanger({ now, isPrivateNetwork }: VisitsOptions, granted: GrantChec
       const as = (action: GrantAction) =>
         granted.check({ ...request, route: { ...smokeTestApi.visitsOfSite, action } })
       if (root === valuesRoot) return as('values')
-      // Edges pass the grant of an upload on, and in an open network they belong to strangers.
-      const isOfPublisher = root.startsWith(trialRoot) || (isPrivateNetwork && root !== statisticsRoot)
-      return as(isOfPublisher ? 'publish' : 'statistics')
+      return as(root.startsWith(trialRoot) ? 'publish' : 'statistics')
     },
   }
 }

@@ -25,5 +25,5 @@ export function walletInPage(address: string, page: Pick<Page, 'askWallet'>): Op
     })
   }
   const key = digestSigner(address, digest => sign(`0x${toHex(digest)}`))
-  return (rpc, chainId) => createWallet({ rpc, chainId, key })
+  return async (rpc, chainId) => ({ ...(await createWallet({ rpc, chainId, key })), signsUnasked: true })
 }

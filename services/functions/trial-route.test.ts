@@ -64,3 +64,27 @@ test('a trial asks again after status 412, tells no secret redirect, and runs on
   body.path = '/admin/reset'
   await assert.rejects(attempt(), { code: 'input/invalid' })
 })
+
+test('the trial of release 0.5.0 tells neither a redirect nor the error of an origin', async () => {
+  const network = new TestNetwork()
+  network.owners.set('shop', ann)
+  const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
+  const host = Object.assign(network.start(1), { publishers })
+  Object.assign(host.sites, { rootOf: () => 'live' })
+  const routes = trialRoute(host, {
+    files,
+    functions: { optionsOf: async () => undefined, find: async () => undefined } as never,
+    targetOf: () => ({}) as never,
+    pipeline: () => async request => ({
+      status: request.filesOf?.root === 'live' ? 302 : 502,
+      fields: [['Location', '/report']],
+      failure: 'the origin refuses connections',
+      body: noBody,
+      sizeBytes: 0,
+    }),
+    rereadSecrets: async () => {},
+  })
+  const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
+  const answer = await callRoute(routes, publisherApi.tryVersion, { params })
+  assert.deepEqual(answer, { tried: { status: 502 }, live: { status: 302 } })
+})

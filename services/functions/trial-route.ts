@@ -46,7 +46,7 @@ interface Page {
 
 type PageOutcome = TriedPage & { readonly location?: string }
 
-/** Edges of strangers see the grant, so a redirect that may lead to a signed URL or a token is not told. */
+/** A trial skips the access rules, so a redirect that may lead to a signed URL or a token is not told. */
 function outcomeOf(
   { host, path }: Page,
   { status, fields, failure }: Pick<IngressResponse, 'status' | 'fields' | 'failure'>,
@@ -54,6 +54,12 @@ function outcomeOf(
   const target = status >= 300 && status < 400 ? fieldValue(fields, 'location') : undefined
   const location = redirectToFollow(`https://${host}${path}`, target)?.pathname
   return { status, ...(status >= 500 && failure && { cause: failure }), ...(location && { location }) }
+}
+
+/** The result says no more than the error page that visitors would get. */
+function outcomeOfFault(error: unknown): TriedPage {
+  if (!isFault(error) || !['function/failed', 'function/limited'].includes(error.code)) throw error
+  return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
 }
 
 export function trialRoute(
@@ -97,19 +103,15 @@ export function trialRoute(
     return outcomeOf(page, answer)
   }
 
-  /** The result says no more than the error page that visitors would get. */
-  async function pageOf(
-    label: string,
-    root: string,
-    page = startPageOf(label),
-    signal = new AbortController().signal,
-  ): Promise<PageOutcome> {
-    try {
-      return await sendAsSmokeTest(headers => request(label, root, page, headers, signal))
-    } catch (error) {
-      if (!isFault(error) || !['function/failed', 'function/limited'].includes(error.code)) throw error
-      return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
-    }
+  function pageOf(label: string, root: string, page: Page, signal: AbortSignal): Promise<PageOutcome> {
+    return sendAsSmokeTest(headers => request(label, root, page, headers, signal)).catch(outcomeOfFault)
+  }
+
+  /** Tells no more than release 0.5.0 did, because the grant may lack a holder: no redirect, and no origin's error. */
+  function tryStartPage(label: string, root: string): Promise<TriedPage> {
+    const { signal } = new AbortController()
+    const answer = sendAsSmokeTest(headers => request(label, root, startPageOf(label), headers, signal))
+    return answer.then(({ status }) => ({ status }), outcomeOfFault)
   }
 
   /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
@@ -147,7 +149,7 @@ export function trialRoute(
     if (status >= 500) sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
   }
 
-  /** A trial skips the access rules, so whoever has seen its grant must not reach a path such as /admin/reset. */
+  /** A trial skips the access rules, so a path that a visitor has suggested must not be one such as /admin/reset. */
   async function requireTestable(root: string, path: string, signal: AbortSignal): Promise<void> {
     if (isSafeToRequest(path)) return
     const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
@@ -186,7 +188,7 @@ export function trialRoute(
     const liveRoot = sites.rootOf(label)
     await rereadSecrets(label)
     // The live version is first, because the other one may use up the CPU time of the site.
-    const live = liveRoot === undefined ? undefined : await pageOf(label, liveRoot)
+    const live = liveRoot === undefined ? undefined : await tryStartPage(label, liveRoot)
     const migrated = await migrate(label, root).catch(error => {
       // After an error, the command goes live without a trial and says so. That must not replace a working version.
       if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
@@ -202,7 +204,7 @@ export function trialRoute(
         ...facts,
         missingMigrations,
       }
-    const tried = await pageOf(label, root)
+    const tried = await tryStartPage(label, root)
     logFailure(label, root, '/', tried)
     return { tried, ...facts }
   })

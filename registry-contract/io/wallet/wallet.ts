@@ -69,6 +69,8 @@ export interface Wallet extends Reader {
   limitGasCost(wei: bigint, priceMax?: bigint): void
   /** Ends the command by printing a group of transactions. Present only on a wallet that does not send. */
   readonly print?: (calls: readonly Call[]) => never
+  /** True if signing is known to ask nobody, unlike with a hardware or browser wallet. */
+  readonly signsUnasked?: boolean
   /** Returns the gas that `send` would use now. */
   estimate(call: Call): Promise<number>
   gasPrice(): Promise<GasPrice>
@@ -251,6 +253,7 @@ export async function createWallet(options: WalletOptions): Promise<Wallet> {
   const sender = new Sender(options, signer)
   return {
     ...sender.reader,
+    signsUnasked: !('signMessage' in key),
     send: sender.send,
     limitGasCost(wei, priceMax = 0n) {
       sender.budget = new GasBudget(wei, priceMax)
