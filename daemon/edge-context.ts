@@ -24,7 +24,7 @@ export interface EdgeContext {
   readonly stack: AsyncDisposableStack
 }
 
-/** Context of the parts that store irreplaceable data. */
+/** Context of the parts whose damaged files the edge reports. */
 export interface StorageContext extends EdgeContext {
   readonly damage: DamagedFiles
 }

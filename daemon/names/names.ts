@@ -11,7 +11,7 @@ import { noDraw } from '../../overlay/daily-draw.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { HeaderSource } from '../../registry-contract/sync/header-sources.ts'
 import type { ChainPart } from '../chain/chain.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { StorageContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import { withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
@@ -53,14 +53,14 @@ const edgesDigestLength = 8
 export class NameCache {
   /** Validation of records, which the overlay needs before `start`. */
   readonly proofs: Proofs
-  readonly #context: EdgeContext
+  readonly #context: StorageContext
   readonly #chain: ChainPart
   readonly #headers: HeaderSource
   readonly #ask: AskWitness
   readonly #attest: Attest
   #attesters = (): readonly Witness[] => []
 
-  constructor(context: EdgeContext, chain: ChainPart, headers: HeaderSource) {
+  constructor(context: StorageContext, chain: ChainPart, headers: HeaderSource) {
     this.#context = context
     this.#chain = chain
     this.#headers = headers

@@ -13,7 +13,7 @@ import type { RegistryParts } from '../../registry-contract/io/compare-with-cont
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { agreedRpc } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { StorageContext } from '../edge-context.ts'
 import { differences } from './fetch-names.ts'
 import { MissedEvents, type MissedEventsOptions } from './missed-events.ts'
 import type { NameDigests } from './name-digests.ts'
@@ -33,7 +33,7 @@ const content = v.object({
 })
 
 export async function openMissedEvents(
-  { folder, log, stack }: Pick<EdgeContext, 'folder' | 'log' | 'stack'>,
+  { folder, log, stack, damage }: Pick<StorageContext, 'folder' | 'log' | 'stack' | 'damage'>,
   { follower, addresses, endpoints }: ChainPart,
   names: NameDigests,
   { digests, onChange }: Pick<MissedEventsOptions, 'digests' | 'onChange'>,
@@ -45,6 +45,7 @@ export async function openMissedEvents(
   const codec = {
     parse: (json: unknown) => (v.is(content, json) ? [json] : undefined),
     text: () => JSON.stringify({ version: 1, network, wrong }),
+    damage,
   }
   const file = await openStateFile(join(folder, 'missed-events.json'), codec, log)
   stack.defer(() => file.close())

@@ -43,6 +43,7 @@ export class HealthStates {
   #trustsRestored = true
   #file!: StateFile<v.InferOutput<typeof saved>>
   #isUnsaved = false
+  #hasEverChanged = false
   #list: readonly TargetHealth[] | undefined
 
   private constructor(host: BaseHost) {
@@ -65,7 +66,8 @@ export class HealthStates {
       states.#kept.set(one.key, { ...one, standing, isServing: !affectsVisitors })
       states.#restored.add(one.key)
     }
-    host.stack.defer(() => (states.#isUnsaved ? states.#file.close() : undefined))
+    // The last write may have failed, or still run. An edge without checks gets no file.
+    host.stack.defer(() => (states.#hasEverChanged ? states.#file.close() : undefined))
     return states
   }
 
@@ -150,6 +152,7 @@ export class HealthStates {
 
   #changed(): void {
     this.#isUnsaved = true
+    this.#hasEverChanged = true
     this.#list = undefined
   }
 

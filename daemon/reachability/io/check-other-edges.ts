@@ -26,7 +26,7 @@ import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import { bitsOf, type CheckedPort } from '../../../overlay/reputation/port-observers.ts'
-import type { EdgeContext } from '../../edge-context.ts'
+import type { EdgeContext, StorageContext } from '../../edge-context.ts'
 import { lostIpv6Hint, type Problems } from '../../health/problems.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
@@ -56,7 +56,7 @@ interface Parts extends ComparisonParts {
   readonly problems: Problems
 }
 
-export async function probeOtherEdges(context: EdgeContext, parts: Parts): Promise<Reachability> {
+export async function probeOtherEdges(context: StorageContext, parts: Parts): Promise<Reachability> {
   const { settings, log, meter, stack } = context
   const { network, reputation, isPrivate } = parts
   const { peer: self } = network.overlay

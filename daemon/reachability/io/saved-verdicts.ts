@@ -6,7 +6,7 @@ import { openStateFile } from '../../../base/io/state-file.ts'
 import type { Infer } from '../../../base/schema.ts'
 import { savedReportsSchema } from '../../../overlay/health/fault-reports.ts'
 import { pathCheckSchema } from '../../../overlay/health/path-checks.ts'
-import type { EdgeContext } from '../../edge-context.ts'
+import type { StorageContext } from '../../edge-context.ts'
 
 const schema = v.object({
   paths: v.array(pathCheckSchema),
@@ -17,12 +17,17 @@ type SavedVerdicts = Infer<typeof schema>
 
 const noReports = { own: [], verdicts: [] }
 
-export async function openSavedVerdicts({ folder, log, stack }: EdgeContext) {
+export async function openSavedVerdicts({
+  folder,
+  log,
+  stack,
+  damage,
+}: Pick<StorageContext, 'folder' | 'log' | 'stack' | 'damage'>) {
   let text = ''
   const parse = (json: unknown): SavedVerdicts[] | undefined => (v.is(schema, json) ? [json] : undefined)
   const file = await openStateFile(
     join(folder, 'verdicts.json'),
-    { parse, text: () => text, mode: 0o600 },
+    { parse, text: () => text, mode: 0o600, damage },
     log,
   )
   const { paths, ipv4, ipv6 } = file.restored[0] ?? { paths: [], ipv4: noReports, ipv6: noReports }
