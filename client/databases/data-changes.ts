@@ -9,6 +9,8 @@ interface Point {
 
 const textLengthMax = 2000
 
+export const brokenSiteText = 'The live site is broken now'
+
 export class DataChanges {
   readonly #lines: string[] = []
   readonly #points: Point[] = []
@@ -30,17 +32,16 @@ export class DataChanges {
     if (!isFault(error) || this.isEmpty) return error
     const lines = this.#lines.splice(0).join('; ').slice(0, textLengthMax)
     const points = this.#points.splice(0)
-    const meaning = `${error.meaning} The ${isPreview ? 'data of previews' : 'live data'} has changed: ${lines}.`
+    const changed = `The ${isPreview ? 'data of previews' : 'live data'} has changed: ${lines}.`
+    const meaning = `${error.meaning} ${changed} ${this.liveState}`.trim()
     const command = `inxt db restore ${site}${isPreview ? ' --preview' : ''}`
     const restores = points.map(({ database, id }) => `\n${command} --database ${database} --to ${id}`)
     const way =
       points.length === 0
         ? `\`${command}\` lists the restore points.`
         : `To return to the restore point before the migration, and lose later writes:${restores.join('')}`
-    return new Fault(error.code, error.message, {
-      meaning: `${meaning} ${this.liveState}`.trim(),
-      hint: `${error.hint} ${way}`,
-      cause: error,
-    })
+    // A restore loses writes, so it comes first only if visitors get errors.
+    const hint = meaning.includes(brokenSiteText) ? `${way}\n${error.hint}` : `${error.hint} ${way}`
+    return new Fault(error.code, error.message, { meaning, hint, cause: error })
   }
 }

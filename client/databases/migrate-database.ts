@@ -17,7 +17,7 @@ import {
   workingPages,
 } from '../smoke-test/smoke-test.ts'
 import { liveEdges } from '../status.ts'
-import { DataChanges } from './data-changes.ts'
+import { brokenSiteText, DataChanges } from './data-changes.ts'
 import { remoteDatabases } from './remote-databases.ts'
 import { SiteDatabase } from './site-database.ts'
 
@@ -108,8 +108,8 @@ async function migrateTested(
   if (unknown.length > 0) onWarning?.(untestedText(unknown))
   if (broken.length === 0) return done
   const fault = brokenFault('the migration', broken, {
-    meaning: 'The live site is broken now.',
-    hint: 'Publish a version that fits the new schema, or restore the data.',
+    meaning: `${brokenSiteText}.`,
+    hint: 'To keep the data, publish a version that fits the new schema.',
   })
   throw (await changesOf(access, done)).explained(fault, site.name)
 }

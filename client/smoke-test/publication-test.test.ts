@@ -112,9 +112,21 @@ test('an edge of release 0.5.0 still stops a version whose start page fails', as
     code: 'publish/broken',
     message: /shop\.inxt\/ answers 500/,
     meaning: /not made live.*shop got the migrations 2\.sql.*The live site works/,
-    hint: /`inxt db restore shop` lists the restore points/,
+    hint: /--skip-trial.*`inxt db restore shop` lists the restore points/,
   })
   assert.ok(!requests.includes('live'))
+})
+
+test('if a migration has broken the live site, the error names the restore first', async t => {
+  const appliedMigrations = ['the database shop got the migrations 2.sql']
+  const answers = {
+    '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
+  }
+  const { deploy } = await publishing(t, withFunctions, answers, { migratedStatus: 500 })
+  await assert.rejects(deploy(), {
+    meaning: /The live site is broken now/,
+    hint: /^`inxt db restore shop` lists the restore points\.\n.*--skip-trial/,
+  })
 })
 
 test('a page named _smoke-test, which earlier releases serve, is not lost', async t => {

@@ -7,6 +7,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { brokenSiteText } from '../databases/data-changes.ts'
 import type { Page } from './choose-pages.ts'
 import { originHint, type PageAnswer } from './request-page.ts'
 import { visitPage } from './visit-page.ts'
@@ -207,7 +208,7 @@ export async function stateText(target: SmokeTarget, pages: readonly Page[]): Pr
       : 'The live site works.'
   if (failing.every(({ status, isLate }) => status === null && !isLate))
     return 'No edge answers, so it is not known whether the live site works.'
-  return `The live site is broken now: ${failing.map(failureText).join(', ')}.`
+  return `${brokenSiteText}: ${failing.map(failureText).join(', ')}.`
 }
 
 /** The one error of a failed smoke test. `what` is the change, such as "the rule". */
