@@ -160,7 +160,8 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/migrations/<root>',
     summary:
-      'Applies the migrations of a version to the live databases. The grant is that of a trial, and must name its holder.',
+      'Applies the migrations of a version to the live databases. ' +
+      'The grant is that of a trial, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',
