@@ -1,7 +1,7 @@
 // `npm test`: runs the tests and prints one line for each file, every failure in full, and the slowest tests.
 //
 //   npm test                           the tests that need neither root nor further programs
-//   npm run test:system                the others; installs their programs first
+//   npm run test:system                the others, except those of long suites; installs their programs first
 //   npm run test:system -- --shard 2/4 the second quarter of them, for CI on several machines
 //   npm test -- overlay edge/cache     folders or files, of both sorts
 //   npm test -- -t "a lost frame"      tests whose name contains or matches the text
@@ -26,6 +26,7 @@ import {
   shardOf,
   testFiles,
 } from './groups.ts'
+import { isInLongSuite } from './long/suites.ts'
 import { createReport, type Report, type Totals } from './report.ts'
 import { useTemporaryHome } from './temporary-home.ts'
 import { searchPath } from './tools.ts'
@@ -54,6 +55,7 @@ const kinds = positionals.filter((word): word is Kind => word === 'unit' || word
 const paths = positionals.filter(word => !kinds.includes(word as Kind))
 const files = testFiles(paths)
   .filter(file => kinds.length === 0 || kinds.includes(kindOf(file)))
+  .filter(file => paths.length > 0 || !isInLongSuite(file))
   .filter(file => isSystemTest(file) === values.system || (paths.length > 0 && !values.system))
 
 process.env['PATH'] = searchPath

@@ -33,6 +33,23 @@ function platform(check: string): Pick<Suite, 'command' | 'preparation'> {
   return { command: `test/platforms/${check}.check.ts`, preparation: `test/platforms/prepare.ts ${check}` }
 }
 
+/** Files of `test/e2e/` that each run a whole network for minutes. CI has no time for them. */
+const networkTests = {
+  faults: ['soak', 'sick-edge', 'neighbours', 'chaos', 'overlay'],
+  deployments: ['hosting', 'operating', 'ansible', 'container', 'home-edge', 'home-router'],
+}
+
+const e2eFile = (name: string): string => `test/e2e/${name}.test.ts`
+
+export function isInLongSuite(file: string): boolean {
+  return Object.values(networkTests).flat().map(e2eFile).includes(file)
+}
+
+/** With CI, test/run.ts fails for a skipped test. */
+function e2eTests(names: readonly string[]): Pick<Suite, 'command' | 'env'> {
+  return { command: `test/run.ts ${names.map(e2eFile).join(' ')}`, env: { CI: 'true' } }
+}
+
 /** Suites start in this order. The long ones come first, so that none runs alone at the end. */
 export const suites: Readonly<Record<string, Suite>> = {
   installation: {
@@ -93,6 +110,16 @@ export const suites: Readonly<Record<string, Suite>> = {
     // With CI, test/run.ts fails for a skipped test.
     env: { INXT_RIGHTS: 'all', CI: 'true' },
     covers: ['base/api', 'cli', 'daemon', 'registry-contract', 'services', 'test/rights'],
+  },
+  faults: {
+    summary: 'short runs of soak and chaos, a sick edge, and gossip with packet loss',
+    ...e2eTests(networkTests.faults),
+    covers: ['base', 'content', 'daemon', 'edge', 'overlay', 'registry-contract'],
+  },
+  deployments: {
+    summary: "Ansible, the container image, applications, edges at home, and the operators' guides",
+    ...e2eTests(networkTests.deployments),
+    covers: [...archive, ...hosting, 'cli', 'daemon', 'docs/operating', 'docs/open-networks'],
   },
   verdicts: {
     summary: 'one of three edges has a broken front, a closed port, no gossip or origin, or an unpaid site',
