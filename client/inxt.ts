@@ -299,11 +299,17 @@ export type { OfferRequest } from './discovery/registration-steps.ts'
 const claims = () => import('./domains/claim-domain.ts')
 const changes = () => import('./domains/change-records.ts')
 const records = () => import('./domains/read-records.ts')
+export const addDomains = lazy(() => import('./domains/add-domains.ts'), 'addDomains')
+export const listDomains = lazy(() => import('./domains/domain-overview.ts'), 'listDomains')
 export const claimDomain = lazy(claims, 'claimDomain')
 export const importDomain = lazy(() => import('./domains/import-domain.ts'), 'importDomain')
 export const readDomain = lazy(() => import('./domains/read-domain.ts'), 'readDomain')
 export const checkDomain = lazy(() => import('./domains/check-domain.ts'), 'checkDomain')
+export const checkDomains = lazy(() => import('./domains/check-domains.ts'), 'checkDomains')
 export const releaseDomain = lazy(claims, 'releaseDomain')
+const queries = () => import('./domains/domain-queries.ts')
+export const readDomainQueries = lazy(queries, 'readDomainQueries')
+export const listDomainQueries = lazy(queries, 'listDomainQueries')
 export const listRecords = lazy(records, 'listRecords')
 export const exportRecords = lazy(records, 'exportRecords')
 export const listRecordChanges = lazy(records, 'listRecordChanges')
@@ -311,13 +317,23 @@ export const addRecord = lazy(changes, 'addRecord')
 export const setRecord = lazy(changes, 'setRecord')
 export const removeRecord = lazy(changes, 'removeRecord')
 export const undoRecordChange = lazy(changes, 'undoRecordChange')
+export type { AddDomainsRequest, AddedDomain, AddedDomains } from './domains/add-domains.ts'
 export type { ChangeRequest, RecordRequest, UndoRequest } from './domains/change-records.ts'
 export type { RecordChange } from './domains/change-zone.ts'
 export type { DomainCheck } from './domains/check-domain.ts'
+export type { CheckedDomain } from './domains/check-domains.ts'
 export type { ClaimRequest, DomainClaim, DomainRelease, ReleaseRequest } from './domains/claim-domain.ts'
 export type { Signer } from './domains/describe-signer.ts'
+export type { DomainList, ListedDomain } from './domains/domain-overview.ts'
+export type {
+  DomainQueries,
+  DomainQueriesRequest,
+  QueriesOfDomains,
+  QueriesRequest,
+} from './domains/domain-queries.ts'
 export type { DomainRequest } from './domains/domain-session.ts'
 export type { DomainImport, ImportRequest } from './domains/import-domain.ts'
+export type { DomainError } from './domains/own-domains.ts'
 export type { DomainReport } from './domains/read-domain.ts'
 export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains/read-records.ts'
 
@@ -325,6 +341,7 @@ export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains
 
 const signing = () => import('./domains/sign-domain.ts')
 export const signDomain = lazy(signing, 'signDomain')
+export const finishMoves = lazy(() => import('./domains/finish-moves.ts'), 'finishMoves')
 export const unsignDomain = lazy(signing, 'unsignDomain')
 const dnsKeys = () => import('./domains/dns-key-requests.ts')
 export const listDnsKeys = lazy(dnsKeys, 'listDnsKeys')
@@ -343,6 +360,7 @@ export type {
   NewDnsKey,
   NewDnsKeyRequest,
 } from './domains/dns-key-requests.ts'
+export type { FinishedMove, FinishMovesRequest } from './domains/finish-moves.ts'
 export type { SigningRecords } from './domains/prepare-signing.ts'
 export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
 export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'

@@ -1,6 +1,7 @@
 // `inxt domain` and `inxt key dns`: domains of the DNS, and their records.
 
-import { type Command, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { addDomainQueries } from './domain-queries.ts'
 import {
   changeCopiesOption,
   collect,
@@ -49,6 +50,28 @@ function signing(command: Command): Command {
     .option(...newKeyOption)
 }
 
+const exportWords = 'export from Cloudflare, Route 53, Google Cloud or BIND'
+
+function importing(command: Command, proxiedWays: readonly string[]): Command {
+  const site = proxiedWays.includes('site') ? 'your site, or ' : ''
+  return signing(changing(command))
+    .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
+    .option(...repeatable('--name <name>', 'additional name to query if the servers do not list the zone'))
+    .addOption(
+      new Option(
+        '--proxied <way>',
+        `what hosts behind Cloudflare's proxy show: ${site}their server, directly or through the edges`,
+      ).choices(proxiedWays),
+    )
+    .option(
+      '--ca <file>',
+      'for --proxied origin: certificates in PEM format to trust instead of the public authorities',
+    )
+    .option(...yesOption)
+    .option('--unsigned', 'do not let the edges sign the zone', false)
+    .option(...dropMxOption)
+}
+
 export function addDomains(program: Command): void {
   const domain = program
     .command('domain')
@@ -56,6 +79,25 @@ export function addDomains(program: Command): void {
   const claims = () => import('../commands/domain/domain.ts')
   const imports = () => import('../commands/domain/import.ts')
   const checks = () => import('../commands/domain/check.ts')
+
+  example(
+    importing(withWallet(onChain(domain.command('add'))), ['direct', 'origin', 'origin-http']),
+    'inxt domain add example.com export.txt',
+    'inxt domain add ./exports',
+  )
+    .description('create zones without a site, import their records, and print the name servers to enter')
+    .argument('<domain>', 'the domain, an export, or a folder with one export for each domain')
+    .argument('[file]', `${exportWords} (default: the zone is empty)`)
+    .option('--from <address>', 'name server of the current provider to copy the records from')
+    .option('--for <site>', 'on an open network, the name to claim for (default: yours that expires last)')
+    .option('--dry-run', 'check the files, and change nothing', false)
+    .action(async (typed, file, options) =>
+      (await import('../commands/domain/add.ts')).domainAdd(typed, file, options),
+    )
+
+  example(withWallet(onChain(domain.command('list'))), 'inxt domain list')
+    .description('list the domains with their name servers, DNSSEC state and sites')
+    .action(async options => (await import('../commands/domain/list.ts')).domainList(options))
 
   example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
     .description('claim a domain for a site, and print the name servers to enter at the registrar')
@@ -72,40 +114,30 @@ export function addDomains(program: Command): void {
     .option(...rootsOption)
     .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))
 
-  example(signing(asOwner(changing(domain.command('import')))), 'inxt domain import example.com export.txt')
+  example(
+    importing(asOwner(domain.command('import')), ['site', 'direct', 'origin', 'origin-http']),
+    'inxt domain import example.com export.txt',
+  )
     .description('replace the records of a domain with those of its current provider')
-    .argument(
-      '[file]',
-      'export from Cloudflare, Route 53, Google Cloud or BIND (default: query the current name servers)',
-    )
+    .argument('[file]', `${exportWords} (default: query the current name servers)`)
     .option(...fromOption)
-    .option('--tsig-file <file>', 'key for the zone transfer (AXFR)')
-    .option(...repeatable('--name <name>', 'additional name to query if the servers do not list the zone'))
     .option(...repeatable('--site <name>', 'host that shows the site instead; @ is the domain itself'))
-    .addOption(
-      new Option(
-        '--proxied <way>',
-        "what hosts behind Cloudflare's proxy show: your site, or their server, directly or through the edges",
-      ).choices(['site', 'direct', 'origin', 'origin-http']),
-    )
-    .option(
-      '--ca <file>',
-      'for --proxied origin: certificates in PEM format to trust instead of the public authorities',
-    )
-    .option(...yesOption)
-    .option('--unsigned', 'do not let the edges sign the zone', false)
-    .option(...dropMxOption)
     .option(...weakenOption)
     .option('--dry-run', 'show all differences, and change nothing', false)
     .action(async (domain, file, options) => (await imports()).domainImport(domain, file, options))
 
-  example(asOwner(domain.command('check')), 'inxt domain check example.com')
+  example(withWallet(onChain(domain.command('check'))), 'inxt domain check', 'inxt domain check example.com')
     .description('compare the answers of the current name servers with those of the edges, and check DNSSEC')
+    .argument('[domain]', 'the domain, such as example.com (default: all, with one line for each)')
     .option(...fromOption)
-    .action(async (domain, options) => (await checks()).domainCheck(domain, options))
+    .action(async (domain, options) =>
+      domain === undefined
+        ? (await checks()).domainCheckAll(options)
+        : (await checks()).domainCheck(domain, options),
+    )
 
   example(spending(domain.command('release')), 'inxt domain release example.com')
-    .description('withdraw the claim')
+    .description('remove a domain from the edges')
     .argument(...domainWords)
     .option(...dropMxOption)
     .action(async (domain, options) => (await claims()).domainRelease(domain, options))
@@ -116,6 +148,7 @@ export function addDomains(program: Command): void {
     .option(...rootsOption)
     .action(async (domain, options) => (await claims()).domainShow(domain, options))
 
+  addDomainQueries(domain)
   addDns(domain)
   addZones(domain)
 }
@@ -131,6 +164,12 @@ function naming(command: Command): Command {
     .argument('<type>', 'type of the record; SITE shows a site, and ALIAS has the addresses of another host')
 }
 
+function addressFamily(text: string): 4 | 6 {
+  if (text === '4') return 4
+  if (text === '6') return 6
+  throw new InvalidArgumentError('It must be 4 or 6.')
+}
+
 function writing(command: Command): Command {
   return naming(command)
     .argument('<data...>', 'data as in a zone file; put text in quotes')
@@ -142,6 +181,7 @@ function writing(command: Command): Command {
     )
     .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
+    .option('--family <version>', 'limit an ALIAS to the addresses of IPv4 or IPv6: 4 or 6', addressFamily)
 }
 
 function addDns(domain: Command): void {
@@ -190,8 +230,9 @@ function addDns(domain: Command): void {
     .option(...dropMxOption)
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
 
-  example(signing(asOwner(changing(dns.command('sign')))), 'inxt domain dns sign example.com')
+  example(signing(withWallet(onChain(changing(dns.command('sign'))))), 'inxt domain dns sign example.com')
     .description('let edges sign the zone and renew its signatures; the key-signing key stays here')
+    .argument('[domain]', 'the domain, such as example.com (default with --alone: all that have moved)')
     .option('--days <count>', 'validity of your signature of the keys (default: ten years)', wholeNumber)
     .addOption(
       new Option('--with <address>', 'publish the keys of the provider with this name server too').conflicts(
@@ -199,7 +240,11 @@ function addDns(domain: Command): void {
       ),
     )
     .option('--alone', 'stop publishing the keys of another provider', false)
-    .action(async (domain, options) => (await signatures()).dnsSign(domain, options))
+    .action(async (domain, options) =>
+      domain === undefined
+        ? (await import('../commands/domain/finish-moves.ts')).signAllAlone(options)
+        : (await signatures()).dnsSign(domain, options),
+    )
 
   example(asOwner(changing(dns.command('unsign'))), 'inxt domain dns unsign example.com')
     .description('stop signing the zone, after its DS record has left the caches')

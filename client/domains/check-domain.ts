@@ -1,16 +1,21 @@
 // Compares the answers of the present name servers of a domain with those of the edges, and checks DNSSEC and HTTPS.
 
+import { withoutFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
+import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { addedRecords } from './added-records.ts'
 import { nameServersFor } from './admit-edges.ts'
-import { askParent, otherServersOf } from './ask-parent.ts'
+import { otherServersOf } from './ask-parent.ts'
 import { checkMove } from './check-move.ts'
 import { reportCertificates } from './domain-certificates.ts'
-import { type DomainRequest, openDomain } from './domain-session.ts'
+import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { CheckedCertificate } from './early-certificates.ts'
+import { parentInUse } from './moving-parent.ts'
+import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
 
@@ -29,6 +34,13 @@ export interface DomainCheck {
   readonly hasDs: boolean
 }
 
+const noRecords = (domain: string): string =>
+  `the domain has no records yet: run \`inxt domain add ${domain} FILE\` again`
+
+const oldKeys = (domain: string): string =>
+  "the zone still has the old provider's keys. When its name servers have left the caches, " +
+  `remove its DS record, and run \`inxt domain dns sign ${domain} --alone\``
+
 /**
  * Checks a domain before or after its name servers change. `from` is a name server of the other provider; the default
  * is those at the parent. Faults: input/invalid, net/unreachable, chain/*.
@@ -37,9 +49,21 @@ export async function checkDomain(
   request: DomainRequest & { readonly from?: string | undefined },
 ): Promise<DomainCheck> {
   await using session = await openDomain(request)
-  const { zone } = session
-  const [parent, { sets }, edges, { claim, label }] = await Promise.all([
-    askParent(zone.answering, zone.log.id),
+  const chain = await session.chain()
+  // Some endpoints of open networks cannot list the events of an owner.
+  const own = await ownDomains(chain, holderOf((await session.claim()).claim)).catch(withoutFault)
+  return await checkSession(session, own ?? [], request.from)
+}
+
+/** `own` has the other domains of the owner, which may be above or below this one. Faults as `checkDomain`. */
+export async function checkSession(
+  session: DomainSession,
+  own: readonly OwnDomain[],
+  from: string | undefined,
+): Promise<DomainCheck> {
+  const { zone, domain } = session
+  const [parent, { sets, file }, edges, { claim, label }] = await Promise.all([
+    parentInUse(session, own),
     recordsOf(session),
     listEdges(await session.chain()),
     session.claim(),
@@ -55,19 +79,21 @@ export async function checkDomain(
     domain: session.domain,
     parent,
     sets,
+    implied: file === undefined ? impliedRecords(zone.log, label).map(({ name }) => name) : [],
+    subzones: own.map(({ claim }) => claim.name).filter(name => name.endsWith(`.${domain}`)),
     ownKeys: await servedKeys(session),
-    oldServers:
-      request.from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', request.from, 53)],
+    oldServers: from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)],
     newServers,
     isEdge: address => edgeAt(address) !== undefined,
   })
   const record = `${confirmationHost(session.domain)} TXT "${claim.token}"`
   const waits =
-    parent.isServed || parent.isDelegated
+    parent.isServed || parent.isDelegated || claim.isAdded
       ? []
       : [`add ${record} at the current provider; edges find it within a minute`]
   // A domain that leaves may be going to the provider of these services.
-  const isLeaving = parent.isDelegated && request.from !== undefined
+  const isLeaving = parent.isDelegated && from !== undefined
+  const hasMoved = parent.isDelegated && parent.otherServers.length === 0 && !isLeaving
   const review = await reviewZone(session.domain, sets)
   const bound = Object.groupBy(review.bound, ({ loss }) =>
     (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
@@ -79,6 +105,7 @@ export async function checkDomain(
     compared: report.compared,
     problems: [
       ...waits,
+      ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
       ...report.problems,
       ...(bound.problems ?? []).map(({ text }) => text),
       ...(https?.problems ?? []),
@@ -86,6 +113,7 @@ export async function checkDomain(
     notes: [
       ...report.notes,
       ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
+      ...(hasMoved && zone.log.settings.signing?.otherKeys.length ? [oldKeys(domain)] : []),
       ...(bound.notes ?? []).map(({ text }) => text),
       ...review.warnings,
       ...(https?.notes ?? []),

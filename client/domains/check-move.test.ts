@@ -8,7 +8,7 @@ import { flagBits } from '../../resolver/wire/header.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { readMaster } from '../../resolver/zone/parse-zone-file.ts'
-import { checkMove } from './check-move.ts'
+import { checkMove, type Move } from './check-move.ts'
 import { readExport } from './read-export.ts'
 import { scanZone } from './scan-zone.ts'
 
@@ -37,12 +37,16 @@ async function problemsOf(
   other: string,
   edges: string,
   zone = 'lb ALIAS lb.example.net.\n',
+  more: Partial<Move> = {},
 ) {
   const otherServers = isDelegated ? [] : ['127.0.0.1']
   const { problems } = await checkMove({
     domain: 'example.com',
     parent: { isClear: true, hosts: [], ownHosts: [], ds: [], isDelegated, isServed: true, otherServers },
     sets: readExport({ file: 'export', text: zone }, apex).sets,
+    implied: [],
+    subzones: [],
+    ...more,
     ownKeys: [],
     oldServers: [await serve(t, other)],
     newServers: [await serve(t, edges)],
@@ -67,6 +71,23 @@ test('an alias may have other addresses at the edges, but it must have one', asy
   assert.deepEqual(await problemsOf(t, false, 'lb A 192.0.2.7\n', ''), [
     'lb.example.com A is 192.0.2.7 now, and missing at the edges',
   ])
+})
+
+test('names and types that the edges add are problems, unless a SITE record asks for them', async t => {
+  const [gained] = await problemsOf(t, false, 'lb A 192.0.2.7\n', 'lb A 192.0.2.7\nlb AAAA 2001:db8::7\n')
+  assert.equal(gained, 'lb.example.com AAAA is missing now, and 2001:db8::7 at the edges')
+  const [mail, shown] = ['@ MX 10 mx.example.net.\n', `@ MX 10 mx.example.net.\nwww A ${edge}\n`]
+  for (const before of [mail, `${mail}www A 198.51.100.1\n`]) {
+    const problems = await problemsOf(t, false, before, shown, mail, { implied: ['www'] })
+    assert.match(problems.join('\n'), /^www\.example\.com A .*dns remove example\.com www SITE[^\n]*$/)
+    assert.deepEqual(await problemsOf(t, false, before, shown, `${mail}; inxt: www 300 SITE shop\n`), [])
+  }
+})
+
+test('the delegation of a subdomain that moves too may change', async t => {
+  const [before, after] = ['dev NS ns.example.net.\n', 'dev NS a.ns.cdn.example.\n']
+  assert.equal((await problemsOf(t, false, before, after, before)).length, 1)
+  assert.deepEqual(await problemsOf(t, false, before, after, before, { subzones: ['dev.example.com'] }), [])
 })
 
 test("leaving Cloudflare's proxy is no problem, unless a host or a mail server is lost", async t => {

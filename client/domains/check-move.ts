@@ -5,8 +5,9 @@ import { equalBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import {
-  choiceText,
+  isChosenPerQuery,
   isMadeByEdges,
   isSameData,
   type RecordSet,
@@ -21,7 +22,7 @@ import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import type { Parent } from './ask-parent.ts'
-import { isChallengeAlias } from './early-certificates.ts'
+import { isChallengeAlias, sitesByName } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
 import { isProxyAddress } from './provider-records.ts'
 import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
@@ -34,6 +35,10 @@ export interface Move {
   readonly parent: Parent
   /** Record sets at the edges. */
   readonly sets: readonly RecordSet[]
+  /** Names that show the site of the claim without a record. */
+  readonly implied: readonly string[]
+  /** Subdomains that are zones of their own at the edges, and are compared by themselves. */
+  readonly subzones: readonly string[]
   /** Owner's DNSKEY records; empty for an unsigned zone. */
   readonly ownKeys: readonly Uint8Array[]
   readonly oldServers: readonly ListenAddress[]
@@ -176,15 +181,26 @@ async function compare(
     .filter(set => !isChallengeAlias(set))
     .flatMap(({ name, type }) => (parseType(type) ? [type] : ['A', 'AAAA']).map(type => ({ name, type })))
   const isLeaving = move.parent.isDelegated && move.parent.otherServers.length === 0
-  // These hosts show the site of the claim without any record.
-  if (isLeaving) asked.push({ name: '@', type: 'A' }, { name: 'www', type: 'A' })
-  const questions = [...new Map(asked.map(question => [setKey(question), question])).values()]
+  // Edges may answer for these hosts without a record.
+  const addedTypes = isLeaving ? ['A'] : ['A', 'AAAA', 'HTTPS']
+  for (const name of impliedNames) asked.push(...addedTypes.map(type => ({ name, type })))
+  const isOwn = ({ name }: Question): boolean =>
+    !move.subzones.some(zone => `.${hostOf(name, domain)}`.endsWith(`.${zone}`))
+  const questions = [...new Map(asked.filter(isOwn).map(question => [setKey(question), question])).values()]
   const there = isLeaving ? 'at the other provider' : 'now'
+  const sites = new Set([...sitesByName(domain, sets)].flatMap(([name, site]) => (site ? name : [])))
   const chosen = new Set(
     sets.flatMap(({ name, type, entries }) =>
-      !parseType(type) || entries.some(one => choiceText(one)) ? name : [],
+      type === 'ALIAS' || entries.some(isChosenPerQuery) ? name : [],
     ),
   )
+  /** A site replaces all addresses of a host. An alias or a weight changes them, but adds or drops no family. */
+  const isAskedFor = async ({ name }: Question, before: readonly string[], after: readonly string[]) => {
+    if (sites.has(name)) return true
+    if (!chosen.has(name)) return false
+    if (before.length > 0 === after.length > 0) return true
+    return (await answerOf(old, apex, { name, type: 'CNAME' })).length > 0
+  }
   const [problems, notes] = [new Set<string>(), new Set<string>()]
   await inParallel(questions, async question => {
     const before = await answerOf(old, apex, question)
@@ -201,7 +217,10 @@ async function compare(
         next.length === 0 &&
         (await answerOf(nextServers, apex, { name: question.name, type: 'AAAA' })).length === 0
       const difference = `${what} is ${shown(before)} ${there}, and ${shown(after)} at the edges`
-      if (isAddress && (isSite || chosen.has(question.name)) && after[0] !== noAnswer && !isLost)
+      const mayDiffer = isLeaving
+        ? isSite || sites.has(question.name) || chosen.has(question.name)
+        : await isAskedFor(question, before, after)
+      if (isAddress && mayDiffer && after[0] !== noAnswer && !isLost)
         notes.add(isLeaving ? difference : `${what} changes as set up, from ${shown(before)}`)
       else if (isAddress && !isLeaving && (await leavesProxy(old, edge, apex, question.name)))
         notes.add(
@@ -209,6 +228,8 @@ async function compare(
         )
       else if (['MX', 'SRV'].includes(question.type) && isSameButBypass(before, after))
         notes.add(`${difference}, because Cloudflare leads past its proxy`)
+      else if (isAddress && !isLeaving && move.implied.includes(question.name))
+        problems.add(`${difference}: ${impliedAdvice(domain, question.name)}`)
       else problems.add(difference)
     }
   })
@@ -223,6 +244,10 @@ async function compare(
     notes.add('the other provider does not list the zone, so only known and common names were compared')
   return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
 }
+
+const impliedAdvice = (domain: string, name: string): string =>
+  `the claim implies a site there. Remove it with \`inxt domain dns remove ${domain} ${name} SITE\`, ` +
+  'or keep it with a SITE record'
 
 /** Cloudflare puts such a host into MX and SRV records whose own host it proxies. */
 const proxyBypass = / (_dc-mx\.|_dc-srv\.|dc-)[0-9a-f]{12}\./

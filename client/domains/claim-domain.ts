@@ -3,9 +3,11 @@
 // A claim is a transaction. It takes effect when the domain is delegated to the returned name servers. Edges are
 // selected by a hash of the domain, so they are the same every time.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import {
   claimCall,
@@ -16,21 +18,26 @@ import {
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { callAsTeam } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
-import { holderOf } from '../../registry-contract/names/team.ts'
+import { holderOf, type Team } from '../../registry-contract/names/team.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
-import { listClaims, listEdges } from '../registry-from-edges.ts'
+import { listClaims, listEdges, withRegisteredEdges } from '../registry-from-edges.ts'
 import { labelOf, type SignedRequest } from '../signed-request.ts'
+import { surveyEdges } from '../team/survey-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import { requireForeign, silentServers } from './domain-lookup.ts'
 import { heldClaim, ownClaims } from './held-claim.ts'
+import { requireNothingHidden } from './hidden-records.ts'
 import { type HostRecord, hostRecords } from './host-records.ts'
 import { keepZoneOf, requireMailMoved } from './keep-records.ts'
 import { nameServersToEnter } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
+import { parentAmong, sessionOn } from './own-domains.ts'
+import { recordsOf } from './served-records.ts'
 
 export interface ClaimRequest extends SignedRequest {
   readonly domain: string
@@ -65,43 +72,105 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   await using chain = await openChainOf(request, request.network.edges)
   const { addresses } = chain
   requireForeign(domain, addresses.suffix)
-  const { owner, expiresAt } = await readName(chain.reader, addresses, label)
-  if (expiresAt <= (await chain.reader.now()) * 1000) {
-    throw new Fault('input/invalid', `${label} has no owner now, so no domain can show it.`, {
-      hint: `Register it first: inxt name register ${label}`,
-    })
-  }
-  let claimant: string | undefined
-  const { transaction } = await spend(chain, request, `claim ${domain} for ${label}`, async wallet => {
-    const roster = addresses.builtIn ? undefined : (await teamOf(chain, owner)).rosterOf(owner)
-    if (request.owner !== undefined && roster === undefined)
-      throw new Fault(
-        'input/invalid',
-        `--owner is for sites of a team on an open network, and ${label} is not one.`,
-      )
-    const chosen = request.owner && { team: owner, wallet: wallet.address }[request.owner]
-    const existing = await ownClaim(chain, domain, wallet.address, chosen)
-    const isByTeam = (roster?.member(wallet.address) ?? roster?.key(wallet.address)) !== undefined
-    claimant = chosen ?? existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
-    const claim = claimOf(addresses, domain, claimant, label)
-    if (existing?.claim.site === claim.site) return undefined
-    if (existing !== undefined) await keepZoneOf(existing, chain, wallet, request.network)
-    return existing?.isInherited
-      ? inheritedClaimCall(addresses, claim, claim.site)
-      : callOf(chain, claimant, wallet, claimCall(addresses, claim))
-  })
-  const claim = claimOf(addresses, domain, claimant!, label)
+  const siteOwner = await ownerOfSite(chain, label)
+  await confirmContracts(chain.rpc, addresses, ['DomainClaims'])
+  const wallet = await chain.openWallet()
+  const planned = await planClaim(chain, wallet, request, domain, label)
+  const receipt =
+    planned.call && (await sendWithConsent(request, wallet, `claim ${domain} for ${label}`, planned.call))
+  const isAdded =
+    planned.before?.isAdded || (!request.cname && (await addToTeam(chain, wallet, request, domain)))
+  const claim: ClaimEntry = { ...planned.claim, ...(isAdded && { isAdded }) }
+  if (planned.before?.site === noSite)
+    request.onWarning?.(
+      `The records of ${domain} stay as they are. To show the site, run \`inxt domain dns set ${domain} @ SITE ${label}\`.`,
+    )
   const [edges, claims] = await Promise.all([listEdges(chain), listClaims(chain, domain)])
   const servers = await nameServersToEnter(chain, claim, edges)
   return {
     claim,
     site: label,
-    siteOwner: owner,
+    siteOwner,
     servers,
     silent: request.cname ? [] : await silentServers(domain, servers, edges),
     records: request.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined,
     isContested: claims.some(other => other.claim.owner !== claim.owner),
-    transaction,
+    transaction: receipt?.transaction,
+  }
+}
+
+/** Fault input/invalid if the name has none. */
+async function ownerOfSite(chain: OpenChain, label: string): Promise<string> {
+  const { owner, expiresAt } = await readName(chain.reader, chain.addresses, label)
+  if (expiresAt > (await chain.reader.now()) * 1000) return owner
+  throw new Fault('input/invalid', `${label} has no owner now, so no domain can show it.`, {
+    hint: `Register it first: inxt name register ${label}`,
+  })
+}
+
+interface PlannedClaim {
+  readonly claim: ClaimEntry
+  readonly before: ClaimEntry | undefined
+  /** Undefined if nothing has to change. */
+  readonly call: Call | undefined
+}
+
+/** Chooses the claimant, and makes the domain keep its zone file. Faults as `claimDomain`. */
+export async function planClaim(
+  chain: OpenChain,
+  wallet: Wallet,
+  request: Pick<ClaimRequest, 'network' | 'owner'>,
+  domain: string,
+  label: string,
+): Promise<PlannedClaim> {
+  const { addresses } = chain
+  const owner = await ownerOfSite(chain, label)
+  const roster = addresses.builtIn ? undefined : (await teamOf(chain, owner)).rosterOf(owner)
+  if (request.owner !== undefined && roster === undefined)
+    throw new Fault(
+      'input/invalid',
+      `--owner is for sites of a team on an open network, and ${label} is not one.`,
+    )
+  const chosen = request.owner && { team: owner, wallet: wallet.address }[request.owner]
+  const existing = await ownClaim(chain, domain, wallet.address, chosen)
+  const isByTeam = (roster?.member(wallet.address) ?? roster?.key(wallet.address)) !== undefined
+  const claimant = chosen ?? existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
+  const [claim, before] = [claimOf(addresses, domain, claimant, label), existing?.claim]
+  if (before?.site === claim.site) return { claim, before, call: undefined }
+  if (existing !== undefined) await keepZoneOf(existing, chain, wallet, request.network)
+  const call = existing?.isInherited
+    ? inheritedClaimCall(addresses, claim, claim.site)
+    : callOf(chain, claimant, wallet, claimCall(addresses, claim))
+  return { claim, before, call }
+}
+
+/** Spares the domain of a private network its token, if the account may and all edges can. Returns whether it did. */
+async function addToTeam(chain: OpenChain, wallet: Wallet, request: SignedRequest, domain: string) {
+  const team = wallet.print === undefined ? await readTeam(chain.rpc, chain.addresses) : undefined
+  const change = { kind: 'domainsAdded' as const, domains: [domain] }
+  if (team === undefined || changeRefusal(team, wallet.address, wallet.address, change, Date.now()))
+    return false
+  const { missing, silentEdges } = await surveyEdges(chain, 'added-domains')
+  if (missing !== undefined || silentEdges.length > 0) return false
+  if (!(await isFreeInParent(chain, request, team, domain))) return false
+  await wallet.send(teamCall(change))
+  return true
+}
+
+/** Edges answer for an added domain at once, and no longer with what a zone above it has there. */
+async function isFreeInParent(chain: OpenChain, request: SignedRequest, team: Team, domain: string) {
+  const claims = new Map(team.claims().map(claim => [claim.name, claim]))
+  const claim = claims.get(parentAmong(domain, claims) ?? '')
+  if (claim === undefined) return true
+  try {
+    const network = await withRegisteredEdges(request.network)
+    const session = await sessionOn(chain, { network }, { claim, label: team.labelOf(claim.site) })
+    const { sets } = await recordsOf(session)
+    const warnings = requireNothingHidden({ domain: claim.name, sets }, { domain, sets: [] })
+    for (const text of warnings) request.onWarning?.(text)
+    return true
+  } catch (error) {
+    return withoutFault(error) ?? false
   }
 }
 
@@ -123,18 +192,23 @@ export interface DomainRelease {
 export async function releaseDomain(request: ReleaseRequest): Promise<DomainRelease> {
   const domain = requireDomain(request.domain)
   await using chain = await openChainOf(request, request.network.edges)
-  const { addresses } = chain
-  let isOfTeam = false
-  const spent = await spend(chain, request, `release ${domain}`, async wallet => {
-    const existing = await ownClaim(chain, domain, wallet.address)
-    isOfTeam = existing?.isOfTeam ?? false
-    if (existing === undefined) return undefined
-    if (!request.dropMx) await requireMailMoved(existing, chain, request.network)
-    return existing.isInherited
-      ? inheritedClaimCall(addresses, existing.claim)
-      : callOf(chain, existing.claim.owner, wallet, releaseCall(addresses, domain))
-  })
-  return { domain, ...spent, isOfTeam }
+  await confirmContracts(chain.rpc, chain.addresses, ['DomainClaims'])
+  const wallet = await chain.openWallet()
+  const existing = await ownClaim(chain, domain, wallet.address)
+  if (existing === undefined)
+    return { domain, payer: wallet.address, transaction: undefined, isOfTeam: false }
+  if (!request.dropMx) await requireMailMoved(existing, chain, request.network)
+  const call = existing.isInherited
+    ? inheritedClaimCall(chain.addresses, existing.claim)
+    : releaseCallOf(chain, wallet, existing.claim)
+  const { transaction } = await sendWithConsent(request, wallet, `release ${domain}`, call)
+  return { domain, payer: wallet.address, transaction, isOfTeam: existing.isOfTeam }
+}
+
+/** The contract does not know a domain without a site. */
+export function releaseCallOf(chain: OpenChain, wallet: Wallet, { name, owner, site }: ClaimEntry): Call {
+  if (site === noSite) return teamCall({ kind: 'domainsRemoved', domains: [name] })
+  return callOf(chain, owner, wallet, releaseCall(chain.addresses, name))
 }
 
 /** On an open network, the account of a team makes its claims. A sequencer finds the claimant by itself. */
@@ -162,18 +236,4 @@ async function ownClaim(chain: OpenChain, domain: string, account: string, claim
   throw new Fault('access/denied', `${holderOf(passed.claim)} has inherited your claim to ${domain}`, {
     hint: 'Only that member can move or release it.',
   })
-}
-
-/** Asks for consent to the cost, and sends the transaction. `callFor` returns undefined if nothing must change. */
-async function spend(
-  chain: OpenChain,
-  request: SignedRequest,
-  what: string,
-  callFor: (wallet: Wallet) => Promise<Call | undefined>,
-): Promise<Pick<DomainRelease, 'payer' | 'transaction'>> {
-  await confirmContracts(chain.rpc, chain.addresses, ['DomainClaims'])
-  const wallet = await chain.openWallet()
-  const call = await callFor(wallet)
-  const receipt = call && (await sendWithConsent(request, wallet, what, call))
-  return { payer: wallet.address, transaction: receipt?.transaction }
 }

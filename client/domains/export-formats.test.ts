@@ -166,8 +166,7 @@ test('routing of Route 53 that changes is never reported as kept', () => {
       [alias('a.test', { Weight: 1 }), alias('b.test', { Weight: 1 })],
       /had a health check.*more than its share/,
     ],
-    [[alias('a.test')], /alias for A only, and gets the AAAA records/],
-    [[alias('a.test'), alias('b.test', { Type: 'AAAA' })], /different aliases for A and AAAA/],
+    [[alias('a.test', { Weight: 1 }), alias('a.test', { Type: 'AAAA' })], /different routing for A and AAAA/],
   ] as const) {
     const { changed, warnings } = read(sets)
     assert.match([...changed, ...warnings].join(), says)
@@ -177,6 +176,12 @@ test('routing of Route 53 that changes is never reported as kept', () => {
   assert.deepEqual([both.lines, both.changed.length, both.warnings], [['app 60 ALIAS a.test.'], 1, []])
   const { lines } = read([routed({ Failover: 'PRIMARY' }, '1'), routed({ Failover: 'SECONDARY' }, '1', '2')])
   assert.deepEqual(lines, ['app 60 A 198.51.100.1', 'app 60 A 198.51.100.2 ; backup'])
+})
+
+test('an alias of Route 53 gains no address family, also through an export of ours', () => {
+  const { lines } = read([alias('a.test'), alias('b.test', { Type: 'AAAA' })])
+  assert.deepEqual(lines, ['app 60 ALIAS a.test. ; family=4', 'app 60 ALIAS b.test. ; family=6'])
+  assert.deepEqual(read(`@ 60 TXT x\n; inxt: ${lines[0]}\n`).lines, ['@ 60 TXT "x"', lines[0]])
 })
 
 test("DNSimple's commented ALIAS is imported, and other commented records are named", () => {

@@ -1,16 +1,18 @@
 // Moves the records of a domain to the edges, from a file or from the name servers of its provider.
 
-import { dirname, resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import type { ListenAddress } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
+import type { Signing } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
-import { typedName } from '../../resolver/changes/record-sets.ts'
+import { type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
 import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
-import { zoneFileContent } from '../../resolver/zone/io/zone-file-with-includes.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { missingFeature, readFeatures } from '../edge-features.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { readRights } from '../rights.ts'
 import { confirmWeakening } from '../rules/keep-protection.ts'
@@ -22,10 +24,11 @@ import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change
 import { certificatesBeforeMove } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
+import { readExportFile } from './export-files.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import { describeLostRules } from './moved-hosts.ts'
-import { type ImportChoices, planImport } from './plan-import.ts'
+import { type ImportChoices, type ImportPlan as PlannedEdit, planImport } from './plan-import.ts'
 import {
   prepareSigning,
   type SigningChoices,
@@ -40,8 +43,8 @@ import {
   requireShowable,
   type SiteOwners,
 } from './publish-origin-sites.ts'
-import { type ImportedZone, importRecords, readExport } from './read-export.ts'
-import { reviewZone } from './review-zone.ts'
+import { type ImportedZone, importRecords } from './read-export.ts'
+import { reviewZone, type ZoneReview } from './review-zone.ts'
 import { scanZone } from './scan-zone.ts'
 import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
 
@@ -79,7 +82,8 @@ export interface ImportPlan {
   readonly warnings: readonly string[]
 }
 
-export interface StoredImport extends RecordChange {
+/** What remains to do after an import. */
+export interface MoveSteps {
   readonly claim: ClaimEntry
   /** Name servers to enter at the registrar, unless `isDelegated`. */
   readonly servers: readonly NameServer[]
@@ -93,6 +97,8 @@ export interface StoredImport extends RecordChange {
   readonly signing: SigningRecords | undefined
 }
 
+export interface StoredImport extends RecordChange, MoveSteps {}
+
 export interface DomainImport extends ImportPlan {
   /** Undefined after a dry run. */
   readonly stored: StoredImport | undefined
@@ -105,32 +111,71 @@ const keepRulesHint =
 /** Imports the records of a claimed domain. Faults: input/invalid, dns/*, config/*, and those of `addRecord`. */
 export async function importDomain(request: ImportRequest): Promise<DomainImport> {
   const { file } = request
-  if (file !== undefined && request.from !== undefined)
+  requireImportOptions(request)
+  await using session = await openDomain(request)
+  const { zone, domain } = session
+  if (!request.dryRun) await session.author()
+  const parent = await askParent(zone.answering, zone.log.id)
+  const imported =
+    file === undefined
+      ? await askForZone(domain, serversToAsk(domain, parent, request), request)
+      : readExportFile(file, domain).zone
+  const review = await reviewImport(session, imported, request)
+  request.onPlan?.(review.plan)
+  return await storeImport(session, parent, review, request)
+}
+
+/** Fault input/invalid. */
+export function requireImportOptions(
+  request: Pick<ImportRequest, 'file' | 'from' | 'caFile' | 'proxied'>,
+): void {
+  if (request.file !== undefined && request.from !== undefined)
     throw new Fault('input/invalid', 'the records come from a file or from --from, not from both')
   if (request.caFile !== undefined && request.proxied !== 'origin')
     throw new Fault('input/invalid', '--ca needs --proxied origin')
-  await using session = await openDomain(request)
+}
+
+export interface ImportReview extends Pick<PlannedEdit, 'edit' | 'origins'> {
+  readonly plan: ImportPlan
+  /** The records after the import. */
+  readonly sets: readonly RecordSet[]
+  readonly bound: ZoneReview['bound']
+}
+
+/** Works out what an import would change. `isExact` as in `ImportChoices`. Faults: input/invalid, bytes/too-large. */
+export async function reviewImport(
+  session: DomainSession,
+  imported: ImportedZone,
+  request: ImportRequest,
+  isExact = false,
+): Promise<ImportReview> {
   const { zone, domain } = session
-  const author = request.dryRun ? undefined : await session.author()
-  const parent = await askParent(zone.answering, zone.log.id)
-  const imported = await (file === undefined ? askFor(session, parent, request) : readFile(session, file))
-  const plan = await planFor(session, imported, request)
-  const served = await recordsOf(session)
+  const planned = await planFor(session, await withKnownFamilies(session, imported), request, isExact)
   const draft = new Draft(zone.log)
-  plan.edit(draft)
+  planned.edit(draft)
   draft.requireValid()
   zone.requireRoom(draft)
   const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
-  const { apex, settings } = zone.log
-  const entriesOf = draft.entriesOf.bind(draft)
-  const { claim, label } = await session.claim()
-  const changed = [...plan.changed, ...addedRecords(domain, { apex, settings, entriesOf }, label)]
-  const { bound, warnings: mistakes } = await reviewZone(domain, draft.recordSets())
-  const warnings = [...new Set([...plan.warnings, ...bound.map(({ text }) => text), ...mistakes])]
-  const shown = { domain, difference, changed, warnings }
-  request.onPlan?.(shown)
+  const { label } = await session.claim()
+  const changed = [...planned.changed, ...addedRecords(domain, draft, label)]
+  const sets = draft.recordSets()
+  const { bound, warnings: mistakes } = await reviewZone(domain, sets)
+  const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
+  const { edit, origins } = planned
+  return { plan: { domain, difference, changed, warnings }, edit, origins, sets, bound }
+}
+
+/** Refuses what would break the domain, and stores the records unless it is a dry run. Faults as `importDomain`. */
+export async function storeImport(
+  session: DomainSession,
+  parent: Parent,
+  { plan, edit, origins, sets, bound }: ImportReview,
+  request: ImportRequest,
+): Promise<DomainImport> {
+  const { zone, domain } = session
+  const author = request.dryRun ? undefined : await session.author()
   if (!request.dropMx) {
-    await requireMailInZone(domain, served, parent, draft.recordSets())
+    await requireMailInZone(domain, await recordsOf(session), parent, sets)
     requireOwnMail(domain, bound)
   }
   const later: string[] = []
@@ -144,36 +189,59 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
     !zone.log.settings.signing || !zone.log.hasZone
       ? await wantsSigning(session, parent, edges !== undefined, request)
       : false
-  const lostRules = await describeLostRules(session, draft.recordSets())
+  const lostRules = await describeLostRules(session, sets)
   if (author !== undefined) await confirmWeakening(request, lostRules, keepRulesHint)
   else if (lostRules.length > 0) warn(lostRules.join('\n'))
-  if (author === undefined) return { ...shown, warnings: [...warnings, ...later], stored: undefined }
-  await publishOrigins(session, plan.origins, { ...request, onWarning: warn })
+  if (author === undefined) return { ...plan, warnings: [...plan.warnings, ...later], stored: undefined }
+  await publishOrigins(session, origins, { ...request, onWarning: warn })
   const prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined
   const result = await zone.change(author, 'import', next => {
-    plan.edit(next)
+    edit(next)
     if (prepared !== undefined || request.edges !== undefined) admit(next, edges)
     if (prepared !== undefined) next.extras.signing = prepared.signing
     else if (next.log.settings.signing && !next.log.hasZone) next.extras.signing = null
   })
   for (const text of unconfirmedWarnings(result)) warn(text)
   await prepared?.commit()
-  // A repeated import shows the records that the move still needs.
-  const signing = prepared?.signing ?? (parent.isDelegated ? undefined : zone.log.settings.signing)
-  const stored: StoredImport = {
-    ...recordChangeOf(domain, result),
-    warnings: later,
+  const steps = await moveStepsOf(session, parent, warn, prepared?.signing)
+  const stored: StoredImport = { ...recordChangeOf(domain, result), warnings: later, ...steps }
+  return { ...plan, warnings: [...plan.warnings, ...later], stored }
+}
+
+/** `fresh` is set if the zone has just been signed. A repeated import shows the records that the move still needs. */
+export async function moveStepsOf(
+  session: DomainSession,
+  parent: Parent,
+  warn: (text: string) => void,
+  fresh?: Signing,
+): Promise<MoveSteps> {
+  const { claim } = await session.claim()
+  const signing = fresh ?? (parent.isDelegated ? undefined : session.zone.log.settings.signing)
+  return {
     claim,
     servers: await nameServersFor(session),
     isDelegated: parent.isDelegated,
-    confirmation: { host: confirmationHost(domain), text: claim.token },
-    isServed: parent.isServed,
+    confirmation: { host: confirmationHost(session.domain), text: claim.token },
+    isServed: parent.isServed || claim.isAdded === true,
     ...(parent.isDelegated
       ? { certificates: [], certificateWarnings: [] }
       : await certificatesBeforeMove(session, warn)),
     signing: signing ? signingRecords(session, parent, signing) : undefined,
   }
-  return { ...shown, warnings: [...warnings, ...stored.warnings], stored }
+}
+
+/** An earlier edge would answer with both families anyway, and so differently from the others. */
+async function withKnownFamilies({ network }: DomainSession, imported: ImportedZone): Promise<ImportedZone> {
+  const limited = imported.sets.filter(({ entries }) => entries.some(({ family }) => family))
+  const missing =
+    limited.length > 0 && missingFeature(await readFeatures(network.edges), 'single-family-aliases')
+  if (!missing) return imported
+  const sets = imported.sets.map(set => ({
+    ...set,
+    entries: set.entries.map(({ family: _, ...entry }) => entry),
+  }))
+  const warnings = limited.map(({ name }) => `${name} gets both A and AAAA records, because ${missing.what}`)
+  return { ...imported, sets, warnings: [...imported.warnings, ...warnings] }
 }
 
 function siteOwners(session: DomainSession): SiteOwners {
@@ -188,7 +256,12 @@ function siteOwners(session: DomainSession): SiteOwners {
   }
 }
 
-async function planFor(session: DomainSession, imported: ImportedZone, request: ImportRequest) {
+async function planFor(
+  session: DomainSession,
+  imported: ImportedZone,
+  request: ImportRequest,
+  isExact: boolean,
+) {
   const { domain, zone, network } = session
   const { label, claim } = await session.claim()
   const named = imported.sets.flatMap(({ type, entries }) => (type === 'SITE' ? entries[0]!.data : []))
@@ -202,6 +275,7 @@ async function planFor(session: DomainSession, imported: ImportedZone, request: 
     proxied: request.proxied,
     ca: request.caFile === undefined ? undefined : await readTextFile(request.caFile),
     isEdge: server => addresses.includes(server) || server.endsWith(`.${network.suffix}`),
+    isExact,
     place: site => placeOriginSite(site, siteOwners(session)),
   })
 }
@@ -212,24 +286,21 @@ async function publishOrigins(session: DomainSession, sites: readonly PlacedSite
   await requireShowable(sites, holderOf((await session.claim()).claim), siteOwners(session))
 }
 
-async function readFile({ zone }: DomainSession, file: string): Promise<ImportedZone> {
-  const read = (path: string) => ({ file: path, text: zoneFileContent(path).toString('latin1') })
-  return readExport(read(file), zone.log.apex, (path, from) => read(resolve(dirname(from ?? file), path)))
+function serversToAsk(domain: string, parent: Parent, { from }: ImportRequest): ListenAddress[] {
+  const servers = from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)]
+  if (servers.length > 0) return servers
+  throw new Fault('input/invalid', `no name server of another provider is found for ${domain}`, {
+    hint: 'Specify a file with its records, or a server with --from ADDRESS.',
+  })
 }
 
-async function askFor(
-  { zone, domain }: DomainSession,
-  parent: Parent,
-  request: ImportRequest,
+/** Gets the records from the name servers of a provider. Faults: net/unreachable, access/denied, config/*. */
+export async function askForZone(
+  domain: string,
+  servers: readonly ListenAddress[],
+  request: Pick<ImportRequest, 'tsigFile' | 'names'>,
 ): Promise<ImportedZone> {
-  const { apex } = zone.log
-  const servers =
-    request.from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', request.from, 53)]
-  if (servers.length === 0) {
-    throw new Fault('input/invalid', `no name server of another provider is found for ${domain}`, {
-      hint: 'Specify a file with its records, or a server with --from ADDRESS.',
-    })
-  }
+  const apex = parseName(domain)
   const { tsigFile } = request
   const key = tsigFile === undefined ? undefined : parseTsigKeys(await readTextFile(tsigFile), tsigFile)[0]
   const names = (request.names ?? []).map(text => typedName(text, apex))

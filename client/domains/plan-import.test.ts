@@ -4,6 +4,7 @@ import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
+import { addedRecords } from './added-records.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
 import { placeOriginSite, requireShowable, type SiteOwners } from './publish-origin-sites.ts'
 import { readExport } from './read-export.ts'
@@ -52,6 +53,17 @@ test('a repeated import keeps the sites that exist, and says which are new', asy
   const again = await plan(text, { [one!]: '0xteam' })
   assert.deepEqual(again.lines, first.lines)
   assert.match(again.changed.join('\n'), /^a, c: the site .* is kept\nthe new site .* forwards b to/m)
+})
+
+test('an exact import keeps the SOA record, and implies no site then or after a later import', async () => {
+  const soa = 'ns.example.net. host.example.net. 7 1 2 3 900'
+  const exact = await plan(`@ 60 SOA ${soa}\n@ 60 MX 0 .`, {}, { isExact: true })
+  const log = await edited(await logWith(), exact.edit)
+  assert.deepEqual(log.entriesOf('@', 'SOA'), [{ ttlS: 60, data: soa }])
+  assert.deepEqual(addedRecords('example.com', log, 'home'), [])
+  const { edit } = await plan('@ TXT x')
+  assert.deepEqual(addedRecords('example.com', await edited(log, edit), 'home'), [])
+  assert.equal(addedRecords('example.com', await edited(await logWith(), edit), 'home').length, 2)
 })
 
 test('a stranger who has the label of a site neither gets its hosts nor stops the import', async () => {

@@ -2,13 +2,15 @@
 
 import { Fault } from '../../base/fault.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
-import type { Draft } from '../../resolver/changes/draft.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { Draft } from '../../resolver/changes/draft.ts'
+import { removeAllImpliedRecords } from '../../resolver/changes/implied-records.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { isChallengeAlias, siteHosts } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
 import { type OriginSite, planOriginSites } from './origin-sites.ts'
-import { namesWithoutServer } from './provider-records.ts'
+import { namesWithoutServer, providerRecords, requireOwnMail } from './provider-records.ts'
 import type { PlacedSite } from './publish-origin-sites.ts'
 import type { ImportedZone } from './read-export.ts'
 
@@ -26,6 +28,8 @@ export interface ImportChoices {
   /** Whether an address or host belongs to the network. */
   readonly isEdge: (server: string) => boolean
   readonly place: (site: OriginSite) => Promise<PlacedSite>
+  /** Keep the provider's SOA record, and add no implied records. */
+  readonly isExact?: boolean
 }
 
 export interface ImportPlan {
@@ -44,12 +48,14 @@ const lostRules =
 
 /** Faults: input/invalid, and those of `place`. */
 export async function planImport(imported: ImportedZone, choices: ImportChoices): Promise<ImportPlan> {
-  const { domain, label, token } = choices
+  const { domain, label, token, isExact } = choices
   const { proxied } = imported
   if (choices.proxied === undefined) requireNoProxy(domain, proxied)
   const shown = new Set([...choices.sites, ...(choices.proxied === 'site' ? proxied : [])])
   if (shown.size > 0 && label === undefined)
-    throw new Fault('input/invalid', `the site of ${domain} is not registered`)
+    throw new Fault('input/invalid', `${domain} has no site, or its site is not registered`, {
+      hint: `Import without choosing a site, and then run \`inxt domain dns set ${domain} HOST SITE NAME\`.`,
+    })
   // An export has the addresses of the edges' name servers, which must go on following the parent.
   const sets = imported.sets.filter(set => !set.name.split('.').includes(token) && !isChallengeAlias(set))
   const { origins, warnings } = await planOrigins({ sets, proxied }, shown, choices)
@@ -81,15 +87,17 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
       name => `${name} was proxied, and now names its server directly`,
     ),
   ]
-  if (kept.length > 0 && label !== undefined) {
+  if (kept.length > 0 && label !== undefined && !isExact) {
     const command = `inxt domain dns set ${domain} ${kept[0]} SITE ${label}`
     changed.push(
       `the records of ${kept.join(' and ')} still point elsewhere: to show the site there, run \`${command}\``,
     )
   }
   const edit = (draft: Draft): void => {
-    draft.replaceAll([...sets, { name: '@', type: 'SOA', entries: draft.entriesOf('@', 'SOA') }])
+    const soa = isExact && imported.soa ? [imported.soa] : draft.entriesOf('@', 'SOA')
+    draft.replaceAll([...sets, { name: '@', type: 'SOA', entries: soa }])
     beginZone(draft, imported.serial)
+    if (isExact) removeAllImpliedRecords(draft)
     for (const [name, data] of sites)
       setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data }] })
     if (draft.log.settings.published) draft.extras.published = null
@@ -100,6 +108,20 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
     changed,
     warnings: [...imported.warnings, ...(proxied.length > 0 ? [lostRules] : []), ...warnings],
   }
+}
+
+/** Makes those checks of an import that need no network. Faults: input/invalid, dns/drops-mail. */
+export function requireImportable(
+  domain: string,
+  { sets, proxied }: ImportedZone,
+  choices: { readonly proxied?: ImportChoices['proxied']; readonly dropMx?: boolean | undefined },
+): void {
+  if (choices.proxied === undefined) requireNoProxy(domain, proxied)
+  const draft = new Draft(new ChangeLog({ network: '', domain, owner: '' }))
+  draft.replaceAll(sets)
+  beginZone(draft)
+  draft.requireValid()
+  if (!choices.dropMx) requireOwnMail(domain, providerRecords(domain, sets))
 }
 
 function requireNoProxy(domain: string, proxied: readonly string[]): void {

@@ -3,7 +3,7 @@
 // These providers choose one of several record sets, and answer with all of it. Edges choose among single servers.
 
 import type { Entry } from '../../resolver/changes/change.ts'
-import { choiceText, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
+import { choiceText, isSameData, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
 
 /** A record of an export, with the comment of its line. */
 export interface RoutedRecord extends Pick<RecordSet, 'name' | 'type'> {
@@ -46,21 +46,28 @@ export function routedSets(records: readonly RoutedRecord[], notes: RoutingNotes
     const families = new Map(
       [...Map.groupBy(same, familyOf)].map(([family, own]) => [family, entriesOf(key, own, notes)]),
     )
-    const [four, six] = ['A', 'AAAA'].map(family =>
-      families
-        .get(family)
-        ?.map(entry => `${entry.data.toLowerCase()} ${choiceText(entry)}`)
-        .sort()
-        .join(),
+    const [four = [], six = []] = [families.get('A'), families.get('AAAA')]
+    const others = [...families].flatMap(([family, entries]) =>
+      family === 'A' || family === 'AAAA' ? [] : entries,
     )
-    if (four !== undefined && six !== undefined && four !== six)
-      notes.warnings.add(`${name} had different aliases for A and AAAA, and now has all addresses of both`)
-    else if (four !== six)
-      notes.changed.add(
-        `${name} had an alias for ${four ? 'A' : 'AAAA'} only, and gets the ${four ? 'AAAA' : 'A'} records too`,
+    const aliases = [...limited(four, six, 4), ...limited(six, four, 6)]
+    if (
+      four.some(entry =>
+        six.some(other => isSameTarget(entry, other) && choiceText(entry) !== choiceText(other)),
       )
-    return { name, type, entries: [...families.values()].flat() }
+    )
+      notes.warnings.add(`${name} had different routing for A and AAAA, and now has that of AAAA for both`)
+    return { name, type, entries: [...others, ...aliases] }
   })
+}
+
+const isSameTarget = (a: Entry, b: Entry): boolean => isSameData('ALIAS', a.data, b.data)
+
+/** Limits the aliases whose target the other family lacks. */
+function limited(aliases: readonly Entry[], others: readonly Entry[], family: 4 | 6): Entry[] {
+  return aliases.map(entry =>
+    others.some(other => isSameTarget(entry, other)) ? entry : { ...entry, family },
+  )
 }
 
 function entriesOf(key: string, records: readonly RoutedRecord[], notes: RoutingNotes): Entry[] {

@@ -49,7 +49,12 @@ test('the JSON of Route 53 keeps aliases, weights and wildcards, and names what 
   ]
   const { lines, warnings } = read(JSON.stringify({ ResourceRecordSets }))
   const weighted = 'app 60 A 192.0.2.2 ; weight=3'
-  assert.deepEqual(lines, ['* 60 A 192.0.2.1', '@ 60 ALIAS lb.example.net.', weighted, 'geo 60 A 192.0.2.3'])
+  assert.deepEqual(lines, [
+    '* 60 A 192.0.2.1',
+    '@ 60 ALIAS lb.example.net. ; family=4',
+    weighted,
+    'geo 60 A 192.0.2.3',
+  ])
   assert.match(warnings.join(), /app A had a health check.*geo A was chosen by latency/)
   assert.throws(() => read(JSON.stringify({ ResourceRecordSets, IsTruncated: true })), /first page/)
 })

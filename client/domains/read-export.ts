@@ -34,6 +34,7 @@ export interface ImportedZone {
   /** Record sets without the SOA and other records that edges generate. */
   readonly sets: readonly RecordSet[]
   readonly serial: number | undefined
+  readonly soa?: Entry | undefined
   /** Names that the provider resolves to its own proxy. */
   readonly proxied: readonly string[]
   /** One line per change made. */
@@ -77,6 +78,10 @@ const commentedLine = /^;[ \t]*(\S+\.[ \t]+\d+[ \t]+IN[ \t]+(ALIAS|URL|POOL)[ \t
 const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|net|org|io)\.\s/im
 /** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
+
+/** Whether a line of `changed` only says that the edges replace the provider, as in every import. */
+export const isUsualNote = (text: string): boolean =>
+  /^the (SOA record|name server \S+) is replaced by |^the keys and signatures of the previous /.test(text)
 
 /**
  * `text` has one character for each octet of `file`. Throws Fault `config/invalid` with a line for each error, and the
@@ -142,7 +147,7 @@ export function readExport(
   return { ...imported.result(), warnings: [...notes.map(textOf), ...skipped, ...imported.warnings] }
 }
 
-function withoutOldFlaws(text: string): string {
+export function withoutOldFlaws(text: string): string {
   return rootSoa.test(text) ? text.replace(rootSoa, '$1$3$2').replace(strayWord, '') : text
 }
 
@@ -213,12 +218,13 @@ const checkInComment = new RegExp(`\\scheck=(\\S+(?: (?:${checkOptionNames.join(
 /** Reads the comments of `inxt domain dns export`. */
 function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
   if (!comment.includes('; inxt ')) return {}
-  const [weight, near] = ['weight', 'near'].map(name => wordIn(comment, name))
+  const [weight, near, family] = ['weight', 'near', 'family'].map(name => wordIn(comment, name))
   const check = readCheck(checkInComment.exec(comment)?.[1] ?? '')
   return {
     ...(/^\d{1,4}$/.test(weight ?? '') && { weight: Number(weight) }),
     ...(check?.port !== undefined && { check: checkText(check) }),
     ...(near !== undefined && { near }),
+    ...((family === '4' || family === '6') && { family: family === '4' ? 4 : 6 }),
     ...(/; inxt.* backup\b/.test(comment) && { isBackup: true }),
   }
 }
@@ -229,6 +235,7 @@ class Import {
   readonly #proxied = new Set<string>()
   readonly #sets: RecordSet[]
   readonly #serial: number | undefined
+  #soa: Entry | undefined
 
   constructor(apex: Name, rows: readonly Row[], own: readonly RecordSet[], hasNotice = false) {
     const soa = rows.find(({ record }) => record.type === types.SOA)?.record.data
@@ -250,13 +257,14 @@ class Import {
   result(): ImportedZone {
     const sets = this.#sets.map(set => this.#withOneTtl(set))
     const [proxied, changed, warnings] = [[...this.#proxied], [...this.#changed], [...this.warnings]]
-    return { sets, serial: this.#serial, proxied, changed, warnings }
+    return { sets, serial: this.#serial, soa: this.#soa, proxied, changed, warnings }
   }
 
   #convert(set: RecordSet, comment: string, isCloudflare: boolean): RoutedRecord[] {
     const { name } = set
     let { type } = set
     let entry = set.entries[0]!
+    if (type === 'SOA' && name === '@') this.#soa ??= entry
     if (type === 'SOA' || isMadeByEdges(set)) {
       if (type === 'SOA') this.#changed.add('the SOA record is replaced by that of the edges')
       else if (type === 'NS')

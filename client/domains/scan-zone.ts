@@ -80,13 +80,17 @@ async function askServer({ address, port }: ListenAddress, name: Name, type: num
 }
 
 /** Runs `action` for all items, a few at a time. */
-export async function inParallel<T, R>(items: readonly T[], action: (item: T) => Promise<R>): Promise<R[]> {
+export async function inParallel<T, R>(
+  items: readonly T[],
+  action: (item: T) => Promise<R>,
+  atOnce = parallel,
+): Promise<R[]> {
   const results: R[] = []
   const queue = items.entries()
   const work = async (): Promise<void> => {
     for (const [i, item] of queue) results[i] = await action(item)
   }
-  await Promise.all(Array.from({ length: parallel }, work))
+  await Promise.all(Array.from({ length: atOnce }, work))
   return results
 }
 

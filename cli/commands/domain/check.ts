@@ -1,17 +1,67 @@
 // `inxt domain check`: compares the answers of the present name servers with those of the edges.
 
-import { checkDomain } from '../../../client/domains/check-domain.ts'
+import { counted } from '../../../base/text/counted.ts'
+import { checkDomain, type DomainCheck } from '../../../client/domains/check-domain.ts'
+import { type CheckedDomain, checkDomains } from '../../../client/domains/check-domains.ts'
+import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type DnsOptions, domainRequest } from '../dns/session.ts'
+import { failedLine, type OutcomeLine, printOutcomes } from './print-outcomes.ts'
 import { printServers } from './print-servers.ts'
 
+type CheckOptions = DnsOptions & { readonly from?: string }
+
+function jsonOf({ claim, compared, problems, notes, certificates, isDelegated }: DomainCheck): object {
+  return { domain: claim.name, compared, problems, notes, certificates, isDelegated }
+}
+
+/** Exits with 1 if a domain has a problem. */
+export async function domainCheckAll(options: CheckOptions): Promise<void> {
+  const domains = await checkDomains({ ...(await requestFor(options)), from: options.from })
+  const lines = domains.map(lineOf)
+  const badCount = lines.filter(({ isGood }) => !isGood).length
+  if (badCount > 0) process.exitCode = 1
+  if (options.json) return printJson({ domains: domains.map(one => (one.check ? jsonOf(one.check) : one)) })
+  const terminal = createTerminal()
+  if (domains.length === 0) return terminal.line('\n  You have no domains. `inxt domain add` adds some.\n')
+  printOutcomes(terminal, lines)
+  const waiting = domains.flatMap(({ check }) => (check?.isDelegated === false ? check : []))
+  const total = counted(domains.length, 'domain')
+  if (badCount > 0) terminal.line(`\n  Problems were found in ${badCount} of ${total}.`)
+  else
+    terminal.line(
+      `\n  No problem was found in ${total}.${waiting.length > 0 ? ' You can change the name servers.' : ''}`,
+    )
+  if (waiting.some(({ hasDs }) => hasDs))
+    terminal.line('  For a signed domain, first wait for the TTLs of its new DS and DNSKEY records.')
+  if (domains.some(({ check }) => check?.notes.length))
+    terminal.line('  `inxt domain check DOMAIN` shows the notes on a domain.')
+  terminal.line()
+}
+
+function lineOf({ domain, check, error }: CheckedDomain): OutcomeLine {
+  if (error !== undefined) return failedLine(domain, error)
+  const { compared, problems, notes, isDelegated } = check
+  const parts = [
+    isDelegated ? 'at the edges' : 'not moved yet',
+    compared > 0 ? `${counted(compared, 'record set')} compared` : !isDelegated && 'nothing to compare with',
+    problems.length > 0 && counted(problems.length, 'problem'),
+    notes.length > 0 && counted(notes.length, 'note'),
+  ]
+  return {
+    subject: domain,
+    isGood: problems.length === 0,
+    text: parts.filter(Boolean).join(', '),
+    details: problems,
+  }
+}
+
 /** Exits with 1 if there is a problem. */
-export async function domainCheck(domain: string, options: DnsOptions & { from?: string }): Promise<void> {
+export async function domainCheck(domain: string, options: CheckOptions): Promise<void> {
   const report = await checkDomain({ ...(await domainRequest(domain, options)), from: options.from })
   const { claim, problems, notes, certificates, isDelegated } = report
   if (problems.length > 0) process.exitCode = 1
-  if (options.json)
-    return printJson({ domain: claim.name, compared: report.compared, problems, notes, certificates })
+  if (options.json) return printJson(jsonOf(report))
   const terminal = createTerminal()
   terminal.line()
   for (const text of notes) terminal.line(`  ${terminal.paint('yellow', 'note')}    ${text}`)

@@ -20,6 +20,16 @@ export interface ImportOptions extends SignOptions {
   readonly dryRun: boolean
 }
 
+/** Returns the part of the request that `inxt domain add` has too. */
+export function importChoices(options: Omit<ImportOptions, 'site'>) {
+  const { from, tsigFile, proxied, edges, keys, algorithm, newKey, unsigned, dropMx, dryRun } = options
+  return {
+    ...{ from, tsigFile, proxied, edges, keys, algorithm, newKey, unsigned, dropMx, dryRun, keyPassphrase },
+    names: options.name.flatMap(text => text.split(',')),
+    caFile: options.ca,
+  }
+}
+
 export async function domainImport(
   typed: string,
   file: string | undefined,
@@ -27,30 +37,15 @@ export async function domainImport(
 ): Promise<void> {
   const terminal = resultTerminal(options)
   const request = await domainRequest(typed, options)
-  const { from, tsigFile, proxied, edges, keys, algorithm, newKey, unsigned, dropMx, dryRun } = options
   let warnings: readonly string[] = []
   const result = await importDomain({
     ...request,
-    ...{
-      file,
-      from,
-      tsigFile,
-      proxied,
-      edges,
-      keys,
-      algorithm,
-      newKey,
-      unsigned,
-      dropMx,
-      dryRun,
-      keyPassphrase,
-    },
-    names: options.name.flatMap(text => text.split(',')),
+    ...importChoices(options),
+    file,
     sites: options.site,
-    caFile: options.ca,
     onPlan(plan) {
       warnings = plan.warnings
-      printPlan(terminal, plan, dryRun)
+      printPlan(terminal, plan, options.dryRun)
     },
   }).catch(error => {
     // The JSON of an error has no warnings.

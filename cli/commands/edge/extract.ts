@@ -61,8 +61,10 @@ export async function edgeExtract(
   }
   await using stack = new AsyncDisposableStack()
   const backup = await unpackBackup(file, kind !== 'database', stack)
-  const [site] = name.split('/')
-  const related = (await readers[kind](backup, site)).filter(item => item.name.split('/')[0] === site)
+  // The name of a reverse zone may have a slash of its own (RFC 2317).
+  const subjectOf = (text: string): string => text.split(kind === 'zone' ? /\/(?=0x[0-9a-f]{40}$)/ : '/')[0]!
+  const site = subjectOf(name)
+  const related = (await readers[kind](backup, site)).filter(item => subjectOf(item.name) === site)
   // The name of a site is enough for its only database or bucket.
   const item = name === site && related.length === 1 ? related[0] : related.find(one => one.name === name)
   if (item === undefined) {

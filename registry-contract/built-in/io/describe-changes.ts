@@ -6,7 +6,7 @@ import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { teamEventsIn, teamMethod } from '../../io/read-team.ts'
 import type { Rpc } from '../../io/rpc-endpoint.ts'
 import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
-import { domainHash } from '../../names/domain-claims.ts'
+import { domainHash, noSite } from '../../names/domain-claims.ts'
 import { domainOfSpelling } from '../../names/domain-spelling.ts'
 import { nameOf } from '../../names/rights.ts'
 import type { RosterEvent } from '../../names/roster.ts'
@@ -50,7 +50,11 @@ export class ChainHistory {
     this.#rpc = rpc
     this.#addresses = addresses
     this.team = new Team(events)
-    this.claims = events.filter(event => event.kind === 'claimed')
+    this.claims = events.flatMap(event => {
+      if (event.kind === 'claimed') return { name: event.name, site: event.site }
+      if (event.kind !== 'changed' || event.change.kind !== 'domainsAdded') return []
+      return event.change.domains.map(name => ({ name, site: noSite }))
+    })
     this.#domains = new Map(this.claims.map(({ name }) => [domainHash(name), name]))
   }
 

@@ -12,8 +12,7 @@ import { claimChangeData } from '../../built-in/team-calls.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { claimCalls } from '../../deployment/contract-functions.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
-import type { ClaimEntry } from '../../names/domain-claims.ts'
-import { domainHash, tokenOf } from '../../names/domain-claims.ts'
+import { type ClaimEntry, domainHash, noSite, tokenOf } from '../../names/domain-claims.ts'
 import { claimSpelling } from '../../names/domain-spelling.ts'
 import { followedContracts, type Source } from '../../names/event-signatures.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
@@ -69,21 +68,23 @@ export function inheritedClaimCall({ builtIn }: Addresses, claim: ClaimEntry, si
 export async function claimsOn(rpc: Rpc, addresses: Addresses, domain: string): Promise<ClaimEntry[]> {
   const team = await readTeam(rpc, addresses)
   if (team !== undefined) return team.claims().filter(({ name }) => name === domain)
-  const hash = domainHash(domain)!
-  const made = await logsFrom(rpc, addresses, 'DomainClaims', [null, hash])
+  return claimsIn(rpc, addresses, [null, domainHash(domain)!])
+}
+
+/** Valid claims that `owner` has made in the contract. Faults as above. */
+export function claimsBy(rpc: Rpc, addresses: Addresses, owner: string): Promise<ClaimEntry[]> {
+  return claimsIn(rpc, addresses, [null, null, `0x${owner.slice(2).padStart(64, '0')}`])
+}
+
+async function claimsIn(rpc: Rpc, addresses: Addresses, topics: (string | null)[]): Promise<ClaimEntry[]> {
+  const made = await logsFrom(rpc, addresses, 'DomainClaims', topics)
   const sites = new Set(made.flatMap(log => log.topics[3] ?? []))
   // A claim ends with the tenure of its site's owner.
   const moved = await Promise.all(
     [...sites].map(site => logsFrom(rpc, addresses, 'NameRegistry', [null, site])),
   )
   const valid = registryOf(addresses, [...moved.flat(), ...made]).claims()
-  return valid.map(({ owner, site }) => ({
-    domain: hash,
-    name: domain,
-    owner,
-    site,
-    token: tokenOf(hash, owner),
-  }))
+  return valid.map(({ domain, name, owner, site, token }) => ({ domain, name, owner, site, token }))
 }
 
 /**
@@ -108,6 +109,7 @@ export async function confirmClaims(
 
 /** The label of a node; undefined for one that was never registered. Faults as above. */
 export async function labelOn(rpc: Rpc, addresses: Addresses, node: string): Promise<string | undefined> {
+  if (node === noSite) return undefined
   const source = addresses.format === 1 ? 'NameRegistrar' : 'NameRegistry'
   for (const log of await logsFrom(rpc, addresses, source, [null, node])) {
     const event = decodeEvent(source, log)

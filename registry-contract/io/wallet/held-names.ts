@@ -2,6 +2,7 @@
 
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
+import { domainOfSpelling } from '../../names/domain-spelling.ts'
 import { holderOf } from '../../names/team.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type LabelledName, readNames } from '../read-names.ts'
@@ -50,7 +51,7 @@ export async function domainsClaimedBy(rpc: Rpc, addresses: Addresses, account: 
   const logs = await logsFrom(rpc, addresses, 'DomainClaims', [null, null, topicOf(account)])
   const names = logs.flatMap(log => {
     const event = decodeEvent('DomainClaims', log)
-    return event?.event === 'DomainClaimed' ? [event.name] : []
+    return event?.event === 'DomainClaimed' ? [domainOfSpelling(event.name)] : []
   })
   const held = (await readTeam(rpc, addresses))?.claims().filter(claim => holderOf(claim) === account) ?? []
   return [...new Set([...names, ...held.map(({ name }) => name)])].sort()

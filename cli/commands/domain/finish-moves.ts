@@ -1,0 +1,28 @@
+// `inxt domain dns sign --alone` without a domain.
+
+import { Fault } from '../../../base/fault.ts'
+import { finishMoves } from '../../../client/domains/finish-moves.ts'
+import { requestFor } from '../../request-for.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { keyPassphrase, type SignOptions } from '../dns/sign.ts'
+import { failedLine, printOutcomes } from './print-outcomes.ts'
+
+/** Exits with 1 if a domain fails. */
+export async function signAllAlone(options: SignOptions): Promise<void> {
+  const { alone, edges, keys, algorithm, newKey, days, copies } = options
+  if (!alone || [edges, keys, algorithm, newKey, days].some(Boolean))
+    throw new Fault('input/invalid', 'the domain is missing', {
+      hint: 'Only `inxt domain dns sign --alone`, without options for keys, applies to all domains.',
+    })
+  const domains = await finishMoves({ ...(await requestFor(options)), copies, keyPassphrase })
+  if (domains.some(({ error }) => error)) process.exitCode = 1
+  if (options.json) return printJson({ domains })
+  const terminal = createTerminal()
+  if (domains.length === 0) return terminal.line('\n  No domain publishes the keys of another provider.\n')
+  const done = { isGood: true, text: 'publishes only its own keys', details: [] }
+  printOutcomes(
+    terminal,
+    domains.map(({ domain, error }) => (error ? failedLine(domain, error) : { subject: domain, ...done })),
+  )
+  terminal.line()
+}

@@ -1,0 +1,41 @@
+// `inxt domain list`.
+
+import { type ListedDomain, listDomains } from '../../../client/domains/domain-overview.ts'
+import type { AccountOptions } from '../../open-chain.ts'
+import { requestFor } from '../../request-for.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
+
+const sitesShownMax = 3
+const delegationTexts = {
+  edges: 'the edges',
+  elsewhere: 'another provider',
+  undelegated: 'none',
+  unclear: 'unknown',
+} as const
+const dnssecTexts = {
+  unsigned: 'off',
+  secure: 'on',
+  island: 'signed, no DS record',
+  bogus: 'no DS record matches',
+  unclear: 'unknown',
+} as const
+
+export async function domainList(options: AccountOptions & { json: boolean }): Promise<void> {
+  const { domains, warnings } = await listDomains(await requestFor(options))
+  for (const text of warnings) printWarning(text)
+  if (options.json) return printJson({ domains })
+  const { line, table, paint } = createTerminal()
+  if (domains.length === 0) return line('\n  You have no domains. `inxt domain add` adds some.\n')
+  line()
+  table(['domain', 'name servers', 'DNSSEC', 'sites'], domains.map(rowOf))
+  const troubled = domains.filter(({ problem }) => problem !== undefined)
+  if (troubled.length > 0) line()
+  for (const { domain, problem } of troubled) line(`  ${paint('yellow', 'warning')} ${domain} ${problem}`)
+  line()
+}
+
+function rowOf({ domain, delegation, parent, dnssec, sites }: ListedDomain): string[] {
+  const more = sites.length > sitesShownMax ? ` and ${sites.length - sitesShownMax} more` : ''
+  const servers = parent === undefined ? delegationTexts[delegation] : `as for ${parent}`
+  return [domain, servers, dnssecTexts[dnssec], sites.slice(0, sitesShownMax).join(', ') + more]
+}

@@ -1,0 +1,94 @@
+// Prints what remains to do for new domains: first what they have in common, then the extra steps of each.
+
+import { counted } from '../../../base/text/counted.ts'
+import type { AddedDomain } from '../../../client/domains/add-domains.ts'
+import type { MoveSteps } from '../../../client/domains/import-domain.ts'
+import { needsGlue } from '../../../registry-contract/names/name-servers.ts'
+import type { Terminal } from '../../terminal.ts'
+
+interface Moving extends MoveSteps {
+  readonly domain: string
+  readonly parent: string | undefined
+}
+
+const hostsOf = ({ servers }: MoveSteps): string => servers.map(({ host }) => host).join('  ')
+
+export function printMoveSteps(terminal: Terminal, domains: readonly AddedDomain[], suffix: string): void {
+  const { line } = terminal
+  const done = domains.flatMap(({ domain, parent, steps }) =>
+    steps ? { ...steps, domain: domain!, parent } : [],
+  )
+  const moving = done.filter(({ isDelegated, parent }) => !isDelegated && parent === undefined)
+  const common = commonHosts(moving)
+  const check = `\`inxt domain check${domains.length === 1 ? ` ${domains[0]!.domain}` : ''}\``
+  if (common !== undefined) {
+    line(`\n  When ${check} finds no problem, enter these name servers at the registrar:\n`)
+    line(`    ${common}`)
+  } else if (moving.length > 0) line(`\n  Change the name servers when ${check} finds no problem.`)
+  for (const one of done) {
+    const isListed = !moving.includes(one) || hostsOf(one) === common
+    const steps = [...earlySteps(one, suffix), ...(isListed ? [] : [serverStep(one)])]
+    if (steps.length === 0) continue
+    line(`\n  ${one.domain} ${common === undefined ? 'needs' : 'also needs'}:`)
+    for (const [title, ...records] of steps) {
+      line(`    ${title}`)
+      for (const record of records) line(`      ${record}`)
+    }
+  }
+  printSigningHints(terminal, done)
+}
+
+/** Returns the name servers that most domains have, unless each has its own. */
+function commonHosts(moving: readonly Moving[]): string | undefined {
+  const withoutGlue = moving.filter(({ domain, servers }) => !servers.some(one => needsGlue(domain, one)))
+  const [hosts, same = []] =
+    [...Map.groupBy(withoutGlue, hostsOf)].sort((a, b) => b[1].length - a[1].length)[0] ?? []
+  return same.length > 1 || moving.length === 1 ? hosts : undefined
+}
+
+/** A step is a title with its records. */
+function serverStep({ domain, servers }: Moving): string[] {
+  if (!servers.some(one => needsGlue(domain, one)))
+    return ['these name servers at the registrar', ...servers.map(({ host }) => host)]
+  const hosts = servers.map(({ host, addresses }) => `${host}  ${addresses.join(', ')}`)
+  return ['these name servers at the registrar, with their addresses (glue)', ...hosts]
+}
+
+function earlySteps(moving: Moving, suffix: string): string[][] {
+  const { domain, parent, isServed, isDelegated, confirmation, certificates, signing } = moving
+  const recordsOf = (type: string, texts: readonly string[]) =>
+    texts.map(text => `${domain}. IN ${type} ${text}`)
+  const steps: string[][] = []
+  if (!isServed && !isDelegated && parent === undefined)
+    steps.push([
+      'at the current provider, so that the edges answer before the move',
+      `${confirmation.host}. IN TXT "${confirmation.text}"`,
+    ])
+  // A suffix without a dot is not in the public DNS.
+  if (certificates.length > 0 && suffix.includes('.'))
+    steps.push([
+      'at the current provider, so that HTTPS works from the first request on',
+      ...new Set(certificates.map(({ record }) => record)),
+      ...moving.certificateWarnings.map(text => `warning: ${text}`),
+    ])
+  if (signing?.hasOtherProvider)
+    steps.push(['at the current provider', ...recordsOf('DNSKEY', signing.dnskey)])
+  if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus'))
+    steps.push(
+      ['at the registrar, beside the present DS record', ...recordsOf('DS', signing.ds)],
+      ['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)],
+    )
+  return steps
+}
+
+function printSigningHints({ line }: Terminal, done: readonly Moving[]): void {
+  const signed = done.flatMap(({ signing }) => signing ?? [])
+  if (signed.length === 0) return
+  line(
+    `\n  The edges sign ${counted(signed.length, 'zone')}. Back up the folder that \`inxt domain zone keys\` shows.`,
+  )
+  if (signed.some(({ security }) => security === 'island'))
+    line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')
+  if (signed.some(({ hasOtherProvider }) => hasOtherProvider))
+    line('  Two days after the move, remove the old DS records, and run `inxt domain dns sign --alone`.')
+}

@@ -1,0 +1,36 @@
+// Checks all domains of an account or its team, as check-domain.ts checks one.
+
+import { openChainOf } from '../publish/publication-session.ts'
+import { type SignedRequest, signerAddress } from '../signed-request.ts'
+import { checkSession, type DomainCheck } from './check-domain.ts'
+import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
+import { inParallel } from './scan-zone.ts'
+
+/** Has an error if the domain could not be checked. */
+export type CheckedDomain =
+  | { readonly domain: string; readonly check: DomainCheck; readonly error?: undefined }
+  | { readonly domain: string; readonly check?: undefined; readonly error: DomainError }
+
+/**
+ * Checks the domains that the signer may change, and returns them sorted by name. `from` is a name server of the other
+ * provider; the default is those at each parent. Faults: wallet/*, chain/*.
+ */
+export async function checkDomains(
+  request: SignedRequest & { readonly from?: string | undefined },
+): Promise<CheckedDomain[]> {
+  await using chain = await openChainOf(request, request.network.edges)
+  const own = await ownDomains(chain, (await signerAddress(request, chain)).toLowerCase())
+  const check = async (claimed: (typeof own)[number]): Promise<CheckedDomain> => {
+    const domain = claimed.claim.name
+    try {
+      return {
+        domain,
+        check: await checkSession(await sessionOn(chain, request, claimed), own, request.from),
+      }
+    } catch (error) {
+      return { domain, error: domainErrorOf(error) }
+    }
+  }
+  const allowed = own.filter(({ mayChange }) => mayChange)
+  return await inParallel(allowed, check, domainsAtOnce)
+}

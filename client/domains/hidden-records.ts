@@ -1,0 +1,62 @@
+// Edges answer for a subdomain from its own zone as soon as it exists. This file finds what that does to the records
+// that the zone above it has there.
+
+import { Fault } from '../../base/fault.ts'
+import { addressKinds, isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { hostOf } from './guard-domain.ts'
+
+export interface ZoneSets {
+  readonly domain: string
+  readonly sets: readonly RecordSet[]
+}
+
+const shownMax = 5
+
+const isAtOrBelow = (host: string, domain: string): boolean => host === domain || host.endsWith(`.${domain}`)
+
+/** Returns the types with which `parent` delegates `child`: NS, DS, both or none. */
+export function delegationTypes(parent: ZoneSets, child: string): string[] {
+  const atCut = parent.sets.filter(({ name }) => hostOf(name, parent.domain) === child)
+  return atCut.map(({ type }) => type).filter(type => type === 'NS' || type === 'DS')
+}
+
+/** Returns the hosts and types that `parent` answers with now, and that the zone `child` lacks. */
+export function hiddenRecords(parent: ZoneSets, child: ZoneSets): string[] {
+  if (delegationTypes(parent, child.domain).includes('NS')) return []
+  // The domain itself can replace a CNAME only by addresses or an ALIAS.
+  const kindOf = (type: string): string => (addressKinds.includes(type) ? 'A' : type)
+  const kept = new Set(child.sets.map(({ name, type }) => `${hostOf(name, child.domain)} ${kindOf(type)}`))
+  return parent.sets
+    .filter(set => !isMadeByEdges(set))
+    .flatMap(({ name, type }) => {
+      const host = hostOf(name, parent.domain)
+      return isAtOrBelow(host, child.domain) && !kept.has(`${host} ${kindOf(type)}`) ? `${host} ${type}` : []
+    })
+}
+
+export function hiddenText(parent: string, child: string, hidden: readonly string[]): string {
+  const more = hidden.length > shownMax ? `, and ${hidden.length - shownMax} more` : ''
+  return `the zone ${child} hides these records of ${parent}: ${hidden.slice(0, shownMax).join(', ')}${more}`
+}
+
+/** Returns the warnings about a new zone below `parent`. Fault input/invalid if answers would be lost. */
+export function requireNothingHidden(parent: ZoneSets, child: ZoneSets): string[] {
+  const isDelegated = delegationTypes(parent, child.domain).includes('NS')
+  if (isDelegated && child.sets.length === 0) {
+    throw new Fault('input/invalid', `${parent.domain} delegates ${child.domain} to other name servers`, {
+      meaning: 'The edges would answer from the empty zone at once. Nothing was changed.',
+      hint: `Add it with its records: inxt domain add ${child.domain} FILE, or with --from ADDRESS.`,
+    })
+  }
+  const hidden = hiddenRecords(parent, child)
+  if (hidden.length > 0) {
+    throw new Fault('input/invalid', hiddenText(parent.domain, child.domain, hidden), {
+      meaning: 'The edges would stop answering with them. Nothing was changed.',
+      hint: `Put them into the file for ${child.domain}, or remove them from ${parent.domain} first.`,
+    })
+  }
+  const wildcard = `*${child.domain.slice(child.domain.indexOf('.'))}`
+  const hosts = parent.sets.filter(set => !isMadeByEdges(set)).map(({ name }) => hostOf(name, parent.domain))
+  const wasCovered = hosts.includes(wildcard) && !hosts.some(host => isAtOrBelow(host, child.domain))
+  return wasCovered ? [`${wildcard} no longer answers for ${child.domain} and the names below it`] : []
+}

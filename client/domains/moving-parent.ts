@@ -1,0 +1,46 @@
+// A subdomain is delegated by its parent at the edges. While that parent is still at another provider, resolvers do not
+// see this delegation, and the subdomain has not moved either.
+
+import { Resolver } from 'node:dns/promises'
+import { types } from '../../resolver/wire/codes.ts'
+import { nameText, parseName } from '../../resolver/wire/name.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
+import type { DomainSession } from './domain-session.ts'
+import type { OwnDomain } from './own-domains.ts'
+import { askServers } from './scan-zone.ts'
+
+/** Returns the delegation that resolvers follow now. `own` has the other domains of the owner. Fault net/unreachable. */
+export async function parentInUse(
+  { domain, zone }: DomainSession,
+  own: readonly OwnDomain[],
+): Promise<Parent> {
+  const parent = await askParent(zone.answering, zone.log.id)
+  if (parent.otherServers.length > 0) return parent
+  const above = own.map(({ claim }) => claim).filter(({ name }) => domain.endsWith(`.${name}`))
+  for (const { name, owner } of above.sort((a, b) => b.name.length - a.name.length)) {
+    const upper = await askParent(zone.answering, { domain: name, owner })
+    if (upper.otherServers.length === 0) continue
+    const [servers, apex] = [otherServersOf(upper), parseName(domain)]
+    const { referral } = await askServers(servers, apex, types.SOA)
+    const { records } = await askServers(servers, apex, types.DS)
+    return {
+      ...parent,
+      isDelegated: false,
+      ds: records.filter(({ type }) => type === types.DS).map(({ data }) => dataOctets(data)),
+      otherServers: referral.length === 0 ? upper.otherServers : await addressesIn(referral),
+    }
+  }
+  return parent
+}
+
+/** Hosts without glue are left to the resolver of this machine. */
+async function addressesIn(referral: readonly ResourceRecord[]): Promise<string[]> {
+  const glue = referral.filter(({ type }) => type === types.A).map(({ data, type }) => dataText(data, type))
+  if (glue.length > 0) return glue
+  const resolver = new Resolver({ timeout: 2000, tries: 2 })
+  const hosts = referral.flatMap(({ data }) => (data.kind === 'host' ? nameText(data.host) : []))
+  return (await Promise.all(hosts.slice(0, 4).map(host => resolver.resolve4(host).catch(() => [])))).flat()
+}
