@@ -13,6 +13,21 @@ export const signedChange = v.object({
 
 export type SignedChange = Infer<typeof signedChange>
 
+const changeId = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
+
+const changeExcerpt = v.object({
+  id: about(changeId, 'The id of the whole change.'),
+  body: about(v.string(), 'The change as JSON text, without its writes to other names.'),
+})
+
+export type ChangeExcerpt = Infer<typeof changeExcerpt>
+
+const recordName = about(v.pipe(v.string(), v.maxLength(1024)), 'Relative to the domain, or `@`.')
+const bytesMax = about(wholeNumber, 'The size up to which the edge stores the changes of a domain.')
+const unheard = about(
+  v.array(v.string()),
+  'Addresses of edges whose changes this one has not compared since its start.',
+)
 const owner = about(hex(20), 'The account that claimed the domain.')
 
 export const domainApi = defineRoutes({
@@ -36,16 +51,53 @@ export const domainApi = defineRoutes({
       ),
       changes: about(v.array(signedChange), 'The changes that the caller lacks.'),
       next: v.optional(about(wholeNumber, 'The sequence with which the next page begins.')),
-      bytesMax: v.optional(
-        about(wholeNumber, 'The size up to which the edge stores the changes of a domain.'),
+      bytesMax: v.optional(bytesMax),
+      unheard: v.optional(unheard),
+    }),
+  },
+  excerpt: {
+    method: 'POST',
+    path: '/inxt/domains/<domain>/excerpt',
+    summary: 'Returns what a change of some names needs to know of a zone, without signatures.',
+    caller: 'anybody',
+    needsKey: true,
+    rate: { perS: 20, burst: 100 },
+    bytesMax: 16 * 1024,
+    body: v.object({
+      owner,
+      names: v.pipe(v.array(recordName), v.maxLength(8)),
+      by: about(v.union([v.literal('owner'), changeId]), '`owner`, or the id of the key that will sign.'),
+    }),
+    response: v.object({
+      changes: about(
+        v.array(changeExcerpt),
+        'The changes that decide the names, related names, the settings and the keys involved.',
       ),
-      unheard: v.optional(
+      count: about(wholeNumber, 'The next change needs a higher sequence.'),
+      bytes: about(wholeNumber, 'The size of all changes of the domain.'),
+      compaction: v.optional(
         about(
-          v.array(v.string()),
-          'Addresses of edges whose changes this one has not compared since its start.',
+          v.picklist(['due', 'due in step']),
+          'Present if the author has to compact the changes: in any case, or if all edges answer.',
         ),
       ),
+      bytesMax,
+      unheard,
     }),
+  },
+  proof: {
+    method: 'POST',
+    path: '/inxt/domains/<domain>/proof',
+    summary: 'Returns the signed changes that decide some record sets, and the newest change.',
+    caller: 'anybody',
+    needsKey: true,
+    rate: { perS: 20, burst: 100 },
+    bytesMax: 32 * 1024,
+    body: v.object({
+      owner,
+      sets: v.pipe(v.array(v.object({ name: recordName, type: v.string() })), v.maxLength(16)),
+    }),
+    response: v.object({ changes: v.array(signedChange) }),
   },
   change: {
     method: 'POST',
@@ -63,6 +115,7 @@ export const domainApi = defineRoutes({
         'A new change. The edge refuses it if its author missed a change of the same records, and ' +
           'otherwise replicates it.',
       ),
+      isBrief: v.optional(about(v.boolean(), 'Limits `ids` to the changes of this request.')),
     }),
     response: v.object({ ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.') }),
   },

@@ -1,19 +1,25 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
-import { Fault } from '../../base/fault.ts'
+import type { Feature } from '../../base/api/features.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
+import { removeImpliedRecord, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
+import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { changeToUndo, removeRecords, setRecords, undoChange } from './edit-records.ts'
-import { requireMailKept } from './guard-domain.ts'
+import { hostOf, requireMailKept } from './guard-domain.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
@@ -41,11 +47,15 @@ export interface RecordRequest extends ChangeRequest {
   readonly isBackup?: boolean | undefined
   /** The address of the edge that is nearest to the server. */
   readonly near?: string | undefined
+  /** Limits an ALIAS to the IPv4 or IPv6 addresses of its target. */
+  readonly family?: 4 | 6 | undefined
 }
 
 const defaultTtlS = 300
 /** Resolvers must notice a failover soon. */
 const chosenTtlS = 30
+/** An implied record is listed as SITE, and answered with addresses. */
+const impliedTypes = ['SITE', 'A', 'AAAA']
 
 /**
  * Adds a record to the set of its name and type, and removes the record with the data `insteadOf` in the same change.
@@ -54,8 +64,10 @@ const chosenTtlS = 30
 export async function addRecord(
   request: RecordRequest & { readonly insteadOf?: string | undefined },
 ): Promise<RecordChange> {
-  await using session = await openDomain(request)
-  const { name, type, entries } = await typedSet(session, request)
+  const set = typedSet(request)
+  const { name, type, entries } = set
+  await using session = await openFor(request, set)
+  await requireServable(session, set)
   const begin = await zoneOpener(session)
   const { insteadOf } = request
   const change = await carryOut(session, 'add', request, draft => {
@@ -65,13 +77,14 @@ export async function addRecord(
     const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
   })
-  return await withHealth(session, { name, type, entries }, change)
+  return await withHealth(session, set, change)
 }
 
 /** Replaces the records of a name and type. Faults as `addRecord`. */
 export async function setRecord(request: RecordRequest): Promise<RecordChange> {
-  await using session = await openDomain(request)
-  const set = await typedSet(session, request)
+  const set = typedSet(request)
+  await using session = await openFor(request, set)
+  await requireServable(session, set)
   const begin = await zoneOpener(session)
   const change = await carryOut(session, 'set', request, draft => {
     begin(draft)
@@ -80,20 +93,49 @@ export async function setRecord(request: RecordRequest): Promise<RecordChange> {
   return await withHealth(session, set, change)
 }
 
-/** Removes a record, or without `data` all records of the name and type. Faults as `addRecord`. */
+/** Removes a record, also an implied one, or without `data` all of the name and type. Faults as `addRecord`. */
 export async function removeRecord(
   request: ChangeRequest & Pick<RecordRequest, 'name' | 'type'> & Partial<Pick<RecordRequest, 'data'>>,
 ): Promise<RecordChange> {
-  await using session = await openDomain(request)
-  const { apex } = session.zone.log
+  const apex = apexOf(request)
   const [name, type] = [typedName(request.name, apex), typedType(request.type)]
   const { data } = request
   const all =
     data === undefined ? [undefined] : dataWords(type, data).map(text => typedData(type, text, apex))
-  await zoneOpener(session)
-  return await carryOut(session, 'remove', request, draft => {
+  await using session = await openDomain(request, [name])
+  const begin = await zoneOpener(session)
+  const site = impliedTypes.includes(type) ? await impliedSiteAt(session, name) : undefined
+  if (site !== undefined && type !== 'SITE') throw impliedAddresses(session.domain, name, type, site)
+  const isImplied = site !== undefined && (all[0] ?? site) === site
+  if (isImplied) await requireOfEdges(session, 'removable-implied-records')
+  const change = await carryOut(session, 'remove', request, draft => {
+    if (isImplied) begin(draft)
+    if (isImplied && removeImpliedRecord(draft, name)) return
     for (const one of all) removeRecords(draft, name, type, one)
   })
+  if (type !== 'SITE' || change.change === null) return change
+  const next = await impliedSiteAt(session, name).catch(withoutFault)
+  if (next === undefined) return change
+  const warning =
+    `${hostOf(name, session.domain)} now shows ${next}, the site of the claim. ` +
+    `To remove that too: inxt domain dns remove ${session.domain} ${name} SITE`
+  return { ...change, warnings: [...change.warnings, warning] }
+}
+
+/** Returns the site that a host shows without a record of its own. */
+async function impliedSiteAt(session: DomainSession, name: string): Promise<string | undefined> {
+  return showsClaimedSite(session.zone.log, name) ? (await session.claim()).label : undefined
+}
+
+function impliedAddresses(domain: string, name: string, type: string, site: string): Fault {
+  return new Fault('input/invalid', `${hostOf(name, domain)} has no ${type} record of its own`, {
+    meaning: `Its addresses are those of the site ${site}, which the claim of the domain implies.`,
+    hint: `Remove them with: inxt domain dns remove ${domain} ${name} SITE`,
+  })
+}
+
+async function requireOfEdges({ network }: DomainSession, feature: Feature): Promise<void> {
+  requireFeature(await readFeatures(network.edges), feature, { meaning: 'Nothing was changed.' })
 }
 
 export interface UndoRequest extends ChangeRequest {
@@ -132,16 +174,36 @@ function dataWords(type: string, data: RecordRequest['data']): readonly string[]
   return type === 'A' || type === 'AAAA' ? words : [words.join(' ')]
 }
 
-async function typedSet(session: DomainSession, request: RecordRequest): Promise<RecordSet> {
-  const { apex } = session.zone.log
+const apexOf = ({ domain }: DomainRequest): Name => parseName(requireDomain(domain))
+
+function openFor(request: DomainRequest, set: RecordSet): Promise<DomainSession> {
+  return openDomain(request, [set.name, ...hostsNamedBy(set, apexOf(request))])
+}
+
+function typedSet(request: RecordRequest): RecordSet {
+  const apex = apexOf(request)
   const [name, type] = [typedName(request.name, apex), typedType(request.type)]
-  const choice = choiceOf(session, request)
+  const choice = choiceOf(request)
+  const family = familyOf(type, request)
   const ttlS = request.ttlS ?? (Object.keys(choice).length > 0 ? chosenTtlS : defaultTtlS)
   const texts = new Set(dataWords(type, request.data).map(text => typedData(type, text, apex)))
   if (texts.size === 0) throw new Fault('input/invalid', `the ${type} record has no data`)
-  const entries = [...texts].map(data => ({ ttlS, data, ...choice }))
-  if (type === 'SITE') await requireOwnSite(session, entries[0]!.data)
+  const entries = [...texts].map(data => ({ ttlS, data, ...choice, ...family }))
   return { name, type, entries }
+}
+
+function familyOf(type: string, { family }: RecordRequest): Pick<Entry, 'family'> {
+  if (family === undefined) return {}
+  if (family !== 4 && family !== 6) throw new Fault('input/invalid', '--family must be 4 or 6')
+  if (type !== 'ALIAS')
+    throw new Fault('input/invalid', `--family applies to ALIAS records, and not to ${type}`)
+  return { family }
+}
+
+async function requireServable(session: DomainSession, { type, entries }: RecordSet): Promise<void> {
+  const { data, family } = entries[0]!
+  if (type === 'SITE') await requireOwnSite(session, data)
+  if (family !== undefined) await requireOfEdges(session, 'single-family-aliases')
 }
 
 /** Returns the one spelling of a check, which for a record names its port. Fault input/invalid. */
@@ -168,8 +230,8 @@ async function withHealth(
   return { ...change, health: await awaitFirstResults(read) }
 }
 
-function choiceOf({ network }: DomainSession, request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
-  const { weight, isBackup, near } = request
+function choiceOf(request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
+  const { network, weight, isBackup, near } = request
   const check = request.check === undefined ? undefined : recordCheckOf(request.check)
   if (weight !== undefined && weight > 9999) throw new Fault('input/invalid', '--weight must be at most 9999')
   if (near !== undefined && !network.edges.some(({ address }) => address === near))

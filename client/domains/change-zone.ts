@@ -1,9 +1,8 @@
 // Changes the records of a domain, and reports the difference and the mistakes that the change brings.
 
 import type { TargetHealth } from '../../base/api/health.ts'
-import type { Write } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
-import { entriesBeyond, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { entriesBeyond } from '../../resolver/changes/record-sets.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
@@ -23,14 +22,10 @@ export interface RecordChange {
   readonly health?: readonly TargetHealth[]
 }
 
-/** Returns the mistakes that `writes` introduce when they turn the records `before` into `after`. */
-async function newMistakes(
-  { domain, network }: DomainSession,
-  before: readonly RecordSet[],
-  after: readonly RecordSet[],
-  writes: readonly Write[],
-): Promise<string[]> {
-  const written = writes.map(({ name, type, after, before = after }) => ({
+/** Returns the mistakes that a draft introduces. */
+async function newMistakes({ domain, network }: DomainSession, draft: Draft): Promise<string[]> {
+  const [before, after] = [new Draft(draft.log).recordSets(), draft.recordSets()]
+  const written = draft.writes().map(({ name, type, after, before = after }) => ({
     name,
     type,
     entries: entriesBeyond(after, before),
@@ -45,19 +40,20 @@ async function newMistakes(
 
 export async function changeZone(session: DomainSession, note: string, edit: Edit): Promise<RecordChange> {
   const { zone, domain } = session
-  const before = zone.log.recordSets()
-  const result = await zone.change(await session.author(), note, edit)
-  const mistakes = await newMistakes(session, before, zone.log.recordSets(), result.change?.writes ?? [])
-  return recordChangeOf(domain, result, mistakes)
+  let last: Draft | undefined
+  const result = await zone.change(await session.author(), note, draft => {
+    last = draft
+    return edit(draft)
+  })
+  return recordChangeOf(domain, result, await newMistakes(session, last!))
 }
 
 /** Returns what `changeZone` would do, and changes nothing. */
 export async function tryChange(session: DomainSession, edit: Edit): Promise<RecordChange> {
   const { zone, domain } = session
-  const draft = new Draft(zone.log)
-  await edit(draft)
+  const draft = await zone.draft(edit)
   draft.requireValid()
-  const warnings = await newMistakes(session, zone.log.recordSets(), draft.recordSets(), draft.writes())
+  const warnings = await newMistakes(session, draft)
   const difference = differenceLines(draft.writes())
   return { domain, change: null, difference, confirmed: [], unconfirmed: [], warnings }
 }

@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { offerKey } from '../../base/io/key-proofs.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
@@ -46,8 +47,11 @@ export interface DomainSession extends AsyncDisposable {
 /** Edges see a claim with the next block. */
 const claimMs = 30_000
 
-/** Faults: input/invalid without a claim, config/*, chain/*, and those of `RemoteZone.open`. */
-export async function openDomain(request: DomainRequest): Promise<DomainSession> {
+/**
+ * With `names`, the log may have only what one change of these names needs. Faults: input/invalid without a claim,
+ * config/*, chain/*, and those of `RemoteZone.open`.
+ */
+export async function openDomain(request: DomainRequest, names?: readonly string[]): Promise<DomainSession> {
   const domain = requireDomain(request.domain)
   const file = request.keyFile === undefined ? undefined : await readKeyFile(request.keyFile, domain)
   const { network } = request
@@ -78,6 +82,7 @@ export async function openDomain(request: DomainRequest): Promise<DomainSession>
   const zone = await RemoteZone.open(id, network.edges, {
     claimMs: file === undefined ? claimMs : 0,
     copies: request.copies,
+    part: names && { names, by: author?.by ?? 'owner', areEdgesOwn: isPrivateNetwork(addresses) },
     readOwners: async () => readOwners(await chain(), { name: domain, owner }),
   })
   const claim: DomainSession['claim'] = async () => {

@@ -2,7 +2,12 @@
 
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import { choiceText, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import {
+  choiceText,
+  entryLine,
+  isChosenPerQuery,
+  type RecordSet,
+} from '../../resolver/changes/record-sets.ts'
 import { compareNames } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 
@@ -20,6 +25,7 @@ export function zoneFileOf(
   log: ChangeLog,
   sets: readonly RecordSet[],
   servers: readonly NameServer[],
+  implied: readonly RecordSet[] = [],
 ): string {
   const lines = sortedSets(log, sets).flatMap(({ name, type, entries }) =>
     entries.map(entry => {
@@ -37,13 +43,23 @@ export function zoneFileOf(
   ])
   if (hosts.length > 0)
     hosts.unshift('; At another provider, replace the following records by its NS records.')
-  return [`$ORIGIN ${log.id.domain}.`, ...lines, ...hosts, ''].join('\n')
+  return [`$ORIGIN ${log.id.domain}.`, ...lines, ...impliedLines(implied), ...hosts, ''].join('\n')
+}
+
+/** An import skips these lines, because a claim of another site implies other records. */
+function impliedLines(sets: readonly RecordSet[]): string[] {
+  const lines = sets.flatMap(set => set.entries.map(entry => `; implied: ${entryLine(set, entry)}`))
+  if (lines.length === 0) return []
+  return [
+    '; The claim implies the following records. To import them too, replace "implied" by "inxt".',
+    ...lines,
+  ]
 }
 
 /** Returns what another provider would answer differently. `shown` are the hosts that show the site of the claim. */
 export function exportWarnings(sets: readonly RecordSet[], shown: readonly string[]): string[] {
   const isSupplied = ({ type }: RecordSet): boolean => type === 'SITE' || type === 'ALIAS'
-  const isChosen = (set: RecordSet): boolean => !isSupplied(set) && set.entries.some(one => choiceText(one))
+  const isChosen = (set: RecordSet): boolean => !isSupplied(set) && set.entries.some(isChosenPerQuery)
   const supplied = [...shown, ...sets.filter(isSupplied).map(({ name }) => name)].join(', ')
   const chosen = [...new Set(sets.filter(isChosen).map(({ name }) => name))].join(', ')
   return [

@@ -2,10 +2,11 @@
 
 import type { TargetHealth } from '../../base/api/health.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
+import { impliedNames, impliedRecords, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { isMadeByEdges, type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
-import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
@@ -27,6 +28,8 @@ export interface RecordList {
   /** The name that was asked for, in the spelling of the records. */
   readonly name: string | undefined
   readonly records: readonly DnsRecord[]
+  /** The SITE records that the claim implies. They are not among `records`, and can be removed like those. */
+  readonly implied: readonly DnsRecord[]
   /** Names that serve the claim's site, because they have no address records. */
   readonly siteAt: readonly string[]
   /** CID of the published zone file that the records come from. */
@@ -35,9 +38,17 @@ export interface RecordList {
 
 export const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set) || set.type === 'NS'
 
-function namesOfSite({ zone }: DomainSession, { file }: ServedRecords): string[] {
-  return file ? [] : ['@', 'www'].filter(name => showsClaimedSite(zone.log, name))
+async function impliedIn(session: DomainSession, { file }: ServedRecords) {
+  const { log } = session.zone
+  const names = file ? [] : impliedNames.filter(name => showsClaimedSite(log, name))
+  if (names.length === 0) return { names, sets: [] }
+  // A request with a key file also works without the chain, which names the site.
+  const found = await session.claim().catch(withoutFault)
+  return { names: found?.claim.site === noSite ? [] : names, sets: impliedRecords(log, found?.label) }
 }
+
+const recordsIn = (sets: readonly RecordSet[]): DnsRecord[] =>
+  sets.flatMap(({ name, type, entries }) => entries.map(entry => ({ name, type, ...entry })))
 
 /** Lists the records of a domain, or those of one name. Faults: input/invalid, net/unreachable, chain/*. */
 export async function listRecords(
@@ -52,11 +63,18 @@ export async function listRecords(
   const { domain, network } = session
   const hasChecks = sets.some(({ entries }) => entries.some(({ check }) => check))
   const health = (hasChecks && (await readDomainHealth(network.edges, domain).catch(withoutFault))) || []
-  const records = sortedSets(log, sets)
-    .flatMap(({ name, type, entries }) => entries.map(entry => ({ name, type, ...entry })))
-    .map(record => (record.check ? { ...record, health: healthOfRecord(health, domain, record) } : record))
-  const siteAt = namesOfSite(session, served).filter(isWanted)
-  return { domain, name: wanted, records, siteAt, zoneFile: served.file?.root }
+  const records = recordsIn(sortedSets(log, sets)).map(record =>
+    record.check ? { ...record, health: healthOfRecord(health, domain, record) } : record,
+  )
+  const implied = await impliedIn(session, served)
+  return {
+    domain,
+    name: wanted,
+    records,
+    implied: recordsIn(implied.sets).filter(({ name }) => isWanted(name)),
+    siteAt: implied.names.filter(isWanted),
+    zoneFile: served.file?.root,
+  }
 }
 
 export interface ZoneExport {
@@ -75,8 +93,9 @@ export async function exportRecords(request: DomainRequest): Promise<ZoneExport>
   if (served.sets.length === 0)
     throw new Fault('content/missing', `no records of ${domain} can be read from the edges`)
   const own = served.sets.filter(isOwn)
-  const zoneFile = zoneFileOf(zone.log, own, await nameServersFor(session))
-  return { domain, zoneFile, warnings: exportWarnings(own, namesOfSite(session, served)) }
+  const implied = await impliedIn(session, served)
+  const zoneFile = zoneFileOf(zone.log, own, await nameServersFor(session), implied.sets)
+  return { domain, zoneFile, warnings: exportWarnings(own, implied.names) }
 }
 
 export interface RecordHistory {

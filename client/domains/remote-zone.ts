@@ -6,9 +6,12 @@
 //
 // A change needs two edges, so that it outlives one disk. It is refused while a silent edge may have changes that all
 // others have lost, because it would not replace those.
+//
+// With the option `part`, the log is an excerpt for as long as that is enough, and else the whole log.
 
-import { changeBytesMax, domainApi, type SignedChange } from '../../base/api/domains.ts'
+import { domainApi, type SignedChange } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
+import type { ResponseOf } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -22,10 +25,14 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { addsNewCheck, type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
+import { isLogLong, isZoneSmall } from '../../resolver/changes/compaction.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
+import { isProved, logOfExcerpt, logOfProof } from '../../resolver/changes/excerpt.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
+import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
+import { readExcerpts, readProof, type ZonePart } from './read-excerpt.ts'
 
 export interface ChangeResult {
   /** Undefined if nothing had to change. For a multi-part change, the last part with all writes. */
@@ -45,7 +52,12 @@ export interface ZoneOptions {
   readonly copies?: number | undefined
   /** Called when a change has an unknown signer. If omitted, only the claimant counts. */
   readonly readOwners?: () => Promise<IsOwner>
+  /** Limits `log` to what one change needs. */
+  readonly part?: ZonePart | undefined
 }
+
+/** What an edge says about itself with the changes of a domain. */
+type EdgeState = Pick<ResponseOf<typeof domainApi.read>, 'unheard' | 'bytesMax'>
 
 /** A read of several pages. */
 interface Download {
@@ -59,9 +71,6 @@ interface Download {
 const readFromMax = 8
 /** Maximum edges that the client sends a change to. They propagate it to the rest. */
 const sentToMax = 32
-const timeoutMs = 15_000
-/** How long to wait for the other edges once one has answered. */
-const graceMs = 1500
 /** An edge that stalls in the middle of a large log delays the others by this time. */
 const headStartMs = 3000
 /** After this time, a slow edge counts as silent if another one has answered. */
@@ -69,8 +78,6 @@ const downloadMsMax = 120_000
 const claimPauseMs = 500
 const attemptsMax = 10
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
-/** Thresholds above which the owner's next change is a snapshot of the whole zone. */
-const compactAbove = { changes: 300, bytes: changeBytesMax }
 
 export class RemoteZone {
   #log: ChangeLog
@@ -86,10 +93,15 @@ export class RemoteZone {
   #bytesMax = Number.POSITIVE_INFINITY
   /** Whether all edges answered the last read and none runs release 0.3.0. */
   #isInStep = false
+  /** Undefined once the whole log is read. */
+  #part: ZonePart | undefined
+  /** Whether the author of `#part` has to compact the log, and so needs all of it. */
+  #isCompactionDue = false
   readonly #options: ZoneOptions
 
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
     this.#options = options
+    this.#part = options.part
     this.#log = new ChangeLog(id)
     this.useEdges(edges)
   }
@@ -131,11 +143,39 @@ export class RemoteZone {
   }
 
   async read(): Promise<void> {
+    if (this.#part === undefined || !(await this.#readPart(this.#part))) await this.#readAll()
+  }
+
+  /** Returns false if the excerpts of the edges cannot replace the whole log. */
+  async #readPart(part: ZonePart): Promise<boolean> {
+    const { id } = this.#log
+    const found = await readExcerpts(id, this.#edges.slice(0, readFromMax), part)
+    if (found === undefined) return false
+    const { answers, failures } = found
+    const [first] = answers.values()
+    if (first === undefined) throw await readFailure(this.#edges, failures)
+    try {
+      this.#log = logOfExcerpt(id, first.changes, first.count)
+    } catch (error) {
+      return withoutFault(error) ?? false
+    }
+    // The first change of a zone depends on more than its names.
+    if (!this.#log.hasZone) return false
+    this.#held = new Map([...answers.keys()].map(edge => [edge, this.#log.ids()]))
+    this.#noteAnswers(answers, failures)
+    const hasAll = part.by === 'owner' ? this.#hasAllAnswers() : this.#isInStep
+    const due = [...answers.values()].map(({ compaction }) => compaction)
+    this.#isCompactionDue = due.includes('due') || (hasAll && due.includes('due in step'))
+    return true
+  }
+
+  async #readAll(): Promise<void> {
+    if (this.#part !== undefined) this.#log = new ChangeLog(this.#log.id)
+    this.#part = undefined
+    this.#isCompactionDue = false
     const held = new Map<EdgeEndpoint, readonly string[]>()
+    const answers = new Map<EdgeEndpoint, EdgeState>()
     const failures: Fault[] = []
-    let silent = this.#edges.length <= readFromMax ? this.#edges.map(({ address }) => address) : []
-    let limit = Number.POSITIVE_INFINITY
-    let presentCount = 0
     let owners: Promise<IsOwner> | undefined
     const readOwners = () => (owners ??= this.#options.readOwners?.())
     const downloads: Download[] = []
@@ -148,11 +188,8 @@ export class RemoteZone {
     await withGrace(this.#edges.slice(0, readFromMax), grace, async (edge, signal) => {
       try {
         const found = await this.#readFrom(edge, signal, readOwners, downloads)
-        const { ids, unheard = [], bytesMax = limit } = found
-        limit = Math.min(limit, bytesMax)
-        if (found.bytesMax !== undefined) presentCount++
-        held.set(edge, ids)
-        silent = silent.filter(address => address !== edge.address && unheard.includes(address))
+        held.set(edge, found.ids)
+        answers.set(edge, found)
       } catch (error) {
         if (isFault(error)) failures.push(error)
         throw error
@@ -162,10 +199,46 @@ export class RemoteZone {
     for (const download of downloads)
       if (!held.has(download.edge)) await this.#requireKnown(download, readOwners)
     this.#held = held
-    this.#bytesMax = limit
-    this.#isInStep = presentCount === this.#edges.length
+    this.#noteAnswers(answers, failures)
+  }
+
+  #noteAnswers(answers: ReadonlyMap<EdgeEndpoint, EdgeState>, failures: readonly Fault[]): void {
+    const states = [...answers.values()]
+    const limits = states.flatMap(({ bytesMax }) => bytesMax ?? [])
+    const silent = this.#edges.length <= readFromMax ? this.#edges.filter(edge => !answers.has(edge)) : []
+    this.#bytesMax = Math.min(...limits)
+    this.#isInStep = limits.length === this.#edges.length
     this.#unheard = silent
+      .map(({ address }) => address)
+      .filter(address => states.every(({ unheard }) => unheard?.includes(address)))
     this.#isClaimMissing = failures.some(({ code }) => code === 'name/invalid')
+  }
+
+  /** Returns a draft with the edit, which may run twice. Nothing in its writes rests on the mere word of strangers. */
+  async draft(edit: Edit): Promise<Draft> {
+    const draft = new Draft(this.#log)
+    await edit(draft)
+    if (this.#part === undefined || (await this.#isConfirmed(this.#part, draft))) return draft
+    await this.#readAll()
+    return this.draft(edit)
+  }
+
+  /** A write repeats the records that stay, so an invented record in an excerpt would get the author's signature. */
+  async #isConfirmed({ areEdgesOwn }: ZonePart, draft: Draft): Promise<boolean> {
+    if (Object.keys(draft.extras).length > 0) return false
+    const sets = draft.writes()
+    if (sets.length === 0 || (areEdgesOwn && this.#held.size === this.#edges.length)) return true
+    const { id } = this.#log
+    try {
+      const proof = await readProof(id, this.answering[0]!, sets)
+      const proved = await this.#withOwners(
+        () => this.#options.readOwners?.(),
+        isOwner => logOfProof(id, proof, sets, { signerOf: signerOfText, date: Date.now(), isOwner }),
+      )
+      return isProved(this.#log, proved, sets)
+    } catch (error) {
+      return withoutFault(error) ?? false
+    }
   }
 
   /**
@@ -265,11 +338,12 @@ export class RemoteZone {
     const abandoned: string[] = []
     for (let attempt = 1; ; attempt++) {
       if (this.#obstacle() !== undefined) await this.#readUntilClaimIsKnown()
-      const obstacle = this.#obstacle()
-      if (obstacle !== undefined) throw tooFew(obstacle)
+      if (attempt === 1 && this.#isCompactionDue) await this.#readAll()
+      this.#requireEnoughEdges()
       if (attempt === 1) await this.#compact(author)
-      const draft = new Draft(this.#log)
-      await edit(draft)
+      const draft = await this.draft(edit)
+      // The draft may have needed another read.
+      this.#requireEnoughEdges()
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
       const bodies = runToEnd(draft.bodies({ author, note, date: Date.now(), abandoned }))
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
@@ -299,7 +373,7 @@ export class RemoteZone {
 
   /** If edges refuse a compaction, the change after it may still fit, or fails with its own reason. */
   async #compact(author: Author): Promise<void> {
-    if (this.#bytesMax === Number.POSITIVE_INFINITY) return
+    if (this.#part !== undefined || this.#bytesMax === Number.POSITIVE_INFINITY) return
     const draft = new Draft(this.#log)
     const terms = { bytesMax: this.#bytesMax, isInStep: this.#isInStep }
     const body = runToEnd(draft.compactionBody(author, terms, Date.now()))
@@ -335,16 +409,28 @@ export class RemoteZone {
     changes: readonly SignedChange[],
     readOwners: () => Promise<IsOwner> | undefined,
   ): Promise<void> {
-    const add = (): void => {
-      this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now(), this.#isOwner))
-    }
+    await this.#withOwners(readOwners, isOwner => {
+      this.#log = runToEnd(this.#log.add(changes, signerOfText, Date.now(), isOwner))
+    })
+  }
+
+  /** Reads the owners from the chain only if `verify` meets a signer that it does not know. */
+  async #withOwners<T>(
+    readOwners: () => Promise<IsOwner> | undefined,
+    verify: (isOwner: IsOwner | undefined) => T,
+  ): Promise<T> {
     try {
-      add()
+      return verify(this.#isOwner)
     } catch (error) {
       if (!isFault(error, 'access/denied')) throw error
       this.#isOwner = await readOwners()
-      add()
+      return verify(this.#isOwner)
     }
+  }
+
+  #requireEnoughEdges(): void {
+    const obstacle = this.#obstacle()
+    if (obstacle !== undefined) throw tooFew(obstacle)
   }
 
   #needed(): number {
@@ -374,15 +460,12 @@ export class RemoteZone {
 
   /** A complete change supersedes all earlier writes, so no edge may have a write that is unknown here. */
   #isToCompact(draft: Draft): boolean {
-    const { changes, bytes } = this.#log
-    if (changes.length <= compactAbove.changes && bytes <= compactAbove.bytes) return false
-    const hasAll = this.#held.size === Math.min(readFromMax, this.#edges.length)
-    // No record has less than 20 characters, so a large zone need not be written out to see its size.
-    const removed = draft
-      .writes()
-      .reduce((sum, { name, type }) => sum + this.#log.entriesOf(name, type).length, 0)
-    const isLarge = 20 * (this.#log.names.recordCount - removed) >= changeBytesMax / 4
-    return hasAll && !isLarge && JSON.stringify(draft.recordSets()).length < changeBytesMax / 4
+    if (this.#part !== undefined || !this.#hasAllAnswers()) return false
+    return isLogLong(this.#log) && isZoneSmall(this.#log, draft.writes())
+  }
+
+  #hasAllAnswers(): boolean {
+    return this.#held.size === Math.min(readFromMax, this.#edges.length)
   }
 
   /** Returns the edge that accepted the change. */
@@ -425,29 +508,12 @@ export class RemoteZone {
 
   #send(edge: EdgeEndpoint, body: Omit<ChangeBody, 'owner'>, signal?: AbortSignal) {
     const { domain, owner } = this.#log.id
-    const call = { params: { domain }, body: { owner, ...body }, timeoutMs, ...(signal && { signal }) }
-    return callEdge(edge, domainApi.change, call)
+    const call = { params: { domain }, body: { owner, ...body, isBrief: true }, timeoutMs }
+    return callEdge(edge, domainApi.change, { ...call, ...(signal && { signal }) })
   }
 }
 
 type ChangeBody = { owner: string; changes: readonly Change['signed'][]; proposed?: Change['signed'] }
-
-/** Runs `ask` for all edges. After the first success and `grace`, the others are aborted. Faults are ignored. */
-async function withGrace(
-  edges: readonly EdgeEndpoint[],
-  grace: (signal: AbortSignal) => Promise<void>,
-  ask: (edge: EdgeEndpoint, signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  const over = new AbortController()
-  const asked = edges.map(edge => ask(edge, over.signal))
-  const all = Promise.all(asked.map(one => one.catch(withoutFault)))
-  const late = Promise.any(asked).then(
-    () => grace(over.signal),
-    () => {},
-  )
-  await Promise.race([all, late]).finally(() => over.abort())
-  await all
-}
 
 const tooFew = (what: string): Fault =>
   new Fault('publish/too-few-copies', what, {

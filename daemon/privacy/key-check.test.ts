@@ -133,7 +133,7 @@ test('a key for previews gets neither the log of a domain nor the list of stored
       error => error.message,
     )
   }
-  for (const route of [domainApi.read, peerApi.copies]) {
+  for (const route of [domainApi.read, domainApi.excerpt, domainApi.proof, peerApi.copies]) {
     assert.match(await outcome(route, proof), /a key for previews may not read/)
     assert.equal(await outcome(route, proof, ada.proof), 'reads')
   }

@@ -53,7 +53,9 @@ const signaturesMax = 2000
 
 /** The log of a domain names the members who changed it, and the list of copies has the previews of all sites. */
 const isWithheldFromPreviewKeys = ({ method, path }: Route['definition']): boolean =>
-  [domainApi.read, peerApi.copies].some(route => route.method === method && route.path === path)
+  [domainApi.read, domainApi.excerpt, domainApi.proof, peerApi.copies].some(
+    route => route.method === method && route.path === path,
+  )
 
 const onlyForTeam = (): Fault =>
   new Fault('access/denied', 'this private network gives that only to its team', {

@@ -22,7 +22,9 @@ export interface Author {
 /** DER prefix for the seed of an Ed25519 key (RFC 8410 §7). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
 
-export function keyAuthor(secret: Uint8Array, certificate?: string, via = 'client'): Author {
+export const viaClient = 'client'
+
+export function keyAuthor(secret: Uint8Array, certificate?: string, via = viaClient): Author {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'inxt key for changes of DNS records', 32))
   const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, seed]), format: 'der', type: 'pkcs8' })
   const { x } = createPublicKey(key).export({ format: 'jwk' })

@@ -31,6 +31,7 @@ import { hasSeen, type LoggedSet, stampsOf } from './merge-writes.ts'
 import type { NameIndex } from './name-index.ts'
 import { pageBytes } from './read-pages.ts'
 import { type RecordSet, requireWellFormed, setKey } from './record-sets.ts'
+import type { Referrers } from './referrers.ts'
 
 /** Returns the account that signed a text (EIP-191), or undefined for an invalid signature. */
 export type SignerOf = (text: string, signature: string) => string | undefined
@@ -63,7 +64,7 @@ export class ChangeLog {
   #digest: string | undefined
 
   /** Without `state`, the log is empty. */
-  constructor(id: LogId, state?: LogState) {
+  constructor(id: LogId, state?: LogState, count?: number) {
     this.id = id
     this.apex = parseName(id.domain)
     this.#state = state ?? emptyState(this.apex)
@@ -72,8 +73,32 @@ export class ChangeLog {
     this.names = names
     this.settings = settings
     this.keys = rights.keys()
-    this.count = changes.reduce((count, { sequence }) => Math.max(count + 1, sequence), 0)
+    this.count = count ?? changes.reduce((sum, { sequence }) => Math.max(sum + 1, sequence), 0)
     this.bytes = bytes
+  }
+
+  /** Gives an excerpt the count of its whole log. */
+  withCount(count: number): ChangeLog {
+    return new ChangeLog(this.id, this.#state, count)
+  }
+
+  get referrers(): Referrers {
+    return this.#state.referrers
+  }
+
+  /** The size of the record sets as JSON, without their history. */
+  get zoneBytes(): number {
+    return this.#state.zoneBytes
+  }
+
+  /** The changes that gave the settings their values. */
+  get setters(): Change[] {
+    return Object.values(this.#state.setters)
+  }
+
+  /** The changes that grant or revoke a key. */
+  get keyChanges(): readonly Change[] {
+    return this.#state.rights.changes
   }
 
   /** Logs with the same changes have the same digest. */
@@ -107,6 +132,11 @@ export class ChangeLog {
 
   loggedSet(set: Pick<RecordSet, 'name' | 'type'>): LoggedSet | undefined {
     return this.#state.sets.get(setKey(set))
+  }
+
+  /** Includes the sets whose records were all removed. */
+  loggedSetsAt(name: string): LoggedSet[] {
+    return [...this.#state.sets.values(setKey({ name, type: '' }))]
   }
 
   lastCompactionOf(series: string): Change | undefined {

@@ -2,10 +2,14 @@
 //
 // A key's changes form one series for each place where they are made. Only that place knows all of them, so only it
 // ends them: one change states again what the oldest ones still contribute, and a later one declares them ended.
+// The owner compacts a log with a complete change, which states the whole zone.
 
+import { changeBytesMax } from '../../base/api/domains.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { type Change, type ChangeBody, seriesOf, type Write } from './change.ts'
+import { viaClient } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
+import { bytesOfSet } from './log-state.ts'
 import { concurrentOf, type LoggedWrite, stampsOf } from './merge-writes.ts'
 import { setKey } from './record-sets.ts'
 
@@ -24,33 +28,90 @@ const wasteBytes = { inStep: 64 * 1024, apart: 3 * 1024 * 1024 }
 const partBytes = 128 * 1024
 /** A revocation must have time to list a restatement, before the originals end. */
 const rest = { changes: 100, ms: 60_000 }
+/** Thresholds above which the owner's next change is complete. */
+const longLog = { changes: 300, bytes: changeBytesMax }
+/** A client downloads the log to compact it, so it waits until its key's older changes take this share. */
+const downloadShare = 1 / 16
+
+export function isLogLong({ changes, bytes }: ChangeLog): boolean {
+  return changes.length > longLog.changes || bytes > longLog.bytes
+}
+
+/** Whether the zone fits into a complete change, after `writes`. */
+export function isZoneSmall(log: ChangeLog, writes: readonly Write[] = []): boolean {
+  let bytes = log.zoneBytes
+  for (const { name, type, after } of writes)
+    bytes +=
+      bytesOfSet({ name, type, entries: after }) -
+      bytesOfSet({ name, type, entries: log.entriesOf(name, type) })
+  return bytes < changeBytesMax / 4
+}
+
+/** Tells a client with an excerpt whether its next change has to compact the log, at once or if all edges answer. */
+export function* compactionForClient(
+  log: ChangeLog,
+  by: string,
+  bytesMax: number,
+  date: number,
+): Work<'due' | 'due in step' | undefined> {
+  if (by === 'owner') return isLogLong(log) && isZoneSmall(log) ? 'due in step' : undefined
+  const progress = yield* survey(log, seriesOf({ by, via: viaClient }))
+  const isDue = (isInStep: boolean): boolean =>
+    dueStep(log, progress, { bytesMax, isInStep }, date, downloadShare * log.bytes) !== undefined
+  if (isDue(false)) return 'due'
+  return isDue(true) ? 'due in step' : undefined
+}
 
 /** Returns the content of the change with which a series compacts the log, or undefined if none is due. */
 export function* compactionOf(
   log: ChangeLog,
   series: string,
-  { bytesMax, isInStep }: CompactionTerms,
+  terms: CompactionTerms,
   date: number,
 ): Work<Pick<ChangeBody, 'writes' | 'compaction'> | undefined> {
-  const last = log.lastCompactionOf(series)
-  const { restated = 0, ended = 0 } = last?.compaction ?? {}
-  const { own, bytes } = yield* survey(log, series, restated, ended)
+  const progress = yield* survey(log, series)
+  const { own, restated } = progress
+  const step = dueStep(log, progress, terms, date)
+  if (step === undefined) return undefined
+  if (step === 'end') return { writes: [], compaction: { restated, ended: restated } }
+  const { writes, next } = yield* restatements(log, own, Math.min(partBytes, terms.bytesMax / 32))
+  return { writes, compaction: { restated: Math.max(restated, next), ended: restated } }
+}
+
+function dueStep(
+  log: ChangeLog,
+  { last, restated, ended, bytes }: Progress,
+  { bytesMax, isInStep }: CompactionTerms,
+  date: number,
+  wasteBytesMin = 0,
+): 'restate' | 'end' | undefined {
   const roomBytes = Math.max(0, keyShares.change * bytesMax - log.bytes)
   // The share of the restatements keeps their cost in proportion to the changes.
-  const limitOf = (usual: number): number => Math.min(Math.max(usual, bytes.restatements / 4), roomBytes / 2)
+  const limitOf = (usual: number): number =>
+    Math.min(Math.max(usual, wasteBytesMin, bytes.restatements / 4), roomBytes / 2)
   const limit = limitOf(wasteBytes.apart)
   const isToRestate = bytes.fresh > (isInStep ? limitOf(wasteBytes.inStep) : limit)
   const isToEnd = restated > ended && (isInStep || bytes.unended > limit)
   const isRested =
     last === undefined || (log.count - last.sequence >= rest.changes && Math.abs(date - last.at) >= rest.ms)
   if (!(isToRestate || isToEnd) || (!isRested && bytes.unended <= 2 * limit)) return undefined
-  if (!isToRestate) return { writes: [], compaction: { restated, ended: restated } }
-  const { writes, next } = yield* restatements(log, own, Math.min(partBytes, bytesMax / 32))
-  return { writes, compaction: { restated: Math.max(restated, next), ended: restated } }
+  return isToRestate ? 'restate' : 'end'
 }
 
-/** Returns the changes of a series that are not restated yet, and how many bytes depend on its compaction. */
-function* survey(log: ChangeLog, series: string, restated: number, ended: number) {
+/** How far the compaction of a series has come. */
+interface Progress {
+  readonly last: Change | undefined
+  readonly restated: number
+  readonly ended: number
+  /** The changes of the series that are not restated yet. */
+  readonly own: readonly Change[]
+  /** The bytes that depend on its compaction. */
+  readonly bytes: { readonly fresh: number; readonly unended: number; readonly restatements: number }
+}
+
+function* survey(log: ChangeLog, series: string): Work<Progress> {
+  const last = log.lastCompactionOf(series)
+  const { restated = 0, ended = 0 } = last?.compaction ?? {}
   const own: Change[] = []
   const bytes = { fresh: 0, unended: 0, restatements: 0 }
   for (const [i, change] of log.changes.entries()) {
@@ -66,7 +127,7 @@ function* survey(log: ChangeLog, series: string, restated: number, ended: number
       if (held !== undefined && held.sequence >= ended) bytes.unended += held.bytes
     }
   }
-  return { own, bytes }
+  return { last, restated, ended, own, bytes }
 }
 
 const removals = new WeakMap<Change, Map<string, { sequence: number; bytes: number }>>()

@@ -10,7 +10,8 @@ import { type Change, commonSeries, inOrder, seriesOf, settingNames, type ZoneSe
 import { isAboutKeys, KeyRights } from './key-rights.ts'
 import { type LoggedSet, type LoggedWrite, mergeWrites, neededWrites } from './merge-writes.ts'
 import { NameIndex } from './name-index.ts'
-import { setKey } from './record-sets.ts'
+import { type RecordSet, setKey } from './record-sets.ts'
+import { Referrers } from './referrers.ts'
 
 export interface LogState {
   /** Oldest first. */
@@ -19,6 +20,7 @@ export interface LogState {
   readonly needs: SortedMap<number>
   readonly sets: SortedMap<LoggedSet>
   readonly names: NameIndex
+  readonly referrers: Referrers
   readonly rights: KeyRights
   readonly settings: ZoneSettings
   /** The change that gave each setting its value. */
@@ -30,6 +32,8 @@ export interface LogState {
   /** Newest first. */
   readonly recent: readonly Change[]
   readonly bytes: number
+  /** The sum of `bytesOfSet` for all sets. */
+  readonly zoneBytes: number
 }
 
 /** Number and size of the latest changes kept for `inxt domain dns history`. */
@@ -42,6 +46,7 @@ export function emptyState(apex: Name): LogState {
     needs: new SortedMap(),
     sets: new SortedMap(),
     names: new NameIndex(apex),
+    referrers: new Referrers(apex),
     rights: new KeyRights([]),
     settings: {},
     setters: {},
@@ -49,7 +54,13 @@ export function emptyState(apex: Name): LogState {
     compactions: new SortedMap(),
     recent: [],
     bytes: 0,
+    zoneBytes: 0,
   }
+}
+
+/** Returns the size of a set in a JSON list. */
+export function bytesOfSet({ name, type, entries }: RecordSet): number {
+  return entries.length === 0 ? 0 : JSON.stringify({ name, type, entries }).length + 1
 }
 
 /** `added` are new to `state`, and in order. Returns `state` itself if it needs none of them. */
@@ -105,7 +116,7 @@ function withCompactions(known: SortedMap<Change>, added: readonly Change[]): So
 
 function* extended(state: LogState, offered: readonly Change[]): Work<LogState> {
   const { complete, rights } = state
-  let { needs, sets, names, bytes, settings, setters } = state
+  let { needs, sets, names, referrers, bytes, zoneBytes, settings, setters } = state
   const compactions = withCompactions(state.compactions, offered)
   const hasEnded = (change: Change): boolean => isEnded({ compactions }, change)
   const fresh = yield* filtered(offered, change => !hasEnded(change))
@@ -133,6 +144,8 @@ function* extended(state: LogState, offered: readonly Change[]): Work<LogState> 
     count(set, 1)
     sets = sets.with(key, set)
     names = names.with(set ?? { ...before!, entries: [] })
+    referrers = referrers.with(before, set)
+    zoneBytes += (set ? bytesOfSet(set) : 0) - (before ? bytesOfSet(before) : 0)
     yield
   }
   for (const name of settingNames) {
@@ -166,7 +179,8 @@ function* extended(state: LogState, offered: readonly Change[]): Work<LogState> 
     yield
   }
   const changes = forgotten.size === 0 ? all : all.filter(change => !forgotten.has(change))
-  return { changes, needs, sets, names, rights, settings, setters, complete, compactions, recent, bytes }
+  const zone = { sets, names, referrers, zoneBytes, settings, setters }
+  return { ...zone, changes, needs, rights, complete, compactions, recent, bytes }
 }
 
 function* writesBySet(changes: readonly Change[]): Work<Map<string, LoggedWrite[]>> {

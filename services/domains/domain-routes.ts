@@ -10,8 +10,11 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { idOfSigned, type LogId, readChangeInSteps } from '../../resolver/changes/change.ts'
-import { accountOfChange } from '../../resolver/changes/change-log.ts'
+import { accountOfChange, type ChangeLog } from '../../resolver/changes/change-log.ts'
+import { compactionForClient } from '../../resolver/changes/compaction.ts'
+import { excerptOf, proofOf } from '../../resolver/changes/excerpt.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import type { Claimant } from './change-logs.ts'
 import type { Domains } from './domains.ts'
 import type { LogExchange } from './log-exchange.ts'
 
@@ -48,6 +51,11 @@ async function checkZoneFiles(
 
 export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile }: RouteParts): Routes {
   const { logs, resolver } = domains
+  const logOf = (claimant: Claimant): ChangeLog => {
+    logs.requireIntact(claimant)
+    if (logs.find(claimant) === undefined) logs.requireClaim(claimant)
+    return logs.get(claimant)
+  }
   let running = 0
   const lookUp = async (domain: string) => {
     const finding = await domains.lookUp(domain)
@@ -62,33 +70,50 @@ export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile
   }
   return {
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {
-      logs.requireIntact({ domain, owner })
-      const log = logs.find({ domain, owner })
-      if (log === undefined) logs.requireClaim({ domain, owner })
-      const page = log?.page(known, from ?? 0, from === undefined ? unpagedBytes : undefined) ?? {
-        changes: [],
-      }
+      const log = logOf({ domain, owner })
+      const page = log.page(known, from ?? 0, from === undefined ? unpagedBytes : undefined)
       if (from === undefined && 'next' in page) {
         throw new Fault('bytes/too-large', `the changes of ${domain} do not fit into one response`, {
           hint: 'Upgrade inxt. Later versions read them in pages.',
         })
       }
-      const ids = log === undefined || 'next' in page ? [] : log.ids()
+      const ids = 'next' in page ? [] : log.ids()
       const response = { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
       return runInSlices(writeJsonInSteps(response satisfies ResponseOf<typeof domainApi.read>))
     }),
-    ...serve(domainApi.change, async ({ params: { domain }, body: { owner, changes, proposed } }) => {
-      const claimant = { domain, owner }
-      if (checkZoneFile !== undefined) {
-        const known = new Set(logs.find(claimant)?.ids())
-        const fresh = changes.concat(proposed ?? []).filter(one => !known.has(idOfSigned(one)))
-        await checkZoneFiles(checkZoneFile, { ...claimant, network }, fresh)
+    ...serve(domainApi.excerpt, async ({ params: { domain }, body: { owner, names, by } }) => {
+      const log = logOf({ domain, owner })
+      const { bytesMax } = logs
+      const changes = await runInSlices(excerptOf(log, names, by))
+      const compaction = await runInSlices(compactionForClient(log, by, bytesMax, Date.now()))
+      return {
+        changes,
+        count: log.count,
+        bytes: log.bytes,
+        compaction,
+        bytesMax,
+        unheard: exchange.unheard(),
       }
-      const log = await (proposed
-        ? exchange.propose(claimant, changes, proposed)
-        : logs.add(claimant, changes))
-      return { ids: log.ids() }
     }),
+    ...serve(domainApi.proof, ({ params: { domain }, body: { owner, sets } }) =>
+      runInSlices(writeJsonInSteps({ changes: proofOf(logOf({ domain, owner }), sets) })),
+    ),
+    ...serve(
+      domainApi.change,
+      async ({ params: { domain }, body: { owner, changes, proposed, isBrief } }) => {
+        const claimant = { domain, owner }
+        const sent = changes.concat(proposed ?? [])
+        if (checkZoneFile !== undefined) {
+          const known = logs.find(claimant)
+          const fresh = sent.filter(one => !known?.has(idOfSigned(one)))
+          await checkZoneFiles(checkZoneFile, { ...claimant, network }, fresh)
+        }
+        const log = await (proposed
+          ? exchange.propose(claimant, changes, proposed)
+          : logs.add(claimant, changes))
+        return { ids: isBrief ? sent.map(idOfSigned).filter(id => log.has(id)) : log.ids() }
+      },
+    ),
     ...serve(domainApi.delegation, async ({ params: { domain } }) => {
       if (domain !== suffix && domains.statusOf(domain) === undefined)
         throw new Fault('name/invalid', `${domain} is not claimed`, {

@@ -20,6 +20,7 @@ export interface RecordOptions extends DnsOptions {
   readonly check?: string
   readonly backup: boolean
   readonly near?: string
+  readonly family?: string | number
   readonly insteadOf?: string
 }
 
@@ -40,6 +41,7 @@ async function recordRequest(
     check,
     isBackup,
     near,
+    family: options.family === undefined ? undefined : (Number(options.family) as 4 | 6),
     dryRun,
   }
 }
@@ -61,18 +63,21 @@ export async function dnsRemove([domain, name, type, data]: RecordWords, options
 }
 
 export async function dnsList(typed: string, below: string | undefined, options: DnsOptions): Promise<void> {
-  const { domain, name, records, siteAt, zoneFile } = await listRecords({
+  const { domain, name, records, implied, siteAt, zoneFile } = await listRecords({
     ...(await domainRequest(typed, options)),
     name: below,
   })
-  if (options.json) return printJson({ domain, records })
+  if (options.json) return printJson({ domain, records, implied })
   const terminal = createTerminal()
-  const rows = records.map(record => [
-    record.name,
-    `${record.ttlS}`,
-    record.type,
-    `${record.data} ${choiceText(record)}`,
-  ])
+  const rows = [
+    ...implied.map(({ name, type, data }) => [name, '', type, `${data} (implied)`]),
+    ...records.map(record => [
+      record.name,
+      `${record.ttlS}`,
+      record.type,
+      `${record.data} ${choiceText(record)}`,
+    ]),
+  ]
   if (rows.length > 0) terminal.table(['name', 'TTL', 'type', 'data'], rows)
   else terminal.line(`  ${domain} has no records of its own${name ? ` at ${name}` : ''}.`)
   const checked = records.flatMap(({ health }) => health ?? [])
@@ -80,7 +85,10 @@ export async function dnsList(typed: string, below: string | undefined, options:
   printHealth(terminal, checked)
   for (const { name, data } of records.filter(({ health }) => health?.length === 0))
     terminal.line(`  ${name} ${data}: no edge reports the state of its check.`)
-  if (siteAt.length > 0)
+  if (implied.length > 0) {
+    terminal.line('\n  An implied record shows the site of the claim while its host has no address records.')
+    terminal.line(`  To remove one: inxt domain dns remove ${domain} ${implied.at(-1)!.name} SITE`)
+  } else if (siteAt.length > 0)
     terminal.line(`\n  Without address records, the site of the claim is at ${siteAt.join(' and ')}.`)
   if (zoneFile) terminal.line(`\n  These records are those of the published zone file ${zoneFile}.`)
 }
