@@ -14,6 +14,7 @@ import {
   type ZoneSettings,
 } from '../../resolver/changes/change.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
+import { deleteForm, dsTexts } from '../../resolver/changes/key-records.ts'
 import { dataOfEntry } from '../../resolver/changes/record-sets.ts'
 import { signSet } from '../../resolver/dnssec/rrsig.ts'
 import { defaultPlan, type KeyUse } from '../../resolver/dnssec/sign-zone.ts'
@@ -90,22 +91,56 @@ export interface SigningRequest {
   readonly ttlS: number
   readonly lifetimeS: number
   readonly nowS: number
+  /** The time from which the parent may have a DS record. */
+  readonly dsFromS: number
+  /** The data of the parent's DS records. */
+  readonly parentDs: readonly string[]
+  /** Asks the parent to remove its DS records. */
+  readonly withdraws: boolean
 }
 
-/** Signs the DNSKEY set, and seals the keys that sign the zone. */
+/** Signs the DNSKEY, CDS and CDNSKEY sets, and seals the keys that sign the zone. */
 export function signingOf(log: LogId, request: SigningRequest): Signing {
-  const { ttlS, nowS, lifetimeS, recipients, inherited } = request
+  const { ttlS, recipients, inherited } = request
   const own = request.keys.filter(({ isPublished }) => isPublished).map(({ key }) => dnskeyText(key))
   const keys = [...own, ...inherited.map(({ id }) => id)]
   const otherKeys = request.otherKeys.filter(text => !keys.includes(text))
-  const data = [...keys, ...otherKeys].map(text => dataOfEntry('DNSKEY', { ttlS, data: text }))
-  const set = { name: parseName(log.domain), type: types.DNSKEY, ttlS, data }
-  const validity = { inceptionAtS: nowS - defaultPlan.leadS, expirationAtS: nowS + lifetimeS }
-  const signatures = request.keys
-    .filter(({ signsKeys }) => signsKeys)
-    .map(({ key }) => dataText(signSet(set, key, validity), types.RRSIG))
+  const signatures = signaturesOf(log, request, 'DNSKEY', [...keys, ...otherKeys])
   const secrets = request.keys.flatMap(({ key, signsZone, secret }) =>
     signsZone && secret !== undefined ? sealSecret(log, dnskeyText(key), secret, recipients) : [],
   )
-  return { ttlS, keys, otherKeys, signatures, secrets: [...secrets, ...inherited] }
+  const forParent = parentRecordsOf(log, { ...request, otherKeys })
+  return { ttlS, keys, otherKeys, signatures, secrets: [...secrets, ...inherited], forParent }
+}
+
+function parentRecordsOf(log: LogId, request: SigningRequest): Signing['forParent'] {
+  const { withdraws, inherited, otherKeys, parentDs, dsFromS: fromS } = request
+  const wanted = request.keys.filter(({ isWanted }) => isWanted).map(({ key }) => dnskeyText(key))
+  const keys = withdraws ? [deleteForm.key] : wanted
+  const ds = withdraws ? [deleteForm.ds] : dsTexts(parseName(log.domain), wanted)
+  // CDS records replace the whole DS set. The old key-signing key needs its record until caches have expired, and so
+  // does another provider, whose CDS records would have to be the same (RFC 8901 §8).
+  if (inherited.length > 0)
+    return { ds: [...new Set([...ds, ...parentDs])].slice(0, 16), keys, signatures: [], fromS }
+  if (otherKeys.length > 0) return { ds, keys, signatures: [], fromS }
+  const signatures = [
+    ...signaturesOf(log, request, 'CDS', ds),
+    ...signaturesOf(log, request, 'CDNSKEY', keys),
+  ]
+  return { ds, keys, signatures, fromS }
+}
+
+/** A parent accepts only sets that a key of its DS records has signed (RFC 7344 §4.1). */
+function signaturesOf(
+  { domain }: LogId,
+  { keys, ttlS, nowS, lifetimeS }: SigningRequest,
+  type: 'DNSKEY' | 'CDS' | 'CDNSKEY',
+  texts: readonly string[],
+): string[] {
+  const data = texts.map(text => dataOfEntry(type, { ttlS, data: text }))
+  const set = { name: parseName(domain), type: types[type], ttlS, data }
+  const validity = { inceptionAtS: nowS - defaultPlan.leadS, expirationAtS: nowS + lifetimeS }
+  return keys
+    .filter(({ signsKeys }) => signsKeys)
+    .map(({ key }) => dataText(signSet(set, key, validity), types.RRSIG))
 }

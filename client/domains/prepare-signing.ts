@@ -8,13 +8,18 @@ import { Fault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import type { Signing } from '../../resolver/changes/change.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { dataOfEntry } from '../../resolver/changes/record-sets.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { type Security, securityOf } from '../../resolver/delegation/evaluate-claims.ts'
 import { algorithms, canSign, isSupported } from '../../resolver/dnssec/algorithms.ts'
+import { dataOf } from '../../resolver/dnssec/canonical-form.ts'
 import { dnskeyBytes, readDnskey } from '../../resolver/dnssec/dnskey.ts'
 import { readKeys } from '../../resolver/dnssec/io/key-folder.ts'
 import { algorithmOf, type Keyring } from '../../resolver/dnssec/keyring.ts'
 import { advance, firstKey, timingOfUnknownZone, usesOf } from '../../resolver/dnssec/rollover.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
 import { otherServersOf, type Parent } from './ask-parent.ts'
 import { dsTextsOf, entryKeyTextsOf, keysAt } from './check-move.ts'
 import type { DomainSession } from './domain-session.ts'
@@ -51,6 +56,8 @@ export interface SigningRecords {
   readonly hasOtherProvider: boolean
   /** Whether a DS record of the parent matches a key (`secure`), or the parent has none (`island`). */
   readonly security: Security
+  /** Whether the zone publishes CDS and CDNSKEY records, from which some parents take the DS records. */
+  readonly hasCds: boolean
 }
 
 export const keySetDays = 3650
@@ -63,12 +70,13 @@ export interface PreparedSigning {
   commit(): Promise<void>
 }
 
-/** Makes keys on first use. Faults: dns/bogus, config/*, net/unreachable. */
+/** Makes keys on first use. `withdraws` asks the parent to remove its DS records. Faults: dns/bogus, config/*, net/unreachable. */
 export async function prepareSigning(
   session: DomainSession,
   parent: Parent,
   edges: Admission,
   options: SigningChoices,
+  withdraws = false,
 ): Promise<PreparedSigning> {
   const { domain, zone } = session
   const { days = keySetDays } = options
@@ -119,12 +127,33 @@ export async function prepareSigning(
   requireStillValid(domain, parent, { served, entryKeys, zoneKeys })
   const otherKeys = await otherKeysOf(session, parent, options)
   const times = { ttlS: ring.timing.dnskeyTtlS, lifetimeS: days * 86_400, nowS: folder.nowS }
-  const signing = signingOf(zone.log.id, { keys, otherKeys, inherited, recipients, ...times })
+  const parentDs = parent.ds.map(rdata => dataText(dataOf(types.DS, rdata), types.DS))
+  const forParent = { parentDs, withdraws, dsFromS: withdraws ? folder.nowS : dsFromS(log, folder.nowS) }
+  const signing = signingOf(log.id, { keys, otherKeys, inherited, recipients, ...times, ...forParent })
   return {
     signing,
     inheritedUntilS: inherited.length > 0 ? inheritedUntilS(ring) : undefined,
     commit: () => folder.keys.writeRing(ring),
   }
+}
+
+/** A validator rejects the unsigned answers in its cache as soon as it sees a DS record. */
+function dsFromS(log: ChangeLog, nowS: number): number {
+  if (!log.hasZone) return 0
+  if (log.settings.signing) return log.settings.signing.forParent?.fromS ?? 0
+  const ttlS = log
+    .recordSets()
+    .filter(({ type }) => type !== 'SOA')
+    .reduce(
+      (longest, { entries }) => Math.max(longest, ...entries.map(({ ttlS }) => ttlS)),
+      negativeTtlOf(log),
+    )
+  return nowS + Math.min(ttlS, timingOfUnknownZone.zoneTtlMaxS)
+}
+
+function negativeTtlOf(log: ChangeLog): number {
+  const soa = dataOfEntry('SOA', log.entriesOf('@', 'SOA')[0]!)
+  return soa.kind === 'authority' ? soa.negativeS : 0
 }
 
 /** A key for both purposes must not leave the machine, so a zone that has only such a key gets a second one. */
@@ -204,5 +233,6 @@ export function signingRecords({ zone }: DomainSession, parent: Parent, signing:
     dnskey: signing.secrets.map(({ id }) => id),
     hasOtherProvider: signing.otherKeys.length > 0,
     security: securityOf(apex, parent.ds, keys),
+    hasCds: Boolean(signing.forParent?.signatures.length),
   }
 }

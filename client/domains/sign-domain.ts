@@ -1,11 +1,15 @@
 // Lets the admitted edges sign the zone of a domain, and ends that (decision 34).
 
-import { Fault } from '../../base/fault.ts'
+import { domainApi } from '../../base/api/domains.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import type { Signing } from '../../resolver/changes/change.ts'
+import { deleteForm } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { admissionOf, admit } from './admit-edges.ts'
-import { askParent } from './ask-parent.ts'
+import { askParent, type Parent } from './ask-parent.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'
-import { type DomainRequest, openDomain } from './domain-session.ts'
+import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import {
@@ -15,6 +19,7 @@ import {
   signingRecords,
 } from './prepare-signing.ts'
 import { servedKeys, zoneOpener } from './served-records.ts'
+import { timeText } from './zone-keys.ts'
 
 export interface SignDomainRequest extends DomainRequest, SigningChoices {
   /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
@@ -50,17 +55,67 @@ export async function signDomain(request: SignDomainRequest): Promise<SignedDoma
   return { ...result, records: signingRecords(session, parent, signing), inheritedUntilS }
 }
 
-/** Turns DNSSEC off. Fault dns/bogus while the parent has a DS record for the zone. */
-export async function unsignDomain(request: DomainRequest): Promise<RecordChange> {
+/**
+ * Turns DNSSEC off. Fault dns/bogus while the parent has a DS record for the zone. If the keys are at hand, the zone
+ * then asks the parent to remove it.
+ */
+export async function unsignDomain(
+  request: DomainRequest & Pick<SigningChoices, 'keys' | 'keyPassphrase'>,
+): Promise<RecordChange> {
   await using session = await openDomain(request)
-  const { zone } = session
+  const { zone, domain } = session
   const parent = await askParent(zone.answering, zone.log.id)
-  requireStillValid(session.domain, parent, {
-    served: await servedKeys(session),
-    entryKeys: [],
-    zoneKeys: [],
-  })
+  try {
+    requireStillValid(domain, parent, { served: await servedKeys(session), entryKeys: [], zoneKeys: [] })
+  } catch (error) {
+    if (!isFault(error, 'dns/bogus') || !(await withdraw(session, parent, request))) throw error
+    throw new Fault('dns/bogus', error.message, {
+      meaning: 'The zone is still signed. Its CDS records now ask the parent to remove the DS record.',
+      hint:
+        'If the parent does not do that, remove the record at the registrar. Repeat this command when it has left ' +
+        `the caches. \`inxt domain dns sign ${domain}\` takes the request back.`,
+    })
+  }
+  await requireDsExpired(session)
   return await changeZone(session, 'unsign', draft => {
     if (draft.log.settings.signing) draft.extras.signing = null
   })
+}
+
+const isWithdrawn = ({ forParent }: Signing): boolean => forParent?.ds[0] === deleteForm.ds
+
+/** Publishes the delete form of CDS and CDNSKEY (RFC 8078 §4). Returns false where that is not possible. */
+async function withdraw(session: DomainSession, parent: Parent, choices: SigningChoices): Promise<boolean> {
+  const { log } = session.zone
+  const { signing, edges } = log.settings
+  if (!signing || edges === undefined || !log.hasZone || isPresigned(log) || !parent.isClear) return false
+  if (isWithdrawn(signing)) return true
+  const prepared = await prepareSigning(session, parent, edges, choices, true).catch(withoutFault)
+  if (!prepared?.signing.forParent?.signatures.length) return false
+  await changeZone(session, 'ask the parent to remove the DS record', draft => {
+    draft.extras.signing = prepared.signing
+  })
+  await prepared.commit()
+  return true
+}
+
+/** A parent at the same edges drops the DS record at once, while resolvers still have it. */
+async function requireDsExpired(session: DomainSession): Promise<void> {
+  const { signing } = session.zone.log.settings
+  if (!signing || !isWithdrawn(signing)) return
+  const dueAtS = signing.forParent!.fromS + signing.ttlS
+  if (Date.now() / 1000 >= dueAtS || !(await hasParentAtEdges(session))) return
+  throw new Fault('dns/bogus', `resolvers may still have the DS record of ${session.domain}`, {
+    hint: `Repeat the command from ${timeText(60 * Math.ceil(dueAtS / 60))} on.`,
+  })
+}
+
+async function hasParentAtEdges({ domain, zone }: DomainSession): Promise<boolean> {
+  for (let above = domain; above.includes('.'); ) {
+    above = above.slice(above.indexOf('.') + 1)
+    const params = { domain: above }
+    const answer = await callEdge(zone.answering[0]!, domainApi.delegation, { params }).catch(withoutFault)
+    if (answer?.servedFor) return true
+  }
+  return false
 }

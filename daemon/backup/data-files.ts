@@ -87,6 +87,7 @@ const rebuildable = [
   // From DNS, downloads and settings
   'domains.json',
   'aliases.json',
+  'edge-addresses.json',
   'deny-lists',
   'hosting/offer.json',
   // Waiting times and statistics, which begin again

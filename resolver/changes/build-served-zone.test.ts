@@ -15,8 +15,8 @@ import { type BuildOptions, buildServedZone } from './build-served-zone.ts'
 import type { Entry } from './change.ts'
 import { dnskeyText, zoneKeyOf } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
+import type { Surroundings } from './surroundings.ts'
 import { date, edited, logWith } from './testing-changes.ts'
-import type { Surroundings } from './zone-records.ts'
 
 const around: Surroundings = {
   site: 'shop',

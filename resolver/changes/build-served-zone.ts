@@ -9,12 +9,15 @@ import { withChallenges } from '../zone/acme-challenges.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import type { Names } from '../zone/registered-names.ts'
 import { createUnavailableZone, type Zone, type ZoneNode } from '../zone/zone.ts'
-import type { ChangeLog, LogContent } from './change-log.ts'
+import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
-import { recordsOfSet } from './record-sets.ts'
+import { keyRecords } from './key-records.ts'
 import { withSignedServices } from './signed-services.ts'
-import { type CheckedServer, isPresigned, type Surroundings, ZoneRecords } from './zone-records.ts'
+import type { CheckedServer, Surroundings } from './surroundings.ts'
+import { type Audience, isPresigned, ZoneRecords } from './zone-records.ts'
 import { chainedView, plainView, presignedView, type ViewSource } from './zone-view.ts'
+
+export { keyRecords }
 
 export interface BuildOptions {
   readonly names: Names
@@ -26,6 +29,8 @@ export interface BuildOptions {
 
 export interface BuiltZone {
   readonly zone: Zone
+  /** Returns the zone that transfers show, if that may differ from `zone`. */
+  readonly transferred?: () => Zone
   /** Hosts that serve a site. The same object for as long as they are unchanged. */
   readonly sites: ReadonlyMap<Name, string>
   /** Servers with a health check. */
@@ -52,8 +57,16 @@ export function buildServedZone(
   try {
     if (isPresigned(log)) return { ...bare, zone: presignedView(log) }
     const content = new ZoneRecords(log, around, options.signerFor !== undefined, earlier)
-    const zone = zoneOfRecords(log, content, around, options)
-    return { zone, content, sites: content.sites, checked: content.checked(), problems: content.problems() }
+    const zone = zoneOfRecords(content, options)
+    const transferred = (): Zone => zoneOfRecords(content, options, 'transfers')
+    return {
+      zone,
+      transferred,
+      content,
+      sites: content.sites,
+      checked: content.checked(),
+      problems: content.problems(),
+    }
   } catch (error) {
     if (!isFault(error)) throw error
     return {
@@ -65,18 +78,18 @@ export function buildServedZone(
 }
 
 export function zoneOfRecords(
-  log: LogContent,
   content: ZoneRecords,
-  around: Surroundings,
   options: BuildOptions,
+  audience: Audience = 'answers',
 ): Zone {
+  const { log, around } = content
   const { settings } = log
   const { names, knowledge, signerFor, nowS } = options
   const admitted = Array.isArray(settings.edges) ? new Set<string>(settings.edges) : undefined
   const sourceWith = (keys: readonly ResourceRecord[]): ViewSource => ({
-    generated: content.generated,
+    generated: audience === 'answers' ? content.generated : content.transferredNames(),
     at(name) {
-      const { records, chosen } = content.at(name)
+      const { records, chosen } = content.at(name, audience)
       const answering = chosen && ((node: ZoneNode) => withChosenAddresses(node, chosen, knowledge, admitted))
       return { records: name === '@' ? [...records, ...keys] : records, answering }
     },
@@ -85,7 +98,7 @@ export function zoneOfRecords(
   const { site } = around
   if (signerFor === undefined)
     return site === undefined ? unchained() : withServices(unchained(), site, names)
-  const chained = chainedView(log, sourceWith(keyRecords(log)))
+  const chained = chainedView(log, sourceWith(keyRecords(log, around.lacksDs)))
   const signer = signerFor(log.names.recordCount + recordsPerSite * content.sites.size)
   const signing = { signer, nowS, addressTtlS: around.addressTtlS }
   const signed = signOnDemand(
@@ -95,13 +108,4 @@ export function zoneOfRecords(
   )
   if (site === undefined || names.service === undefined) return signed
   return withSignedServices(signed, site, names, { ...signing, unchained })
-}
-
-/** Returns the DNSKEY set with the signatures of the owner. Throws a Fault for invalid data. */
-export function keyRecords({ apex, settings }: LogContent): ResourceRecord[] {
-  if (!settings.signing) return []
-  const { ttlS, keys, otherKeys, signatures } = settings.signing
-  const records = (type: string, texts: readonly string[]): ResourceRecord[] =>
-    recordsOfSet({ name: '@', type, entries: texts.map(data => ({ ttlS, data })) }, apex)
-  return [...records('DNSKEY', [...keys, ...otherKeys]), ...records('RRSIG', signatures)]
 }

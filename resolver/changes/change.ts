@@ -84,6 +84,18 @@ const signing = v.object({
   signatures: list(text(2048), 8),
   /** Keys that edges sign with. The id is the DNSKEY record. */
   secrets: list(v.object({ id: text(1024), boxes }), 4),
+  /** What the parent should publish. Absent in release 0.5.0. */
+  forParent: v.optional(
+    v.object({
+      /** The data of the CDS and CDNSKEY records. */
+      ds: list(text(256), 16),
+      keys: list(text(1024), 16),
+      /** RRSIG records of the key-signing keys over both sets. Without any, the zone publishes neither. */
+      signatures: list(text(2048), 16),
+      /** From this time on, no cache has answers from before the zone was signed. */
+      fromS: wholeNumber,
+    }),
+  ),
 })
 
 /** Signature of `certificateText`, by which an account lets a key change the records of all its domains. */

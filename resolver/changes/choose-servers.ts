@@ -6,7 +6,7 @@ import { bandsOf, inProportion } from '../selection/distance-bands.ts'
 import { types } from '../wire/codes.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import type { HostChoice, NodeSet, ZoneNode } from '../zone/zone.ts'
-import type { HostAddresses, Server } from './zone-records.ts'
+import type { HostAddresses, Server } from './surroundings.ts'
 
 export interface ServerKnowledge {
   /** Returns the servers that pass their health checks. A server without a check passes. */
@@ -29,11 +29,13 @@ export function withChosenAddresses(
     return { kind: 'site', site: '', hosts: choiceOf(servers, host.ttlS, knowledge) }
   }
   // A site has A records even while no edge is alive, because their absence would be cached.
-  const [ipv4, ipv6] = [types.A, types.AAAA].map(type =>
-    host.kind === 'unknown' || node.rrset(type) || (host.kind === 'site' && type === types.A)
-      ? setOf(type)
-      : undefined,
-  )
+  const isPresent = (type: number, family: 4 | 6): boolean => {
+    if (node.rrset(type) !== undefined) return true
+    if (host.kind === 'servers' || (host.family ?? family) !== family) return false
+    return host.kind === 'unknown' || family === 4
+  }
+  const ipv4 = isPresent(types.A, 4) ? setOf(types.A) : undefined
+  const ipv6 = isPresent(types.AAAA, 6) ? setOf(types.AAAA) : undefined
   return {
     empty: false,
     get sets() {

@@ -21,7 +21,7 @@ import type { Author } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type CompactionTerms, compactionOf } from './compaction.ts'
 import { latestStamps } from './merge-writes.ts'
-import { dropOverrides, isOverrideSet, overrideLine } from './overrides.ts'
+import { dropOverrides, hostTypes, isOverrideSet, overrideLine } from './overrides.ts'
 import {
   dataOfEntry,
   entriesBeyond,
@@ -65,6 +65,7 @@ export class Draft {
   readonly extras: Extras = {}
   readonly #edited = new Map<string, RecordSet & { readonly isWhole: boolean }>()
   #isTransfer = false
+  #setsNameServers = false
 
   constructor(log: ChangeLog) {
     this.log = log
@@ -128,8 +129,14 @@ export class Draft {
     const { name, type, entries } = set
     const isNew = ({ data }: Entry): boolean => !this.log.entriesOf(name, type).some(old => old.data === data)
     if ((type === 'SITE' || type === 'ALIAS') && entries.some(isNew))
-      dropOverrides(this, name, ({ kind, type }) => kind !== 'implied' && type !== 'SOA')
+      dropOverrides(this, name, ({ kind, type }) => kind !== 'implied' && hostTypes.includes(type))
     this.#edited.set(setKey(set), { ...set, isWhole })
+  }
+
+  /** Gives the zone an NS set that does not follow its parent. Without entries, it does so again. */
+  replaceNameServers(entries: readonly Entry[]): void {
+    this.#setsNameServers = true
+    this.replace({ name: '@', type: 'NS', entries })
   }
 
   replaceAll(sets: readonly RecordSet[]): void {
@@ -188,7 +195,8 @@ export class Draft {
     const byName = yield* writesByName(writes)
     for (const { name, type, after } of writes.filter(({ after }) => after.length > 0)) {
       if (isOverrideSet({ type, entries: after })) continue
-      if (!this.#isTransfer && isMadeByEdges({ name, type }))
+      const mayBeStored = this.#isTransfer || (type === 'NS' && (this.#setsNameServers || this.extras.undoes))
+      if (!mayBeStored && isMadeByEdges({ name, type }))
         throw invalid(`the edges generate ${name} ${type} themselves`, 'The NS set follows the registrar.')
       const problem =
         setProblem({ name, type, entries: after }) ??
@@ -273,10 +281,20 @@ export class Draft {
 
   *#writesToSign({ author, abandoned = [] }: Unsigned): Work<Write[] | undefined> {
     const { extras } = this
+    if (extras.undoes !== undefined) this.#keepSerial()
     const changed = yield* this.#writes(abandoned, seriesOf(author))
     yield* this.#requireValid(changed)
     if (changed.length === 0 && Object.keys(extras).every(key => key === 'isComplete')) return undefined
     return extras.isComplete ? [...changed, ...this.#unchanged(changed, abandoned)] : changed
+  }
+
+  /** Secondaries ignore a zone whose serial has gone back. */
+  #keepSerial(): void {
+    const [present] = this.log.entriesOf('@', 'SOA')
+    const [undone] = this.entriesOf('@', 'SOA')
+    if (present === undefined || undone === undefined) return
+    const data = undone.data.split(' ').with(2, present.data.split(' ')[2]!).join(' ')
+    this.replace({ name: '@', type: 'SOA', entries: [{ ...undone, data }] })
   }
 
   #bodyOf({ author, note, date }: Unsigned, writes: readonly Write[], part: number, extras: Extras): string {

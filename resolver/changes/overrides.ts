@@ -4,7 +4,6 @@
 // records. Release 0.5.0 stores such a set, and neither serves nor lists it (decision 94).
 
 import type { Entry } from './change.ts'
-import type { Draft } from './draft.ts'
 import type { RecordSet } from './record-sets.ts'
 
 export interface Override {
@@ -18,7 +17,16 @@ export interface Override {
 
 export const overrideType = 'NSEC'
 
-type Entries = Pick<Draft, 'entriesOf'>
+/** The types that a site or an ALIAS gives a host. TXT stands for its DNSLink, or for the challenge of a wildcard. */
+export const hostTypes: readonly string[] = ['A', 'AAAA', 'HTTPS', 'TXT']
+
+interface Entries {
+  entriesOf(name: string, type: string): readonly Entry[]
+}
+
+interface Editable extends Entries {
+  edit(set: RecordSet): void
+}
 
 const dataOf = ({ kind, type }: Override): string => `${kind}. ${type}`
 
@@ -40,13 +48,13 @@ export function isRemoved(zone: Entries, name: string, type: string): boolean {
   return findOverride(zone, name, { kind: 'removed', type }) !== undefined
 }
 
-export function addOverride(draft: Draft, name: string, override: Override, ttlS = 0): void {
+export function addOverride(draft: Editable, name: string, override: Override, ttlS = 0): void {
   const data = dataOf(override)
   const others = draft.entriesOf(name, overrideType).filter(entry => entry.data !== data)
   draft.edit({ name, type: overrideType, entries: [...others, { ttlS, data }] })
 }
 
-export function dropOverrides(draft: Draft, name: string, isMeant: (override: Override) => boolean): void {
+export function dropOverrides(draft: Editable, name: string, isMeant: (override: Override) => boolean): void {
   const before = draft.entriesOf(name, overrideType)
   const entries = before.filter(entry => {
     const override = overrideOf(entry)

@@ -19,8 +19,8 @@ import { type BuildOptions, type BuiltZone, buildServedZone } from './build-serv
 import { ChangeLog } from './change-log.ts'
 import type { Draft } from './draft.ts'
 import { setsOfRecords } from './record-sets.ts'
+import type { Surroundings } from './surroundings.ts'
 import { changeOf, date, edited, logWith, withChanges } from './testing-changes.ts'
-import type { Surroundings } from './zone-records.ts'
 
 const around: Surroundings = {
   site: 'shop',

@@ -62,12 +62,13 @@ function cutOf(child: Zone): Cut {
   return cut
 }
 
-function setAt(node: ZoneNode | undefined, type: number): Rrset | undefined {
+export function setAt(node: ZoneNode | undefined, type: number): Rrset | undefined {
   const set: NodeSet | undefined = node?.rrset(type)
   return set !== undefined && 'data' in set ? set : undefined
 }
 
-function dsSet(name: Name, node: ZoneNode | undefined): Rrset | undefined {
+/** Returns the DS set that a zone with this apex node wants. */
+export function dsSet(name: Name, node: ZoneNode | undefined): Rrset | undefined {
   const [wanted, keys] = [setAt(node, types.CDS), setAt(node, types.DNSKEY)]
   const entryPoints = keysIn(name, keys?.data ?? []).filter(isEntryPoint)
   const octets = wanted?.data.map(dataOctets) ?? entryPoints.map(key => dsBytes(key, digestTypes.SHA256))

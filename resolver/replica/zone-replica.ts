@@ -87,14 +87,13 @@ export class ZoneReplica {
       : earlier?.hosts
     const signer = earlier?.signer ?? new ZoneSigner()
     this.#logs.set(apex, { names, hosts, signer })
-    const entriesOf: LogContent['entriesOf'] = (name, type) =>
-      names.setsAt(name).find(set => set.type === type)?.entries ?? []
+    const entriesOf: LogContent['entriesOf'] = (name, type) => names.entriesOf(name, type)
     const log = { apex, names, settings, count, entriesOf }
     return new LazyZone(apex, () => {
       if (isPresigned(log)) return presignedView(log)
       const signerFor = keys.length > 0 ? (records: number) => signer.for(keys, records) : undefined
       const content = new ZoneRecords(log, around, keys.length > 0, hosts)
-      return zoneOfRecords(log, content, around, { ...this.#options, knowledge, signerFor })
+      return zoneOfRecords(content, { ...this.#options, knowledge, signerFor })
     })
   }
 }

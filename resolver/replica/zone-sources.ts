@@ -4,7 +4,8 @@
 // for a zone without a source.
 
 import type { LogContent } from '../changes/change-log.ts'
-import type { SiteHosts, Surroundings } from '../changes/zone-records.ts'
+import type { Surroundings } from '../changes/surroundings.ts'
+import type { SiteHosts } from '../changes/zone-records.ts'
 import type { KeyPair } from '../dnssec/dnskey.ts'
 import type { PackedZone } from '../zone/binary-zone.ts'
 import type { DomainZoneOptions } from '../zone/domain-zone.ts'

@@ -1,13 +1,18 @@
-// Dynamic updates (RFC 2136) with TSIG: each one becomes a change that the key of its TSIG signs.
+// Dynamic updates (RFC 2136) with TSIG: each one acts on the zone that transfers show, and becomes a change that the
+// key of its TSIG signs.
 //
 // The RFC lets a server ignore some updates silently, such as a CNAME beside other records. They are refused here,
-// because the tool would report success for a record that does not exist, or for the removal of one that stays.
+// because the tool would report success for a record that does not exist.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { bareReply } from '../authoritative/check-header.ts'
+import { keyAuthor } from '../changes/change-key.ts'
+import type { ChangeLog } from '../changes/change-log.ts'
 import type { Draft } from '../changes/draft.ts'
-import { isMadeByEdges, isSameData, relativeName, singleTypes } from '../changes/record-sets.ts'
-import { showsClaimedSite } from '../changes/zone-records.ts'
+import { removeImpliedRecord, showsClaimedSite } from '../changes/implied-records.ts'
+import { overrideType } from '../changes/overrides.ts'
+import { relativeName } from '../changes/record-sets.ts'
+import type { ZoneRecords } from '../changes/zone-records.ts'
 import { answerSigned } from '../transfer/answer-signed.ts'
 import type { TsigKey } from '../transfer/tsig.ts'
 import { classes, rcodes, types, typeText } from '../wire/codes.ts'
@@ -17,12 +22,25 @@ import { dataText } from '../wire/presentation.ts'
 import { readQuestion } from '../wire/question.ts'
 import { readData } from '../wire/rdata.ts'
 import { Reader } from '../wire/reader.ts'
+import { storeUpdate } from './store-update.ts'
+import type { Sender } from './update-generated.ts'
+import { removeSource } from './update-hosts.ts'
+import { soaBeforeCompaction } from './update-soa.ts'
+import { hasSameData, type Operation, refusal, WantedZone } from './wanted-zone.ts'
+
+/** A key for programs has a certificate. */
+type UpdatingKey = TsigKey & { readonly certificate?: string | undefined }
 
 export interface UpdatedZone {
   readonly apex: Name
   readonly keys: readonly TsigKey[]
   /** Returns milliseconds since 1970. */
   readonly date: () => number
+  /** Returns what the edges make of a version of the log. */
+  recordsOf(log: ChangeLog): ZoneRecords
+  /** Whether the key has been used for a transfer lately. */
+  hasTransferred(key: TsigKey): boolean
+  readonly history: Pick<Sender, 'isOfEdge' | 'wasOfTarget'>
   /** Runs `edit` on a draft, perhaps several times, and resolves when the edges have the change. Throws Faults. */
   change(key: TsigKey, edit: (draft: Draft) => void): Promise<unknown>
   /** Receives the reason of a refusal, for which the response has no room. */
@@ -36,6 +54,11 @@ interface UpdateRecord {
   readonly class: number
   readonly ttlS: number
   readonly data: string | undefined
+}
+
+interface Message {
+  readonly prerequisites: readonly UpdateRecord[]
+  readonly updates: readonly UpdateRecord[]
 }
 
 /** Ends an update with an rcode. */
@@ -60,12 +83,8 @@ export async function answerUpdate(packet: Uint8Array, zone: UpdatedZone): Promi
 
 async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise<number> {
   try {
-    const { prerequisites, updates } = readUpdate(body, zone.apex)
-    await zone.change(key, draft => {
-      requirePrerequisites(prerequisites, draft)
-      for (const update of updates) applyUpdate(update, draft)
-      for (const update of updates) if (update.class !== classes.IN) requireRemoved(update, draft)
-    })
+    const message = readUpdate(body, zone.apex)
+    await zone.change(key, draft => update(draft, message, key, zone))
     return rcodes.NOERROR
   } catch (error) {
     if (error instanceof Refusal) return error.rcode
@@ -77,7 +96,7 @@ async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise
 }
 
 /** The general decoder cannot read an update, because its records may lack the data that their type requires. */
-function readUpdate(body: Uint8Array, apex: Name) {
+function readUpdate(body: Uint8Array, apex: Name): Message {
   const reader = new Reader(body)
   const { answerCount, authorityCount } = readHeader(reader)
   const zone = readQuestion(reader)
@@ -107,59 +126,71 @@ function readUpdate(body: Uint8Array, apex: Name) {
   return { prerequisites, updates: Array.from({ length: authorityCount }, read) }
 }
 
+function update(
+  draft: Draft,
+  { prerequisites, updates }: Message,
+  key: UpdatingKey,
+  zone: UpdatedZone,
+): void {
+  const wanted = new WantedZone(zone.recordsOf(draft.log))
+  requirePrerequisites(prerequisites, wanted, draft)
+  for (const record of updates) wanted.apply(record.name, record.type, operationOf(record))
+  const mayOverride = (name: string): boolean => {
+    const { by, certificate } = keyAuthor(key.secret, key.certificate)
+    const writes = [{ name, type: overrideType, after: [], seen: [] }]
+    return draft.log.refusalOf({ by, certificate, id: '', writes }) === undefined
+  }
+  const dependsOnSoa = prerequisites.some(({ type, data }) => type === 'SOA' && data !== undefined)
+  const hasReadZone = dependsOnSoa || zone.hasTransferred(key)
+  storeUpdate({ draft, zone: wanted, sender: { ...zone.history, hasReadZone, mayOverride } })
+  if (wanted.before.around.hidesHosts) for (const record of updates) requireVisible(record, wanted, draft)
+}
+
 /** RFC 2136 §3.2. */
-function requirePrerequisites(records: readonly UpdateRecord[], draft: Draft): void {
+function requirePrerequisites(records: readonly UpdateRecord[], zone: WantedZone, draft: Draft): void {
   for (const { name, type, class: classCode, ttlS, data } of records) {
     const isKnown = classCode === classes.ANY || classCode === classes.NONE
     if (ttlS !== 0 || (classCode === classes.IN ? data === undefined : !isKnown || data !== undefined))
       throw new Refusal(rcodes.FORMERR)
-    const exists = (type === undefined ? draft.typesAt(name) : draft.entriesOf(name, type)).length > 0
+    const types = zone.setsAt(name).flatMap(set => (set.shown.length > 0 ? set.type : []))
+    // Each name of a signed zone has these two, and they are made on demand.
+    if (zone.before.isSigned && types.length > 0) types.push('RRSIG', 'NSEC')
+    const exists = type === undefined ? types.length > 0 : types.includes(type)
     if (classCode === classes.ANY && !exists) throw new Refusal(type ? rcodes.NXRRSET : rcodes.NXDOMAIN)
     if (classCode === classes.NONE && exists) throw new Refusal(type ? rcodes.YXRRSET : rcodes.YXDOMAIN)
   }
   const withData = records.filter(({ data }) => data !== undefined)
-  for (const wanted of Map.groupBy(withData, ({ name, type }) => `${name} ${type}`).values()) {
-    const { name, type = '' } = wanted[0]!
-    const [own, given] = [draft.entriesOf(name, type), wanted].map(set => set.map(({ data }) => data!))
-    const covers = (a: string[], b: string[]) => a.every(one => b.some(other => isSameData(type, one, other)))
-    if (!covers(own!, given!) || !covers(given!, own!)) throw new Refusal(rcodes.NXRRSET)
+  for (const same of Map.groupBy(withData, ({ name, type }) => `${name} ${type}`).values()) {
+    const { name, type = '' } = same[0]!
+    const given = same.map(({ data }) => ({ data: data! }))
+    const { shown } = zone.set(name, type)
+    const earlier = type === 'SOA' && shown[0] ? soaBeforeCompaction(draft, shown[0]) : undefined
+    if (!hasSameData(type, shown, given) && !(earlier && hasSameData(type, [earlier], given)))
+      throw new Refusal(rcodes.NXRRSET)
   }
 }
 
-/** Answers and transfers show the records that edges make like all others, but no update can remove them. */
-function requireRemoved({ name, type, data }: UpdateRecord, draft: Draft): void {
-  const { log } = draft
-  if (type !== undefined && isMadeByEdges({ name, type }))
-    throw new Fault('input/invalid', `the edges generate ${name} ${type} themselves`)
-  const own = type === undefined ? [] : log.entriesOf(name, type)
-  if (data !== undefined && own.some(entry => isSameData(type!, entry.data, data))) return
-  const makerIn = (zone: Pick<Draft, 'entriesOf'>): string | undefined => {
-    const entriesOf = zone.entriesOf.bind(zone)
-    const isAddress = type === undefined || type === 'A' || type === 'AAAA'
-    if (isAddress && entriesOf(name, 'ALIAS').length > 0) return 'an ALIAS'
-    const isOfSite = isAddress || (type === 'HTTPS' && entriesOf(name, type).length === 0)
-    const showsSite =
-      entriesOf(name, 'SITE').length > 0 ||
-      showsClaimedSite({ apex: log.apex, settings: log.settings, entriesOf }, name)
-    return isOfSite && showsSite ? 'a site' : undefined
-  }
-  const maker = makerIn(log) && makerIn(draft)
-  if (maker !== undefined)
-    throw new Fault(
-      'input/invalid',
-      `${name} has its addresses from ${maker}: change that with \`inxt domain dns\``,
-    )
+/** RFC 2136 §3.4.1. */
+function operationOf({ type, class: classCode, ttlS, data }: UpdateRecord): Operation {
+  const isRecord = type !== undefined && data !== undefined
+  if (classCode === classes.IN && isRecord && ttlS < 2 ** 31) return { kind: 'add', entry: { ttlS, data } }
+  if (classCode === classes.NONE && isRecord && ttlS === 0) return { kind: 'delete', data }
+  if (classCode === classes.ANY && data === undefined && ttlS === 0) return { kind: 'clear' }
+  throw new Refusal(rcodes.FORMERR)
 }
 
-/** RFC 2136 §3.4. */
-function applyUpdate({ name, type, class: classCode, ttlS, data }: UpdateRecord, draft: Draft): void {
-  if (classCode === classes.IN && type !== undefined && data !== undefined && ttlS < 2 ** 31) {
-    if (singleTypes.includes(type)) draft.replace({ name, type, entries: [{ ttlS, data }] })
-    else draft.add(name, type, { ttlS, data })
-  } else if (classCode === classes.NONE && type !== undefined && data !== undefined && ttlS === 0) {
-    draft.remove(name, type, data)
-  } else if (classCode === classes.ANY && data === undefined && ttlS === 0) {
-    const removed = type === undefined ? draft.typesAt(name).filter(own => own !== 'SOA') : [type]
-    for (const own of removed) draft.replace({ name, type: own, entries: [] })
-  } else throw new Refusal(rcodes.FORMERR)
+/** Where the addresses of sites and aliases are unknown, their deletion would seem to succeed. */
+function requireVisible(
+  { name, type, class: classCode, data }: UpdateRecord,
+  zone: WantedZone,
+  draft: Draft,
+): void {
+  if (classCode === classes.IN || (type !== undefined && !['A', 'AAAA', 'HTTPS'].includes(type))) return
+  const isImplied = zone.before.around.site !== undefined && showsClaimedSite(draft, name)
+  if (!isImplied && !['SITE', 'ALIAS'].some(source => draft.entriesOf(name, source).length > 0)) return
+  if (type === undefined) {
+    removeSource(draft, name)
+    removeImpliedRecord(draft, name)
+  } else if (data === undefined || !zone.set(name, type).shown.some(entry => entry.data === data))
+    throw refusal(`${name} has its addresses from a site or an ALIAS: change that with \`inxt domain dns\``)
 }

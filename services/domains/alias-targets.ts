@@ -1,4 +1,4 @@
-// The addresses of ALIAS targets, looked up again when their TTL ends. The last known addresses stay while the servers
+// The addresses of ALIAS targets, looked up again before their TTL ends. The last known addresses stay while the servers
 // of a target fail, also over a restart.
 
 import * as v from 'valibot'
@@ -9,20 +9,32 @@ import type { BaseHost } from '../host.ts'
 
 const stored = v.object({
   version: v.literal(1),
-  targets: v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),
+  targets: v.array(
+    v.object({
+      host: v.string(),
+      addresses: v.array(v.string()),
+      ttlS: v.optional(v.number()),
+      former: v.optional(v.array(v.string()), []),
+    }),
+  ),
 })
 
 interface Target {
   readonly host: string
   /** Undefined until a look-up succeeds. */
   addresses: readonly string[] | undefined
+  ttlS?: number | undefined
+  /** Addresses that it had before, the latest first. */
+  former: readonly string[]
   dueAt: number
   isTried: boolean
 }
 
-const intervalS = { min: 10, max: 3600 }
+/** A look-up begins `lead` before the TTL ends, because rounds are a second apart. */
+const intervalS = { min: 1, max: 3600, lead: 2, afterFailure: 10 }
 const runningMax = 32
 const addressesMax = 32
+const formerMax = 64
 
 export class AliasTargets {
   readonly #resolver: Pick<RecordResolver, 'addresses'>
@@ -51,12 +63,12 @@ export class AliasTargets {
   ): Promise<AliasTargets> {
     const aliases = new AliasTargets(host, resolver, onChange)
     const codec = {
-      parse: (json: unknown) => (v.is(stored, json) ? json.targets : undefined),
+      parse: (json: unknown) => (v.is(stored, json) ? v.parse(stored, json).targets : undefined),
       text() {
         const known = [...aliases.#targets.values()].filter(({ addresses }) => addresses !== undefined)
         return JSON.stringify({
           version: 1,
-          targets: known.map(({ host, addresses }) => ({ host, addresses })),
+          targets: known.map(({ host, addresses, ttlS, former }) => ({ host, addresses, ttlS, former })),
         })
       },
     }
@@ -68,13 +80,18 @@ export class AliasTargets {
   }
 
   /** Begins to look the host up if it is new. `isTried` is false until the first look-up has ended. */
-  get(host: string): Pick<Target, 'addresses' | 'isTried'> {
+  get(host: string): Pick<Target, 'addresses' | 'ttlS' | 'isTried'> {
     const known = this.#targets.get(host)
     if (known !== undefined) return known
-    const target: Target = { host, addresses: undefined, dueAt: 0, isTried: false }
+    const target: Target = { host, addresses: undefined, former: [], dueAt: 0, isTried: false }
     this.#targets.set(host, target)
     this.#lookUp(target)
     return target
+  }
+
+  hasHad(host: string, address: string): boolean {
+    const { addresses = [], former = [] } = this.#targets.get(host.toLowerCase()) ?? {}
+    return addresses.includes(address) || former.includes(address)
   }
 
   /** Looks up the targets that are due, and forgets those that no zone uses. */
@@ -97,9 +114,15 @@ export class AliasTargets {
   async #resolve(target: Target): Promise<void> {
     const found = await this.#resolver.addresses(parseName(target.host))
     const addresses = found?.addresses.slice(0, addressesMax) ?? target.addresses
-    const isChanged = !target.isTried || addresses?.join() !== target.addresses?.join()
-    const restS = Math.min(intervalS.max, Math.max(intervalS.min, found?.ttlS ?? 0))
-    Object.assign(target, { addresses, isTried: true, dueAt: this.#now() + 1000 * restS })
+    const ttlS = found?.addresses.length ? found.ttlS : target.ttlS
+    const isChanged =
+      !target.isTried || addresses?.join() !== target.addresses?.join() || ttlS !== target.ttlS
+    const restS = found?.addresses.length
+      ? Math.min(intervalS.max, Math.max(intervalS.min, found.ttlS - intervalS.lead))
+      : intervalS.afterFailure
+    const known = new Set([...(target.addresses ?? []), ...target.former])
+    const former = [...known.difference(new Set(addresses))].slice(0, formerMax)
+    Object.assign(target, { addresses, ttlS, former, isTried: true, dueAt: this.#now() + 1000 * restS })
     if (!isChanged) return
     this.#file?.write()
     this.#onChange(target.host)

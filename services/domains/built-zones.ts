@@ -5,11 +5,14 @@ import { memoize } from '../../base/memoize.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holdersOf } from '../../registry-contract/names/team.ts'
-import { type BuiltZone, buildServedZone, keyRecords } from '../../resolver/changes/build-served-zone.ts'
+import { type BuiltZone, buildServedZone } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { ServerKnowledge } from '../../resolver/changes/choose-servers.ts'
 import { checkedMax } from '../../resolver/changes/draft.ts'
-import { aliasTargets, isPresigned, type Surroundings } from '../../resolver/changes/zone-records.ts'
+import { aliasTargets } from '../../resolver/changes/host-addresses.ts'
+import { keyRecords } from '../../resolver/changes/key-records.ts'
+import type { Child, Surroundings } from '../../resolver/changes/surroundings.ts'
+import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { ZoneSigner } from '../../resolver/changes/zone-signer.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { KeyPair } from '../../resolver/dnssec/dnskey.ts'
@@ -17,13 +20,14 @@ import type { Validity } from '../../resolver/dnssec/rrsig.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
+import { isWithin, type Name, nameText, parentOf, parseName, rootName } from '../../resolver/wire/name.ts'
 import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import type { BaseHost, Peer } from '../host.ts'
 import type { AliasTargets } from './alias-targets.ts'
-import type { ChildZone } from './child-zones.ts'
+import { type ChildZone, childOfParent } from './child-zones.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface BuiltZonesOptions {
@@ -88,6 +92,11 @@ export class BuiltZones {
     return new Set(this.all().flatMap(({ targets }) => targets))
   }
 
+  /** Whether the target of an ALIAS has or had this address. */
+  wasOfTarget(target: string, address: string): boolean {
+    return this.#options.aliases.hasHad(target, address)
+  }
+
   delete(domain: string): boolean {
     return this.#zones.delete(domain)
   }
@@ -99,16 +108,16 @@ export class BuiltZones {
   update(
     log: ChangeLog,
     confirmed: ConfirmedClaim<ClaimEntry>,
-    _children: readonly ChildZone[] = [],
+    children: readonly ChildZone[] = [],
   ): boolean {
     const { domain } = log.id
     const found = this.#zones.get(domain)
     const before = found?.log.id.owner === log.id.owner ? found : undefined
-    const around = this.#surroundings(log, confirmed, before)
+    const around = this.#surroundings(log, confirmed, children, before)
     const keys =
       log.settings.signing && !isPresigned(log) ? (this.#options.secrets.zoneKeys(log) ?? []) : undefined
     // Without a DS record, nobody misses the signatures.
-    const isRefused = keys?.length === 0 && confirmed.delegation.ds?.length !== 0
+    const isRefused = keys?.length === 0 && (!around.lacksDs || this.#hasGeneratedDs(log.apex))
     const fingerprint = JSON.stringify([around, keys?.length, isRefused])
     const same = before?.fingerprint === fingerprint ? before : undefined
     if (same?.log === log) return false
@@ -152,6 +161,32 @@ export class BuiltZones {
         : `Run \`inxt domain dns sign ${name}\`.`
       return { name, endsAt: 1000 * endsAtS, isNear: freshness !== 'fresh', hint }
     })
+  }
+
+  #childOf(parent: ChangeLog, zone: ChildZone): Child {
+    const { settings } = this.#options.host
+    const child = childOfParent(parent, zone, this.#nowS())
+    const isSignedSuffix = zone.domain === settings['edge.suffix'] && settings['dns.signingKeysFolder']
+    return isSignedSuffix && zone.zone === undefined ? { ...child, keys: undefined } : child
+  }
+
+  #hasGeneratedDs(apex: Name): boolean {
+    for (let name = parentOf(apex); name !== rootName; name = parentOf(name)) {
+      const child = this.#zones.get(nameText(name).slice(0, -1))?.content?.delegations.childAt(apex)
+      if (child !== undefined) return child.ds.length > 0
+    }
+    return false
+  }
+
+  /** The addresses of names below the suffix follow the live edges, so those come first. */
+  #liveHosts(hosts: Surroundings['hosts']): Name[] {
+    const { settings, peers } = this.#options.host
+    const pool = parseName(`ns.${settings['edge.suffix']}`)
+    const isLive = (address: string): boolean =>
+      peers.live().some(edge => edge.address === address || edge.ipv6 === address)
+    const shared = hosts.filter(({ name }) => isWithin(name, pool))
+    const fixed = hosts.filter(host => !shared.includes(host) && host.addresses.some(isLive))
+    return [...shared, ...fixed].map(({ name }) => name)
   }
 
   #nowS(): number {
@@ -201,6 +236,7 @@ export class BuiltZones {
   #surroundings(
     log: ChangeLog,
     { claim, delegation }: ConfirmedClaim<ClaimEntry>,
+    children: readonly ChildZone[],
     before: Built | undefined,
   ): Surroundings {
     const { host, names, aliases } = this.#options
@@ -227,6 +263,9 @@ export class BuiltZones {
       unlinked: sites.flatMap(({ label, name }) => (name.hasDnslink ? [] : label)),
       hosts: delegation.hosts,
       hostsTtlS: delegation.ttlS,
+      liveHosts: this.#liveHosts(delegation.hosts),
+      lacksDs: delegation.ds?.length === 0,
+      children: children.map(child => this.#childOf(log, child)),
       edges: Array.isArray(edges)
         ? fixedEdges(
             live.filter(({ address }) => log.admits(address)),
@@ -237,6 +276,9 @@ export class BuiltZones {
       alpn: siteAlpn,
       aliases: Object.fromEntries(
         targets.flatMap(({ host, found }) => (found.addresses ? [[host, found.addresses]] : [])),
+      ),
+      aliasTtlsS: Object.fromEntries(
+        targets.flatMap(({ host, found }) => (found.ttlS === undefined ? [] : [[host, found.ttlS]])),
       ),
       ...(isLookingUp && { interim: before?.content?.addressesOf(log.names.marked('ALIAS')) ?? [] }),
       serialOffset:

@@ -1,7 +1,8 @@
 // What the secondaries of a domain get from this edge: fixed versions of the zone, their differences, and NOTIFY.
 //
 // A version is made in slices when a secondary first asks for its serial. So a domain without secondaries costs
-// nothing, and the records of a serial stay the same although signatures and edges change.
+// nothing. Generated records can change without the serial. The version is then made again, because updates act on the
+// present records, and no difference leads on from it, because secondaries may have either one.
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -29,6 +30,10 @@ interface Version {
   readonly zone: Zone
   readonly journal: Journal
   readonly madeAt: number
+  /** Summary of the surroundings, which generated records depend on. */
+  readonly around: string
+  /** Whether another version had the same serial. */
+  readonly isRemade: boolean
 }
 
 /** A zone without listed secondaries keeps its serial, but its signatures must not expire in a transfer. */
@@ -61,7 +66,7 @@ export class Secondaries {
     return this.#versions.get(domain)?.journal
   }
 
-  /** Makes a version of the present zone, unless its serial has one. Throws a Fault for invalid records. */
+  /** Makes a version of the present zone, unless it has one. Throws a Fault for invalid records. */
   prepare(domain: string, present: () => Built | undefined): Promise<void> {
     return this.#mutex(domain, async () => {
       const { clock, date } = this.#options.host
@@ -71,14 +76,16 @@ export class Secondaries {
       const built = present()
       if (built === undefined || built.zone.isUnavailable) return
       const last = this.#versionOf(built)
-      const isCurrent = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
-      if (isCurrent && Math.abs(date() - last.madeAt) < versionMsMax) return
-      const zone = await runInSlices(fixedCopy(built.zone))
-      const journal = last?.journal ?? createJournal()
-      if (last !== undefined) await runInSlices(journal.record(last.zone, zone))
+      const isRemade = last !== undefined && serialOf(soaOf(last.zone)) === serialOf(soaOf(built.zone))
+      const around = JSON.stringify(built.content?.around ?? null)
+      if (isRemade && last.around === around && Math.abs(date() - last.madeAt) < versionMsMax) return
+      const zone = await runInSlices(fixedCopy(built.transferred?.() ?? built.zone))
+      const continues = last !== undefined && !last.isRemade && !isRemade
+      const journal = continues ? last.journal : createJournal()
+      if (continues) await runInSlices(journal.record(last.zone, zone))
       const { owner } = built.log.id
       if (present()?.log.id.owner === owner)
-        this.#versions.set(domain, { owner, zone, journal, madeAt: date() })
+        this.#versions.set(domain, { owner, zone, journal, madeAt: date(), around, isRemade })
     })
   }
 

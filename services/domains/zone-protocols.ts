@@ -10,11 +10,14 @@ import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
+import { bareSurroundings } from '../../resolver/changes/surroundings.ts'
+import { ZoneRecords } from '../../resolver/changes/zone-records.ts'
 import type { RespondLater } from '../../resolver/io/serve-options.ts'
 import type { Transfer } from '../../resolver/io/stream.ts'
 import { answerSigned } from '../../resolver/transfer/answer-signed.ts'
 import { createTransferHandler, type TransferHandler } from '../../resolver/transfer/answer-transfers.ts'
 import { isForPrimary } from '../../resolver/transfer/is-for-primary.ts'
+import { readSigned } from '../../resolver/transfer/tsig.ts'
 import { answerUpdate } from '../../resolver/update/dynamic-update.ts'
 import { opcodes, rcodes } from '../../resolver/wire/codes.ts'
 import { headerBytes, opcodeOf } from '../../resolver/wire/header.ts'
@@ -25,6 +28,7 @@ import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { type ChangeWithKey, createChangeWithKey } from './change-with-key.ts'
 import { dyndnsRoute } from './dyndns.ts'
+import { EdgeAddresses } from './edge-addresses.ts'
 import { PrimaryFollower } from './follow-primary.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import type { LogExchange } from './log-exchange.ts'
@@ -51,6 +55,8 @@ export interface DnsHandlers {
 
 /** Further updates get SERVFAIL, and their senders try again. */
 const waitingMax = 256
+/** A tool may show its plan to a person between the transfer and the update. */
+const transferCountsMs = 3_600_000
 
 export class ZoneProtocols {
   readonly #options: ZoneProtocolsOptions
@@ -59,6 +65,9 @@ export class ZoneProtocols {
   /** A handler knows the running transfers of its domain, so it outlasts the versions of the zone. */
   readonly #handlers = new Map<string, TransferHandler>()
   readonly #change: ChangeWithKey
+  /** For each domain, the time of the last transfer by the name of its key. */
+  readonly #transferredAt = new Map<string, Map<Name, number>>()
+  #edgeAddresses: Promise<EdgeAddresses | undefined> | undefined
   #waiting = 0
 
   constructor(options: ZoneProtocolsOptions) {
@@ -111,6 +120,8 @@ export class ZoneProtocols {
     client: ClientAddress,
   ): Generator<Uint8Array | Promise<void>, void> {
     const { built, host } = this.#options
+    const times = this.#transferredAt.get(domain) ?? new Map<Name, number>()
+    this.#transferredAt.set(domain, times.set(foldCase(readSigned(packet)!.tsig.keyName), host.clock.now()))
     yield this.#secondaries
       .prepare(domain, () => built.get(domain))
       .catch(err => {
@@ -135,11 +146,21 @@ export class ZoneProtocols {
   forget(domain: string): void {
     this.#secondaries.forget(domain)
     this.#handlers.delete(domain)
+    this.#transferredAt.delete(domain)
   }
 
   round(): void {
     this.#follower.round()
     this.#secondaries.round()
+    void this.#openEdgeAddresses().then(addresses => addresses?.round())
+  }
+
+  #openEdgeAddresses(): Promise<EdgeAddresses | undefined> {
+    const { host } = this.#options
+    return (this.#edgeAddresses ??= EdgeAddresses.open(host).catch(err => {
+      host.log.warn({ err }, 'the former addresses of edges cannot be read')
+      return undefined
+    }))
   }
 
   problemsOf(domain: string): string[] {
@@ -234,7 +255,8 @@ export class ZoneProtocols {
   }
 
   async #answerLater(packet: Uint8Array, zone: ChangeLog, opcode: number): Promise<Uint8Array> {
-    const { log, meter, date } = this.#options.host
+    const { built, host } = this.#options
+    const { log, meter, date } = host
     const { domain } = zone.id
     if (this.#waiting >= waitingMax) return bareReply(packet, rcodes.SERVFAIL)
     this.#waiting++
@@ -250,8 +272,21 @@ export class ZoneProtocols {
         })
       }
       meter.count('dns.updates')
+      const edgeAddresses = await this.#openEdgeAddresses()
       return await answerUpdate(packet, {
         ...known,
+        // A domain without records may have a site, whose label does not matter here.
+        recordsOf: present =>
+          built.get(domain)?.content?.preview(present) ??
+          new ZoneRecords(present, { ...bareSurroundings, site: '' }, false),
+        hasTransferred: ({ name }) => {
+          const at = this.#transferredAt.get(domain)?.get(foldCase(name))
+          return at !== undefined && host.clock.now() - at < transferCountsMs
+        },
+        history: {
+          isOfEdge: address => edgeAddresses?.has(address) ?? false,
+          wasOfTarget: (target, address) => built.wasOfTarget(target, address),
+        },
         apex: zone.apex,
         change: (key, edit) => this.#update(zone, key, edit),
         onRefused: what => log.info({ domain, what }, 'a dynamic update was refused'),

@@ -5,6 +5,8 @@ import { startInterval } from '../../../base/io/interval.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
+import { nameServersFor } from '../../../client/domains/admit-edges.ts'
+import { askParent } from '../../../client/domains/ask-parent.ts'
 import { recordChangeOf } from '../../../client/domains/change-zone.ts'
 import { createBridge } from '../../../client/domains/update-bridge.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
@@ -25,10 +27,14 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
   const { zone } = session
   if (!zone.log.hasZone)
     throw new Fault('input/invalid', `the edges have no records of ${session.domain} to change`)
+  const parent = await askParent(zone.answering, zone.log.id)
+  const servers = parent.isDelegated ? parent.hosts : await nameServersFor(session)
   const meter = createMeter()
   const handlers = createBridge({
     zone,
     key: session.key!,
+    site: (await session.claim()).label,
+    nameServers: servers.map(({ host }) => host),
     meter,
     onChange: result => printResult(recordChangeOf(session.domain, result), options),
     onRefused: why => printWarning(`An update was refused: ${why}`),

@@ -34,7 +34,7 @@ export function signingJson({ ds, parentDnskey, dnskey }: SigningRecords): objec
 }
 
 export function printSigningSteps(terminal: Terminal, domain: string, records: SigningRecords): void {
-  const { ds, parentDnskey, dnskey, hasOtherProvider, security } = records
+  const { ds, parentDnskey, dnskey, hasOtherProvider, hasCds, security } = records
   terminal.line('\n  The edges sign the zone. Back up the folder that `inxt domain zone keys` shows.')
   const print = (title: string, type: string, texts: readonly string[]): void => {
     terminal.line(`\n  ${title}\n`)
@@ -46,13 +46,17 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
     print('Add this DS record at the registrar, alongside the existing ones:', 'DS', ds)
   else
     print(
-      'To turn DNSSEC on, enter this DS record at the registrar once only edges are name servers:',
+      'The domain works, but resolvers do not validate it yet. As the next step, enter this DS record\n  at the registrar once only edges are name servers:',
       'DS',
       ds,
     )
   print('Some registrars take the key instead of the DS record:', 'DNSKEY', parentDnskey)
+  if (hasCds)
+    terminal.line(
+      '\n  A parent at the same edges needs no entry, and neither does a registry that reads CDS records.',
+    )
 }
 
 export async function dnsUnsign(domain: string, options: DnsOptions): Promise<void> {
-  printResult(await unsignDomain(await domainRequest(domain, options)), options)
+  printResult(await unsignDomain({ ...(await domainRequest(domain, options)), keyPassphrase }), options)
 }

@@ -25,7 +25,7 @@ import {
 } from '../../../resolver/changes/build-served-zone.ts'
 import { type Author, dnskeyText, keyAuthor } from '../../../resolver/changes/change-key.ts'
 import { Draft } from '../../../resolver/changes/draft.ts'
-import type { Surroundings } from '../../../resolver/changes/zone-records.ts'
+import type { Surroundings } from '../../../resolver/changes/surroundings.ts'
 import { signingKey } from '../../../resolver/dnssec/dnskey.ts'
 import { createOnlineSigner, defaultOnlineOptions } from '../../../resolver/dnssec/online-signer.ts'
 import { classes, types } from '../../../resolver/wire/codes.ts'

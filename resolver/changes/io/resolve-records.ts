@@ -11,6 +11,8 @@ export interface Resolved {
   readonly records: readonly ResourceRecord[]
   /** Address that sent the last answer. */
   readonly server: string
+  /** The lowest TTL of the records and of the aliases that led to them. */
+  readonly ttlS: number
 }
 
 const aliasesMax = 8
@@ -24,14 +26,16 @@ export class RecordResolver {
 
   /** Follows aliases. Returns undefined if no server gave a usable answer. */
   async resolve(name: Name, type: number): Promise<Resolved | undefined> {
+    let ttlS = Number.POSITIVE_INFINITY
     for (let owner = foldCase(name), left = aliasesMax; left >= 0; left--) {
       const reply = await this.#lookup.findRecords(owner, type)
       if (!('message' in reply)) return undefined
       // Records of other names may lie outside the zone of the server, so the target is asked for again.
       const own = reply.message.answers.filter(record => foldCase(record.name) === owner)
+      ttlS = Math.min(ttlS, ...own.map(record => record.ttlS))
       const alias = own.find(record => record.type === types.CNAME)?.data
       if (alias?.kind !== 'host')
-        return { records: own.filter(one => one.type === type), server: reply.server }
+        return { records: own.filter(one => one.type === type), server: reply.server, ttlS }
       owner = foldCase(alias.host)
     }
     return undefined
@@ -44,6 +48,6 @@ export class RecordResolver {
     if (ipv4 === undefined || (ipv6 === undefined && ipv4.records.length === 0)) return undefined
     const records = [...ipv4.records, ...(ipv6?.records ?? [])]
     const addresses = records.map(({ data }) => addressText(dataOctets(data))).sort()
-    return { addresses, ttlS: records.length === 0 ? 0 : Math.min(...records.map(({ ttlS }) => ttlS)) }
+    return { addresses, ttlS: records.length === 0 ? 0 : Math.min(ipv4.ttlS, ipv6?.ttlS ?? ipv4.ttlS) }
   }
 }
