@@ -160,6 +160,15 @@ export const dnsSettings = {
     description: 'How many of 1,000 queries are logged, each with the network of its client.',
     advice: 'Raise it for a short time to see what clients query. Every line is a disk write.',
   },
+  'dns.statistics': {
+    default: 'on',
+    unit: 'label',
+    pattern: /^(on|off)$/,
+    expected: 'on or off',
+    description:
+      'Whether queries are counted by domain, type, response code and name, without client addresses.',
+    advice: 'With off, `inxt domain queries` lacks the figures of this edge, and says so.',
+  },
   'dns.signingKeysFolder': {
     ...path,
     expected: 'a folder made by `inxt domain zone keys --make`, or empty for unsigned answers',

@@ -37,6 +37,8 @@ export interface ServiceContext extends StorageContext {
   readonly usage: UsageStore
   /** Kept in a separate file, so that visitors' paths never evict billing data. */
   readonly trafficDetails: UsageStore
+  /** DNS queries by claim. A separate file, so that a flood of them never evicts the statistics of sites. */
+  readonly queries: UsageStore
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void
 }
 

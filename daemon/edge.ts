@@ -104,7 +104,8 @@ import { checkOrigins } from './targets/check-origins.ts'
 import { healthRoutes } from './targets/health-routes.ts'
 import { Targets } from './targets/targets.ts'
 import { openCountries } from './usage/io/country-database.ts'
-import { openUsageStore, trafficDetailsFile } from './usage/io/usage-store.ts'
+import { openUsageStore, queriesFile, trafficDetailsFile } from './usage/io/usage-store.ts'
+import { queryRoutes } from './usage/query-routes.ts'
 import { openZones } from './zones/open-owner-zones.ts'
 
 export interface Edge {
@@ -150,6 +151,8 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     stack.defer(() => usage.close())
     const trafficDetails = await openUsageStore({ ...options, ...trafficDetailsFile, meter, damage })
     stack.defer(() => trafficDetails.close())
+    const queries = await openUsageStore({ ...options, ...queriesFile, meter, damage })
+    stack.defer(() => queries.close())
     const beforeLeaving: ServiceContext['beforeLeaving'] = action => void handovers.push(action)
     const limits = new LimitMonitor(realClock.now)
     const context = {
@@ -162,6 +165,7 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
       meter,
       usage,
       trafficDetails,
+      queries,
       threadMeters: [],
       stack,
     }
@@ -563,6 +567,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     admission,
     zones,
     discovery: early.discovery.dns,
+    isPrivateNetwork: Boolean(chain.builtIn),
   })
   await openHttp(context, {
     network,
@@ -602,6 +607,15 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes(naming.privacy.keys),
       targets: healthRoutes(core),
+      queries: queryRoutes({
+        store: context.queries,
+        collect: dns.collectQueries,
+        access: core.access,
+        registry: chain.follower.registry,
+        team: chain.team,
+        privateSuffix: chain.builtIn && context.settings['edge.suffix'],
+        now: Date.now,
+      }),
       activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,

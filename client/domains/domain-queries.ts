@@ -24,7 +24,7 @@ export interface QueryCounts extends QueryTotals {
 export interface AskedName {
   /** In lower case. Unusual octets are escaped as in zone files, so it is plain text in every format. */
   readonly name: string
-  /** A lower bound. */
+  /** An estimate if the zone had many names or many queries. */
   readonly queries: number
 }
 

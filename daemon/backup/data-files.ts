@@ -98,6 +98,7 @@ const rebuildable = [
   'hosting/volumes/*/unused',
   'usage.sqlite',
   'traffic.sqlite',
+  'queries.sqlite',
 ]
 
 /**

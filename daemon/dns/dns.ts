@@ -2,14 +2,17 @@
 
 import { shareMeter } from '../../base/io/threads/thread-meter.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import type { ZoneQueryCounter } from '../../resolver/authoritative/zone-query-counter.ts'
 import { withQueryLog } from '../../resolver/io/query-log.ts'
 import { withClaimedDomains } from '../../services/domains/claimed-domains.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import type { ServiceContext } from '../edge-context.ts'
+import { QueryUsage } from '../usage/query-usage.ts'
 import { createEdgeResponder, ttlsOf } from './edge-responder.ts'
-import { createProtection, type SharedProtection } from './responder-options.ts'
+import { collectQueries } from './query-statistics.ts'
+import { createProtection, type SharedProtection, zoneCounterFrom } from './responder-options.ts'
 import { DnsThread } from './thread/dns-thread.ts'
 import { toMain } from './thread/messages.ts'
 import { answerPassedQueries } from './thread/passed-queries.ts'
@@ -19,11 +22,14 @@ import { remoteChooser } from './thread/remote-chooser.ts'
 interface Parts extends DnsParts {
   readonly domains: Domains
   readonly domainZones: DomainZones
+  readonly isPrivateNetwork: boolean
 }
 
 interface Dns {
   /** Answers on the main thread, to explain an answer. */
   readonly respond: Respond
+  /** Resolves when the store has all queries so far. Undefined if the statistics are off. */
+  readonly collectQueries: (() => Promise<void>) | undefined
   /** Opens the ports. Throws the Faults of `openTransports`. */
   listen(): Promise<void>
 }
@@ -32,7 +38,8 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   const { settings, log, meter, stack } = context
   const { network, clients, admission, names, discovery, domainZones } = parts
   const protection = createProtection(settings)
-  const respond = await createMainResponder(context, parts, protection)
+  const zoneCounter = zoneCounterFrom(settings)
+  const respond = await createMainResponder(context, { ...parts, zoneCounter }, protection)
   const handlers = handlersOf(
     domainZones,
     withQueryLog(respond, () => settings['dns.logPer1000'], log),
@@ -52,6 +59,17 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   context.onReload(() => thread.reload())
   return {
     listen: () => thread.listen(),
+    collectQueries:
+      zoneCounter &&
+      collectQueries({
+        ...parts,
+        group,
+        ofMainThread: zoneCounter,
+        suffix: settings['edge.suffix'],
+        usage: new QueryUsage(context.queries, Date.now),
+        log,
+        stack,
+      }),
     respond(...query) {
       // An explanation must not be ahead of the answers.
       thread.changed()
@@ -72,7 +90,7 @@ function handlersOf({ protocols }: DomainZones, respond: Respond): DnsHandlers {
 
 async function createMainResponder(
   context: ServiceContext,
-  parts: Parts,
+  parts: Parts & { readonly zoneCounter: ZoneQueryCounter | undefined },
   protection: SharedProtection,
 ): Promise<Respond> {
   const { network, admission, discovery, domains, domainZones } = parts

@@ -21,7 +21,7 @@ import type { NamedEdges } from '../selection/named-edges.ts'
 import { answeringFrom, ratesOf, type SharedProtection } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 
-export interface AnswerSources extends Pick<ResponderOptions, 'names' | 'onNoZone'> {
+export interface AnswerSources extends Pick<ResponderOptions, 'names' | 'onNoZone' | 'zoneCounter'> {
   readonly network: Pick<Network, 'liveEdges' | 'readyEdges' | 'withdrawals'>
   readonly clients: EdgeChooser
   readonly named: NamedEdges
@@ -30,7 +30,7 @@ export interface AnswerSources extends Pick<ResponderOptions, 'names' | 'onNoZon
 
 interface EdgeResponder {
   readonly respond: Respond
-  /** Creates a responder for other zones, with the same limits. */
+  /** Creates a responder for other zones, with the same limits. No owner sees its queries. */
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
 }
 
@@ -45,7 +45,7 @@ export async function createEdgeResponder(
   protection: SharedProtection,
 ): Promise<EdgeResponder> {
   const { settings, meter, log } = context
-  const { names, zones, onNoZone } = sources
+  const { names, zones, onNoZone, zoneCounter } = sources
   const suffix = settings['edge.suffix']
   const edges = edgesOf(sources)
   const ttls = ttlsOf(settings)
@@ -64,6 +64,7 @@ export async function createEdgeResponder(
   context.onReload(() => Object.assign(common.limit, ratesOf(settings)))
   const usual = createResponder({
     ...common,
+    zoneCounter,
     suffixes: signed === undefined ? [suffix] : [],
     zones: joined(zones, signed),
   })

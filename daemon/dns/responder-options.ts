@@ -8,6 +8,7 @@ import type { Log } from '../../base/io/log.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { ResponderOptions } from '../../resolver/authoritative/responder.ts'
 import { allocateLimitTables, type LimitOptions } from '../../resolver/authoritative/response-rate-limit.ts'
+import { ZoneQueryCounter } from '../../resolver/authoritative/zone-query-counter.ts'
 import { createLimitLog } from '../../resolver/io/rate-limit-log.ts'
 
 type Answering = Pick<
@@ -67,6 +68,11 @@ export function answeringFrom(
     idleTimeoutMs: settings['dns.tcpIdleMs'],
     now: realClock.now,
   }
+}
+
+/** Returns undefined if the operator has turned the statistics off. */
+export function zoneCounterFrom(settings: Settings): ZoneQueryCounter | undefined {
+  return settings['dns.statistics'] === 'on' ? new ZoneQueryCounter(randomInt(2 ** 32)) : undefined
 }
 
 /** More workers would only wait for the thread that answers. */

@@ -1,49 +1,36 @@
 // Counts the requests of each site by hour, status, cache result and path. The units are those of base/usage.ts.
 //
-// Visitors choose the paths, so a path is named only after several requests on a day. That number doubles with every
-// twenty names. A scan thus adds few rows, a page that becomes popular in the evening is still named, and an address
-// that is used once, such as one with a token, never reaches the disk.
+// Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
+// as one with a token, never reaches the disk.
 
 import { crc32 } from 'node:zlib'
 import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
 import type { UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
+import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 import type { RequestDetails } from './traffic-counter.ts'
 
-const requestsMin = 2
-const namesPerDoubling = 20
-/** Limit per site on paths not yet named. Beyond it, the rarer half is dropped. */
-const unnamedMax = 500
-/** Limit on the paths in memory for all sites. Further ones are not counted. */
-const pathsMax = 100_000
+const rules: KeyRules = { requestsMin: 2, namesPerDoubling: 20, unnamedMax: 500, sharedMax: 100_000 }
+const pathKinds = ['path', 'missing', 'worked'] as const
 const hourMs = 3_600_000
 
-interface PathCount {
-  requests: number
-  isNamed: boolean
-  /** Of a page that worked: a short hash of its only visitor's address, or that it has had several. */
-  visitor?: number | 'several'
-}
-
-interface Paths {
-  readonly counts: Map<string, PathCount>
-  named: number
-}
+/** `visitor` is a short hash of the first visitor's address. Pages with several visitors are preferred. */
+type Pages = FrequentKeys<{ visitor: number }>
 
 interface SiteCounts {
   readonly statuses: Map<number, number>
   readonly results: Map<string, number>
-  readonly path: Paths
-  readonly missing: Paths
+  readonly path: FrequentKeys
+  readonly missing: FrequentKeys
   /** The keys begin with the host. */
-  readonly worked: Paths
+  readonly worked: Pages
 }
 
 export class TrafficDetails {
   readonly #usage: Pick<UsageLog, 'add'>
   readonly #now: () => number
   readonly #sites = new Map<string, SiteCounts>()
-  #paths = 0
+  readonly #space: KeySpace = { rules, keys: 0 }
   #day = 0
 
   constructor(usage: Pick<UsageLog, 'add' | 'onCollectInSteps'>, now: () => number) {
@@ -60,44 +47,24 @@ export class TrafficDetails {
     for (const [status, count] of details.statuses) statuses.set(status, (statuses.get(status) ?? 0) + count)
     for (const [result, count] of details.results) results.set(result, (results.get(result) ?? 0) + count)
     for (const kind of ['path', 'missing'] as const)
-      for (const [path, count] of details[kind]) this.#countPath(counts[kind], path, count)
+      for (const [path, count] of details[kind]) counts[kind].add(path, count)
     for (const [path, { requests, onlyClient }] of details.worked) {
-      this.#countPath(counts.path, path, requests)
-      const page = isSafeToRequest(path) ? this.#countPath(counts.worked, host + path, requests) : undefined
+      counts.path.add(path, requests)
+      const page = isSafeToRequest(path) ? counts.worked.add(host + path, requests) : undefined
       if (page === undefined) continue
-      const visitor = onlyClient === undefined ? 'several' : crc32(onlyClient) % 4096
-      page.visitor = (page.visitor ?? visitor) === visitor ? visitor : 'several'
+      const visitor = onlyClient === undefined ? undefined : crc32(onlyClient) % 4096
+      if (visitor === undefined || visitor !== (page.visitor ??= visitor)) page.isPreferred = true
     }
   }
 
   #countsOf(site: string): SiteCounts {
     let counts = this.#sites.get(site)
     if (counts === undefined) {
-      const paths = (): Paths => ({ counts: new Map(), named: 0 })
+      const paths = (): Pages => new FrequentKeys(this.#space)
       counts = { statuses: new Map(), results: new Map(), path: paths(), missing: paths(), worked: paths() }
       this.#sites.set(site, counts)
     }
     return counts
-  }
-
-  #countPath(paths: Paths, path: string, requests: number): PathCount | undefined {
-    let count = paths.counts.get(path)
-    if (count !== undefined) count.requests += requests
-    else {
-      if (paths.counts.size - paths.named >= unnamedMax) this.#forgetRare(paths)
-      if (this.#paths >= pathsMax) return undefined
-      this.#paths++
-      count = { requests, isNamed: false }
-      paths.counts.set(path, count)
-    }
-    return count
-  }
-
-  #forgetRare(paths: Paths): void {
-    for (const [path] of unnamedOf(paths).slice(unnamedMax / 2)) {
-      paths.counts.delete(path)
-      this.#paths--
-    }
   }
 
   *#report(): Work<void> {
@@ -110,7 +77,7 @@ export class TrafficDetails {
       if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
       if (isNewDay) {
         this.#sites.delete(site)
-        this.#paths -= counts.path.counts.size + counts.missing.counts.size + counts.worked.counts.size
+        for (const kind of pathKinds) counts[kind].clear()
       }
       yield
     }
@@ -128,27 +95,10 @@ export class TrafficDetails {
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)
     counts.statuses.clear()
     counts.results.clear()
-    for (const kind of ['path', 'missing', 'worked'] as const) {
-      const paths = counts[kind]
-      for (const [, count] of unnamedOf(paths)) {
-        if (count.requests < requestsMin * 2 ** Math.floor(paths.named / namesPerDoubling)) continue
-        count.isNamed = true
-        paths.named++
-      }
-      for (const [path, count] of paths.counts) {
-        if (!count.isNamed || count.requests === 0) continue
-        add(`${kind} ${path}`, count.requests)
-        if (count.visitor === 'several') add(`shared ${path}`, 1)
-        count.requests = 0
-      }
-    }
+    for (const kind of pathKinds)
+      counts[kind].report((path, { requests, isPreferred }) => {
+        add(`${kind} ${path}`, requests)
+        if (isPreferred) add(`shared ${path}`, 1)
+      })
   }
-}
-
-/** The most frequent path is first, but pages with several visitors precede those of a single one. */
-function unnamedOf({ counts }: Paths): [string, PathCount][] {
-  const isShared = ({ visitor }: PathCount): number => Number(visitor === 'several')
-  return [...counts]
-    .filter(([, { isNamed }]) => !isNamed)
-    .sort(([, a], [, b]) => isShared(b) - isShared(a) || b.requests - a.requests)
 }

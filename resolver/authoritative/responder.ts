@@ -28,6 +28,7 @@ import { QueryCounters } from './query-counters.ts'
 import { asksDnssec, type ClientAddress, type Query, readQuery, type Transport } from './read-query.ts'
 import { amplificationMax, type LimitOptions, limitKeyFor, ResponseRateLimit } from './response-rate-limit.ts'
 import { type EdgeSelection, SiteAddresses } from './site-addresses.ts'
+import { limitedCode, type ZoneQueryCounter } from './zone-query-counter.ts'
 
 export interface ResponderOptions {
   /** Suffixes such as `inxt`, each served as a zone of all registered names. */
@@ -37,6 +38,8 @@ export interface ResponderOptions {
   readonly names: Names
   readonly edges: EdgeSelection & Servers
   readonly meter: Meter
+  /** Counts the queries for each zone, for its owner. */
+  readonly zoneCounter?: ZoneQueryCounter | undefined
   readonly ttls?: Partial<Ttls>
   /** Addresses per answer. The default of four lets a client fail over. */
   readonly addressesMax?: number
@@ -165,14 +168,19 @@ class Responder {
     // The address of a verified client is not forged (RFC 7873 §1).
     const limit = client.isVerified ? undefined : this.#limit
     const verdict = limit?.check(client.address, limitKeyFor(found, name, zone?.apex)) ?? 'send'
-    if (verdict === 'drop' || verdict === 'slip') return this.#overLimit(verdict, query, client, optValues)
+    const zoneCounter = zone && this.#options.zoneCounter
+    if (verdict === 'drop' || verdict === 'slip') {
+      zoneCounter?.count(query, name, zone!.apex, decision.kind, limitedCode)
+      return this.#overLimit(verdict, query, client, optValues)
+    }
 
     const rcode = rcodeFor(query, decision)
     const opt = optFor(query, rcode, extendedErrorOf(decision), optValues, this.#opt)
     const response = buildResponse(query, decision, rcode)
     const answer = encodeResponse(response, query, opt, decision.kind === 'referral')
-    if (verdict === 'small' && answer.length > amplificationMax * queryBytes)
-      return this.#overLimit('slip', query, client, optValues)
+    const amplifies = verdict === 'small' && answer.length > amplificationMax * queryBytes
+    zoneCounter?.count(query, name, zone!.apex, decision.kind, amplifies ? limitedCode : rcode)
+    if (amplifies) return this.#overLimit('slip', query, client, optValues)
 
     this.#counters.answered(rcode, query.hasQuestion ? question.type : undefined, zone?.apex)
     if ((answer[2]! & (flagBits.TC >>> 8)) !== 0) this.#counters.truncated.value++

@@ -8,6 +8,7 @@ import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { createConnection, isIPv6 } from 'node:net'
 import { Fault, isFault } from '../../base/fault.ts'
+import { checkUdpBytesMax } from '../authoritative/own-checks.ts'
 import { classes, typeText } from '../wire/codes.ts'
 import { optRecord } from '../wire/edns.ts'
 import { flagBits } from '../wire/header.ts'
@@ -29,7 +30,6 @@ export interface DnsQuery {
 }
 
 const sendsMax = 3
-const udpBytesMax = 1232
 
 /** Returns the answer, whatever its rcode. Throws Fault `net/unreachable` without one, `name/invalid` for the name. */
 export async function queryDns(options: DnsQuery): Promise<Message> {
@@ -44,7 +44,7 @@ export function queryFor({
   type,
   dnssecOk = false,
 }: Pick<DnsQuery, 'name' | 'type' | 'dnssecOk'>): Message {
-  const edns = { udpBytesMax, version: 0, dnssecOk, rcodeHigh: 0, options: [] }
+  const edns = { udpBytesMax: checkUdpBytesMax, version: 0, dnssecOk, rcodeHigh: 0, options: [] }
   return {
     id: randomInt(0x1_0000),
     flags: 0,

@@ -8,9 +8,11 @@ import { openThreadMeter } from '../../../base/io/threads/thread-meter.ts'
 import { withQueryLog } from '../../../resolver/io/query-log.ts'
 import { withAccessLists } from '../../../services/discovery/access-lists.ts'
 import { createEdgeResponder } from '../edge-responder.ts'
+import { zoneCounterFrom } from '../responder-options.ts'
 import { openTransports } from '../transports.ts'
 import { type ThreadData, toMain, toThread } from './messages.ts'
 import { withMainThread } from './passed-queries.ts'
+import { reportQueries } from './query-reports.ts'
 import { Replica } from './replica.ts'
 
 const data = workerData as ThreadData
@@ -22,6 +24,8 @@ const stack = new AsyncDisposableStack()
 const reloaded: (() => void)[] = []
 const context = { settings, log, meter, stack, onReload: (apply: () => void) => void reloaded.push(apply) }
 const replica = new Replica(link, data, meter)
+const zoneCounter = zoneCounterFrom(settings)
+if (zoneCounter !== undefined) reportQueries(link, zoneCounter)
 
 link.handle(toThread.settings, given => {
   Object.assign(settings, given)
@@ -31,7 +35,7 @@ link.handle(toThread.settings, given => {
 link.handle(toThread.listen, async sockets => {
   inheritSockets(sockets)
   try {
-    const own = await createEdgeResponder(context, replica.sources, data.protection)
+    const own = await createEdgeResponder(context, { ...replica.sources, zoneCounter }, data.protection)
     const guarded = withAccessLists(own.respond, () => replica.snapshot.services.closed)
     const respond = withQueryLog(guarded, () => settings['dns.logPer1000'], log)
     const handlers = withMainThread(link, { respond, catchUp: () => replica.catchUp(), meter })

@@ -30,7 +30,18 @@ export interface UsageStoreOptions {
   readonly intervalMs?: number
 }
 
+export interface DayUsage extends Omit<Usage, 'service'> {
+  readonly day: string
+}
+
 export interface UsageStore extends UsageLog {
+  /** Passes `take` the traffic of these sites and days whose unit begins with `prefix`. */
+  readInSteps(
+    days: readonly string[],
+    sites: readonly string[],
+    prefix: string,
+    take: (usage: DayUsage) => void,
+  ): Work<void>
   /** `formerTenure` is for a report that arrives after its name was sold. */
   add(usage: Usage, formerTenure?: string): void
   /** Keeps the sums of each owner of a name apart from now on. */
@@ -47,6 +58,8 @@ export const trafficDetailsFile = {
   // Each write has a row for every named path that was requested, and nothing is billed by these.
   intervalMs: 60_000,
 }
+
+export const queriesFile = { ...trafficDetailsFile, file: 'queries.sqlite', bytesMax: 256 * 1024 * 1024 }
 
 const writeIntervalMs = 10_000
 const daysMaxDefault = 400
@@ -141,6 +154,14 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
       writeAll()
       return table.read(day, site === undefined ? undefined : tenureOf(site))
     },
+    *readInSteps(days, sites, prefix, take) {
+      yield* write()
+      for (const day of table.days().filter(stored => days.includes(stored)))
+        for (const site of sites) {
+          for (const row of table.readTraffic(day, tenureOf(site), prefix)) take({ day, site, ...row })
+          yield
+        }
+    },
     days() {
       writeAll()
       return table.days()
@@ -179,6 +200,8 @@ function createTable(database: DatabaseSync, daysMax: number) {
     SELECT substr(site, 1, instr(site || '_', '_') - 1) AS site, service, unit, total(amount) AS amount
     FROM usage1 WHERE day = ? GROUP BY 1, 2, 3`)
   const ofSite = database.prepare('SELECT * FROM usage1 WHERE day = ? AND site = ?')
+  const ofUnits = database.prepare(`
+    SELECT unit, amount FROM usage1 WHERE day = ? AND site = ? AND service = 'traffic' AND unit >= ? AND unit < ?`)
   // DISTINCT would read every row.
   const nextDay = database.prepare('SELECT day FROM usage1 WHERE day > ? ORDER BY day LIMIT 1')
   const drop = database.prepare('DELETE FROM usage1 WHERE day = ?')
@@ -222,6 +245,10 @@ function createTable(database: DatabaseSync, daysMax: number) {
         }
       }
     },
+    readTraffic: (day: string, site: string, prefix: string) =>
+      ofUnits
+        .all(day, site, prefix, `${prefix}\uffff`)
+        .map(row => ({ unit: String(row['unit']), amount: Number(row['amount']) })),
     read(day: string, site: string | undefined): Usage[] {
       const rows = site === undefined ? ofDay.all(day) : ofSite.all(day, site)
       return rows.map(row => ({
