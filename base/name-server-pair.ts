@@ -8,7 +8,7 @@
 
 import { hash } from 'node:crypto'
 
-export const pairLabels = ['a', 'b'] as const
+export const pairLabels: readonly string[] = ['a', 'b']
 export const tokenPattern = /^[0-9a-f]{32}$/
 
 /** The addresses of both names fit into a response of 512 octets. */

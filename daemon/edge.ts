@@ -28,7 +28,7 @@ import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
 import { serverHost } from '../resolver/zone/edge-name-servers.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { DomainZones } from '../services/domains/domain-zones.ts'
-import { openDomains } from '../services/domains/domains.ts'
+import { type Domains, openDomains } from '../services/domains/domains.ts'
 import { openDomainSockets } from '../services/domains/io/domain-sockets.ts'
 import { HealthChecks } from '../services/health/health-checks.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
@@ -60,6 +60,7 @@ import { openDns } from './dns/dns.ts'
 import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
 import { createNames } from './dns/site-names.ts'
 import { noteEarlierRelease } from './earlier-releases/note-data-folder.ts'
+import { createOldEdgeCheck } from './earlier-releases/old-name-servers.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
@@ -381,11 +382,12 @@ async function openNaming(
   const names = createNames(context, network, subdomains, {
     service: discovery.dns.records,
     challenges: parent => challenges.valuesAt(parent),
+    admittedByToken: () => domains.admittedByToken(),
     // Browsers take a name without a dot for a search term.
     hasStartPage: suffix.includes('.'),
   })
   const sockets = openDomainSockets(context.settings)
-  const domains = await openDomains(host, names, sockets)
+  const domains: Domains = await openDomains(host, names, sockets, createOldEdgeCheck(host))
   const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
   const domainZones = await DomainZones.open({
     host,

@@ -39,7 +39,7 @@ export interface CertificateSources {
   readonly isPrivate: boolean
   readonly mayBeTrial: () => boolean
   readonly challenges: ChallengeTable
-  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'statusOf'>
+  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'serverAddressesOf'>
   /** Returns the addresses of the edges that have a tunnel to a host. */
   readonly carriersOf: (host: string) => readonly string[]
   /** Returns the edges that DNS names for a host now. */

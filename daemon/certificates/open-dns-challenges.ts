@@ -19,7 +19,7 @@ const timeoutMs = 2000
 export function openDnsChallenges(
   { settings, log }: EdgeContext,
   network: Network,
-  domains: Pick<Domains, 'statusOf'>,
+  domains: Pick<Domains, 'serverAddressesOf'>,
   { table, mayOrder }: Pick<DnsChallengesOptions, 'table' | 'mayOrder'>,
 ): DnsChallenges {
   const mayQuery = allowedServers(settings['domains.roots'].split(','))
@@ -31,10 +31,9 @@ export function openDnsChallenges(
         .slice(0, suffixServersMax)
         .map(({ address, dnsPort, peer }) => ({ address, port: dnsPort, peer, isLeftOut: !named.has(peer) }))
     }
-    const hosts = domains.statusOf(host)?.confirmed?.delegation.hosts
-    if (hosts === undefined) return host.includes('.') ? serversOf(parentHost(host)) : []
-    return hosts
-      .flatMap(({ addresses }) => addresses)
+    const addresses = domains.serverAddressesOf(host)
+    if (addresses === undefined) return host.includes('.') ? serversOf(parentHost(host)) : []
+    return addresses
       .map(address => {
         const edge = edges.find(one => one.address === address || one.ipv6 === address)
         return {

@@ -106,6 +106,7 @@ async function createMainResponder(
     logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
     keysOf: log => domainZones.secrets.zoneKeys(log),
     isElsewhere: domains.isElsewhere,
+    serversOf: domains.serversOf,
     respondWith,
   })
   return discovery.wrap(withClaims)

@@ -101,7 +101,11 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
     },
     scopeBits: clients.scopeBits,
     servers: memoize(network.liveEdges, live =>
-      live.map(edge => ({ name: serverName(edge.peerKey), address: addresses()(edge) })),
+      live.map(edge => ({
+        name: serverName(edge.peerKey),
+        address: addresses()(edge),
+        dnsPort: edge.dnsPort,
+      })),
     ),
   }
 }

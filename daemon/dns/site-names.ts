@@ -12,12 +12,10 @@ export function createNames(
   { settings }: EdgeContext,
   network: Network,
   pages: CidSubdomains | undefined,
-  { service, challenges, hasStartPage }: Required<Pick<Names, 'service' | 'challenges' | 'hasStartPage'>>,
+  given: Required<Pick<Names, 'service' | 'challenges' | 'hasStartPage' | 'admittedByToken'>>,
 ): Names {
   return {
-    service,
-    challenges,
-    hasStartPage,
+    ...given,
     ...(pages && { isRoot: pages.isRoot }),
     site(label) {
       const name = network.name(label)

@@ -21,10 +21,14 @@ export function hasAddresses(zone: Pick<Records, 'entriesOf'>, name: string): bo
   return addressKinds.some(type => zone.entriesOf(name, type).length > 0)
 }
 
+export function isImpliedRecordRemoved(zone: Pick<Records, 'entriesOf'>, name: string): boolean {
+  return findOverride(zone, name, removal) !== undefined
+}
+
 /** Whether `name` shows the site of the claim, provided that the claim has one. */
 export function showsClaimedSite(zone: Records, name: string): boolean {
   if (!impliedNames.includes(name) || zone.settings.primary) return false
-  if (hasAddresses(zone, name) || findOverride(zone, name, removal) !== undefined) return false
+  if (hasAddresses(zone, name) || isImpliedRecordRemoved(zone, name)) return false
   if (name === '@') return true
   const isTaken = zone.entriesOf('www', 'NS').length + zone.entriesOf('@', 'DNAME').length > 0
   return !isTaken && !hasAddresses(zone, '*') && zone.apex.length + 4 <= nameBytesMax

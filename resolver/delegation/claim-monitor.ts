@@ -6,13 +6,20 @@
 // domain stays for a grace period, and a contrary answer must be repeated. One positive answer is enough, because two
 // servers of the parent agreed on a token of 128 bits.
 //
+// A domain that a team has added is confirmed at once and stays so. Its look-ups only learn what the parent says.
+//
 // Anybody can claim any domain, so unconfirmed claims must be cheap: before the first look-up only the domain is
 // stored, and after a failed one only the kind of result.
 
 import { toHex } from '../../base/bytes.ts'
 import type { Random } from '../../base/random.ts'
-import { type Claim, type ClaimResult, type Delegation, evaluateClaims } from './evaluate-claims.ts'
-import type { LookupResult } from './iterative-lookup.ts'
+import {
+  type Claim,
+  type ClaimResult,
+  type Delegation,
+  evaluateClaims,
+  type Finding,
+} from './evaluate-claims.ts'
 import { createSchedule, type Schedule, type ScheduleOptions } from './lookup-schedule.ts'
 import { changedDomains, claimsTo } from './sorted-claims.ts'
 
@@ -73,12 +80,16 @@ interface Entry<C extends Claim> extends ClaimStatus<C> {
   dueAt: number
   /** Consecutive results that did not confirm the domain. */
   failures: number
+  /** Consecutive results that confirmed an added domain before its delegation. */
+  waits: number
   /** The last clear result contradicted the confirmed state. */
   isContradicted: boolean
 }
 
 /** Minimum interval between query-triggered lookups of an unconfirmed domain, unless `retryMs` is shorter. */
 const requestIntervalMs = 10_000
+/** Number of look-ups after which the interval doubles while an added domain awaits its delegation. */
+const waitsPerInterval = 60
 
 export class ClaimMonitor<C extends Claim = Claim> {
   private readonly options: ClaimMonitorOptions
@@ -87,6 +98,10 @@ export class ClaimMonitor<C extends Claim = Claim> {
   private readonly entries = new Map<string, Entry<C> | undefined>()
   /** Entries that `statuses` returns. */
   private readonly notable = new Set<Entry<C>>()
+  /** Added claims that `confirmAdded` has not seen yet. */
+  private readonly added = new Set<C>()
+  /** Domains that `hurry` has named since their last look-up began. */
+  private readonly outdated = new Set<string>()
   private readonly schedule: Schedule
   private confirmedCount = 0
 
@@ -113,6 +128,30 @@ export class ClaimMonitor<C extends Claim = Claim> {
     return saved.flatMap(one => this.#restore(one, now))
   }
 
+  /** Confirms the domains that were added since the last call. `assume` returns undefined for one that must not be. */
+  confirmAdded(assume: (claim: C) => Delegation | undefined, now: number): Change<C>[] {
+    const claims = [...this.added]
+    this.added.clear()
+    return claims.flatMap(claim => {
+      const one = this.#entryOf(claim.name)
+      const hasRoom = this.confirmedCount < this.options.countMax
+      const delegation = hasRoom && one?.confirmed === undefined ? assume(claim) : undefined
+      if (one === undefined || delegation === undefined) return []
+      const changes = this.#setConfirmed(one, { claim, delegation, clearAt: now })
+      this.#plan(one, now)
+      return changes
+    })
+  }
+
+  /** Makes the look-up of a domain due, because its parent has changed. */
+  hurry(domain: string, now: number): void {
+    const one = this.#entryOf(domain)
+    if (one === undefined) return
+    // A look-up that is running may have missed the change.
+    this.outdated.add(domain)
+    this.#plan(one, now)
+  }
+
   /** A query arrived for a name (lower case) that may belong to a claimed domain. Returns whether a look-up is due. */
   requested(name: string, now: number): boolean {
     const intervalMs = Math.min(requestIntervalMs, this.options.retryMs)
@@ -121,7 +160,8 @@ export class ClaimMonitor<C extends Claim = Claim> {
       const domain = name.slice(at)
       const one = this.entries.get(domain)
       if (one === undefined ? this.entries.has(domain) : now - one.checkedAt >= intervalMs) {
-        this.schedule.request(domain)
+        if (one?.confirmed?.delegation.pending) this.#plan(one, Math.min(now, one.dueAt))
+        else this.schedule.request(domain)
         isDue = true
       }
       if (!name.includes('.', at)) return isDue
@@ -130,14 +170,19 @@ export class ClaimMonitor<C extends Claim = Claim> {
 
   /** Returns the domains to look up now; call `finish` once for each. */
   takeDue(now: number): string[] {
-    return this.schedule.takeDue(now)
+    const due = this.schedule.takeDue(now)
+    for (const domain of due) this.outdated.delete(domain)
+    return due
   }
 
-  finish(domain: string, finding: LookupResult, now: number): Change<C>[] {
+  finish(domain: string, finding: Finding, now: number): Change<C>[] {
     this.schedule.finished(domain)
     const one = this.#entryOf(domain)
+    const isOutdated = this.outdated.delete(domain)
     if (one === undefined) return []
-    return this.#applyResult(one, evaluateClaims(claimsTo(this.list, domain), finding), now)
+    const changes = this.#applyResult(one, evaluateClaims(claimsTo(this.list, domain), finding), now)
+    if (isOutdated) this.#plan(one, now)
+    return changes
   }
 
   /** Returns when `takeDue` may next have a domain, or Infinity if only `finish` or new claims can change that. */
@@ -185,15 +230,27 @@ export class ClaimMonitor<C extends Claim = Claim> {
     one.resultKind = result.kind
     one.checkedAt = now
     const hasRoom = confirmed === undefined ? this.confirmedCount < countMax : one.isContradicted
+    const isSetback = result.kind === 'served' && result.delegation.pending && !confirmed?.delegation.pending
+    if (confirmed !== undefined && isSetback && !one.isContradicted) {
+      one.isContradicted = true
+      this.#plan(one, now + this.#jittered(retryMs))
+      return []
+    }
     if (result.kind === 'served' && (hasRoom || confirmed?.claim === result.claim)) {
       const { claim, delegation } = result
       const changes = this.#setConfirmed(one, { claim, delegation, clearAt: now })
       const restMs = Math.min(refreshMaxMs, Math.max(refreshMinMs, 1000 * delegation.ttlS))
-      this.#plan(one, now + this.#jittered(restMs))
+      const isAwaited = claim.isAdded && delegation.pending !== undefined
+      one.waits = isAwaited ? one.waits + 1 : 0
+      const waitMs = Math.min(refreshMinMs, retryMs * 2 ** Math.floor(one.waits / waitsPerInterval))
+      this.#plan(one, now + this.#jittered(isAwaited ? waitMs : restMs))
       return changes
     }
     const isContrary = result.kind !== 'unclear'
-    if (confirmed !== undefined && (isContrary ? !one.isContradicted : now - confirmed.clearAt < graceMs)) {
+    const isKept =
+      confirmed !== undefined &&
+      (confirmed.claim.isAdded || (isContrary ? !one.isContradicted : now - confirmed.clearAt < graceMs))
+    if (isKept) {
       one.isContradicted ||= isContrary
       this.#plan(one, now + this.#jittered(retryMs))
       return []
@@ -211,6 +268,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
     const claims = claimsTo(this.list, domain)
     const one = entries.get(domain)
     const { confirmed } = one ?? {}
+    for (const claim of claims) if (claim.isAdded) this.added.add(claim)
     const own = claims.find(({ owner }) => owner === confirmed?.claim.owner)
     if (one !== undefined && confirmed !== undefined && own !== undefined) {
       if (evaluateClaims(claims, confirmed.delegation).kind === 'contested') this.#plan(one, now)
@@ -219,6 +277,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
     const changes = one === undefined ? [] : this.#setConfirmed(one, undefined)
     if (one !== undefined) notable.delete(one)
     if (claims.length === 0) {
+      this.outdated.delete(domain)
       entries.delete(domain)
       return changes
     }
@@ -270,6 +329,7 @@ function newEntry<C extends Claim>(domain: string): Entry<C> {
     checkedAt: Number.NEGATIVE_INFINITY,
     dueAt: 0,
     failures: 0,
+    waits: 0,
     isContradicted: false,
   }
 }
@@ -281,6 +341,6 @@ function isNotable({ confirmed, result }: ClaimStatus): boolean {
 /** The parts of a delegation that affect serving, in a form that can be compared. */
 function delegationText(confirmed: ConfirmedClaim | undefined): string {
   if (confirmed === undefined) return ''
-  const { hosts, ds, ttlS } = confirmed.delegation
-  return JSON.stringify([ttlS, hosts, ds?.map(toHex)])
+  const { hosts, ds, ttlS, pending } = confirmed.delegation
+  return JSON.stringify([ttlS, hosts, ds?.map(toHex), pending])
 }

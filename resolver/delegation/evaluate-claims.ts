@@ -19,9 +19,27 @@ export interface Claim {
   readonly site: string
   /** 32 lower-case hexadecimal digits. */
   readonly token: string
+  /** Whether a team has added the domain, which is then served whatever its parent says. */
+  readonly isAdded?: true | undefined
 }
 
-export type Delegation = Extract<LookupResult, { kind: 'delegated' }>
+/** What the parent says of a domain that is served before resolvers ask the edges for it. */
+export interface Pending {
+  readonly kind: 'elsewhere' | 'undelegated' | 'unclear'
+  /** The name servers at the parent, without a dot at the end. */
+  readonly hosts: readonly string[]
+  /** Whether the domain is added, and was delegated to the edges before. */
+  readonly isLost?: true | undefined
+}
+
+export type Delegation = Extract<LookupResult, { kind: 'delegated' }> & {
+  /** The owner whose claim is confirmed by other means than a token in `hosts`. */
+  readonly owner?: string | undefined
+  /** If set, `hosts` are the name servers that the owner has yet to enter. */
+  readonly pending?: Pending | undefined
+}
+
+export type Finding = Exclude<LookupResult, { kind: 'delegated' }> | Delegation
 
 export type ClaimResult<C extends Claim = Claim> =
   | { readonly kind: 'served'; readonly claim: C; readonly delegation: Delegation }
@@ -32,10 +50,12 @@ export type ClaimResult<C extends Claim = Claim> =
   | { readonly kind: 'undelegated' }
   | { readonly kind: 'unclear'; readonly why: string }
 
-export function evaluateClaims<C extends Claim>(claims: readonly C[], finding: LookupResult): ClaimResult<C> {
+export function evaluateClaims<C extends Claim>(claims: readonly C[], finding: Finding): ClaimResult<C> {
   if (finding.kind !== 'delegated') return finding
   const labels = new Set(finding.hosts.flatMap(({ name }) => labelsOf(name)))
-  const proven = claims.filter(({ token }) => labels.has(token))
+  const proven = claims.filter(({ token, owner }) =>
+    finding.owner === undefined ? labels.has(token) : owner === finding.owner,
+  )
   const [claim] = proven
   if (claim === undefined) return { kind: 'elsewhere', delegation: finding }
   if (proven.length > 1) return { kind: 'contested', claims: proven, delegation: finding }

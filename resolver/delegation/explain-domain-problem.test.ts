@@ -17,7 +17,7 @@ const contested: ClaimResult = {
   claims: [claim, { ...claim, owner: '0xthey' }],
   delegation: good,
 }
-const context: DomainContext = { label: 'shop', security: 'secure', live: new Set(['192.0.2.1']) }
+const context: DomainContext = { lacksSite: false, security: 'secure', live: new Set(['192.0.2.1']) }
 
 type Row = readonly [
   what: string,
@@ -47,15 +47,9 @@ const rows: readonly Row[] = [
   ],
   ['contested', contested, undefined, {}, /0xme and 0xthey: keep those of one/],
   ['no room', served, undefined, {}, /domains\.countMax/],
-  ['no such site', served, good, { label: undefined }, /not registered/],
+  ['no such site', served, good, { lacksSite: true }, /not registered/],
   ['bogus', served, good, { security: 'bogus' }, /remove the DS record/],
-  [
-    'an island',
-    served,
-    good,
-    { security: 'island' },
-    /once the name servers have changed.*inxt domain zone keys/,
-  ],
+  ['an island', served, good, { security: 'island' }, undefined],
   ['no glue', served, delegation('ns1.shop.test'), {}, /ns1\.shop\.test\. has no address at the parent/],
   [
     'a dead edge',

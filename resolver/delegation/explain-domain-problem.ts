@@ -2,39 +2,51 @@
 
 import { isWithin, nameText, parseName } from '../wire/name.ts'
 import type { ClaimStatus } from './claim-monitor.ts'
-import { type ClaimResult, hostWithoutGlue, type Security } from './evaluate-claims.ts'
+import { type ClaimResult, hostWithoutGlue, type Pending, type Security } from './evaluate-claims.ts'
 
 export interface DomainContext {
-  /** Label of the site that the claim names; undefined if the site is not registered. */
-  readonly label: string | undefined
+  /** Whether the claim names a site that is not registered. */
+  readonly lacksSite: boolean
   readonly security: Security
   /** Addresses of the edges that are serving now. */
   readonly live: ReadonlySet<string>
 }
 
 /** Returns undefined if there is no problem. */
-export function problemOf(status: ClaimStatus, { label, security, live }: DomainContext): string | undefined {
+export function problemOf(
+  status: ClaimStatus,
+  { lacksSite, security, live }: DomainContext,
+): string | undefined {
   const { domain, confirmed, result } = status
   if (confirmed === undefined) {
     return result?.kind === 'served'
       ? 'is delegated here, but this edge has reached its limit of domains: raise domains.countMax'
       : resultText(result)
   }
+  const { pending } = confirmed.delegation
+  if (confirmed.claim.isAdded && pending !== undefined) return lossText(pending)
   if (result !== undefined && result.kind !== 'served') {
     return `${resultText(result)}; the previous state is served until this is confirmed`
   }
-  if (label === undefined)
+  if (lacksSite)
     return 'is claimed for a site that is not registered: register the site, or claim the domain for another one'
-  const unreachable = unreachableHost(domain, status, live)
-  return securityText(security) ?? unreachable
+  return security === 'bogus' ? securityText(security) : unreachableHost(domain, status, live)
+}
+
+/** An added domain that was never delegated to the edges has no problem. */
+function lossText({ isLost, hosts }: Pending): string | undefined {
+  if (!isLost) return undefined
+  const now = hosts.length === 0 ? 'no name servers' : hosts.slice(0, 4).join(', ')
+  return `is no longer delegated to the edges: its parent lists ${now}`
 }
 
 /** Returns what is wrong in the parent zone of a domain that should be served. A failed look-up proves nothing. */
 export function delegationFault(
   status: ClaimStatus,
-  { security, live }: Omit<DomainContext, 'label'>,
+  { security, live }: Omit<DomainContext, 'lacksSite'>,
 ): string | undefined {
   const { domain, confirmed, result } = status
+  if (confirmed?.claim.isAdded && confirmed.delegation.pending) return lossText(confirmed.delegation.pending)
   if (result?.kind !== 'served' && result?.kind !== 'unclear' && result !== undefined)
     return resultText(result)
   if (confirmed === undefined) return 'is no longer delegated to the edges'
@@ -65,7 +77,7 @@ export function resultText(
   }
 }
 
-/** Returns undefined if no action is needed. */
+/** Returns the problem of a bogus zone, or a hint for one without a DS record. */
 export function securityText(security: Security): string | undefined {
   if (security === 'bogus') {
     const what =

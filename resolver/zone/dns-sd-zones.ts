@@ -13,8 +13,8 @@ import { serverSet, soaData, type Ttls } from './suffix-zone.ts'
 import type { Zone } from './zone.ts'
 
 /** Adds the services unless the zone is signed, because its proofs would deny them. */
-export function withServices(zone: Zone, label: string, names: Pick<Names, 'service'>): Zone {
-  return zone.denial === undefined ? withUnsignedServices(zone, label, names) : zone
+export function withServices(zone: Zone, label: string | undefined, names: Pick<Names, 'service'>): Zone {
+  return zone.denial === undefined && label !== undefined ? withUnsignedServices(zone, label, names) : zone
 }
 
 /** Adds the services of the site `label` below the apex. Names that the zone has take precedence. */

@@ -33,8 +33,8 @@ import { encloserOf, type NodeSet, type Zone, type ZoneNode } from './zone.ts'
 export interface DomainZoneOptions {
   /** Without a trailing dot. */
   readonly domain: string
-  /** The site's label. */
-  readonly site: string
+  /** The site's label. Without one, the zone has only SOA, NS and glue. */
+  readonly site: string | undefined
   readonly names: Names
   /** The parent's NS set, with glue addresses for hosts below the domain. */
   readonly hosts: readonly { readonly name: Name; readonly addresses: readonly string[] }[]
@@ -54,13 +54,12 @@ export function createDomainZone(options: DomainZoneOptions): Zone {
   const { site, names, hosts, ttlS, ttls } = options
   const apex = foldCase(parseName(options.domain))
   const sites = createSuffixZone({ suffix: 'site', names, servers: { servers: () => [] }, ttls })
-  const siteName = childOf(site, inner)
-  const shown = new Map(
-    siteNames.map(name => [
-      `${parseName(name)}${apex}`,
-      name.startsWith('_') ? childOf('_dnslink', siteName) : siteName,
-    ]),
-  )
+  const shown = new Map<string, Name>()
+  if (site !== undefined) {
+    const siteName = childOf(site, inner)
+    for (const name of siteNames)
+      shown.set(`${parseName(name)}${apex}`, name.startsWith('_') ? childOf(linkLabel, siteName) : siteName)
+  }
   const servers = serverNodes(apex, hosts, ttlS)
   const soa = (queried: Name): Rrset => ({
     name: queried,
@@ -72,7 +71,7 @@ export function createDomainZone(options: DomainZoneOptions): Zone {
         primary: hosts[0]?.name ?? queried,
         mailbox: childOf('hostmaster', queried),
         // The same at every edge; changes whenever the site does.
-        serial: (names.site(site)?.sequence ?? 0) >>> 0,
+        serial: site === undefined ? 1 : (names.site(site)?.sequence ?? 0) >>> 0,
         ...soaTimes,
         negativeS: ttls.negativeS,
       },

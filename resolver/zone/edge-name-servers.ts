@@ -14,6 +14,8 @@ export interface Server {
   /** The edge's permanent label, such as `e-1f2e3d4c`. */
   readonly name: string
   readonly address: EdgeAddress
+  /** The default is 53. */
+  readonly dnsPort?: number
 }
 
 /** Returns the name of an edge below `ns.<suffix>`, from its public key in hexadecimal digits with 0x. */

@@ -6,6 +6,7 @@
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
 //   _acme-challenge.…        TXT while a certificate is ordered by DNS-01 (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
+//   a.ns.inxt, b.ns.inxt     A, AAAA of the name servers of domains, also below a token (base/name-server-pair.ts)
 //   …<label>.inxt            services below a site (dns-sd-records.ts)
 //   ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
 //
@@ -14,6 +15,7 @@
 
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { memoize } from '../../base/memoize.ts'
+import { pairLabels, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { classes, types } from '../wire/codes.ts'
 import { childOf, foldCase, labelsOf, type Name, parseName, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
@@ -69,6 +71,15 @@ export function createSuffixZone(options: {
     () => options.servers.servers(),
     all => all.filter(({ name }) => isLdh(name)),
   )
+  const ring = memoize(servers, ringOf)
+  const pairNode = (side: number, token?: string): ZoneNode => {
+    const admitted = token === undefined ? undefined : names.admittedByToken?.()?.get(token)
+    const addresses = ring()
+      .pair(token, admitted)
+      [side]!.map(({ edge }) => edge)
+    if (addresses.length === 0) return unavailableNode
+    return { empty: false, rrset: type => dataSet(type, ttls.serversS, addressData(addresses, type)) }
+  }
   const apex = foldCase(parseName(options.suffix))
   hostOf('x'.repeat(63), apex) // throws if the longest generated name does not fit
   const soaOfSerial = memoize(servers, ([primary]) =>
@@ -107,6 +118,9 @@ export function createSuffixZone(options: {
         const link = labels.length === 2 && first === '_dnslink' ? linkNode(site, ttls.contentS) : undefined
         return link ?? (site && names.service?.(label, childOf(label, apex), name))
       }
+      const side = label === 'ns' ? pairLabels.indexOf(labels.at(-2)!) : -1
+      if (side >= 0 && labels.length === 2) return pairNode(side)
+      if (side >= 0 && labels.length === 3 && tokenPattern.test(first)) return pairNode(side, first)
       if (labels.length > 2) return undefined
       // A resolver may deny all names below a missing one (RFC 8020).
       if (label === 'ns' && isAliasLabel(first)) return emptyNode
@@ -115,6 +129,17 @@ export function createSuffixZone(options: {
     },
   }
   return withChallenges(zone, names)
+}
+
+function ringOf(servers: readonly Server[]) {
+  return new ServerRing(
+    servers.map(({ address: edge, dnsPort = 53 }) => ({
+      edge,
+      address: edge.ipv4 ?? '',
+      hasIpv6: edge.ipv6 !== undefined,
+      dnsPort,
+    })),
+  )
 }
 
 /** Returns whether `label` has 1 to 63 lower-case letters, digits and inner hyphens. A pattern would take longer. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createMeter } from '../../base/meter.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
 import { classes, rcodes, types } from '../../resolver/wire/codes.ts'
@@ -10,7 +11,7 @@ import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { leadsToEdges, withClaimedDomains } from './claimed-domains.ts'
+import { leadsToEdges, withAddresses, withClaimedDomains } from './claimed-domains.ts'
 
 const claim = (name: string, owner: string): ClaimEntry => {
   return { domain: `0x${name}`, name, owner, site: '0xsite', token: owner.repeat(32) }
@@ -42,6 +43,7 @@ const respond = withClaimedDomains(
     ttls: defaultTtls,
     date: Date.now,
     respondWith,
+    serversOf: claim => serversBelowDomain(claim, edges.map(withAddresses)),
     logOf: () => undefined,
     keysOf: () => undefined,
     isElsewhere: domain => domain !== 'released.example',
@@ -107,10 +109,15 @@ test('a claimed domain without room for the names of its servers is refused', ()
 test('a parent leads to the edges by an address or a token, also for the names below a domain', () => {
   const leads = (kind: 'delegated' | 'unclear', host: string, ...addresses: string[]): boolean => {
     const hosts = [{ name: parseName(host), addresses }]
-    return leadsToEdges({ kind, hosts, ttlS: 60, ds: [], why: 'refused' }, address => address === '192.0.2.1')
+    return leadsToEdges(
+      { kind, hosts, ttlS: 60, ds: [], why: 'refused' },
+      'cdn.example',
+      address => address === '192.0.2.1',
+    )
   }
   assert.ok(leads('delegated', 'ns.example', '198.51.100.1', '192.0.2.1'))
   assert.ok(leads('delegated', `${'c'.repeat(32)}.ns.example`))
+  assert.ok(leads('delegated', 'a.ns.cdn.example'))
   assert.ok(leads('unclear', 'ns.example', '192.0.2.1'))
   assert.ok(!leads('delegated', 'ns.example', '198.51.100.1'))
   assert.ok(!leads('unclear', 'ns.example'))

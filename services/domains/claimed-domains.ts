@@ -8,10 +8,10 @@
 
 import { LRUCache } from 'lru-cache'
 import { withoutFault } from '../../base/fault.ts'
+import { isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
+import { domainCharsMax, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
-import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { keyRecords } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -22,7 +22,7 @@ import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import { signOnline } from '../../resolver/dnssec/online-signed-zone.ts'
 import { createOnlineSigner, defaultOnlineOptions } from '../../resolver/dnssec/online-signer.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { labelsOf, parseName } from '../../resolver/wire/name.ts'
+import { labelsOf, nameText, parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
 import { rrsetsOf } from '../../resolver/zone/rrset.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
@@ -35,6 +35,8 @@ export interface ClaimedDomainsOptions {
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
   /** Whether a look-up has found that the parent sends no resolver to the edges for a domain. */
   readonly isElsewhere: (domain: string) => boolean
+  /** Returns the name servers that the claimant is told to enter. */
+  readonly serversOf: (claim: ClaimEntry) => readonly NameServer[]
   readonly logOf: (claim: ClaimEntry) => ChangeLog | undefined
   /** Returns the zone-signing keys, if this edge has them. */
   readonly keysOf: (log: ChangeLog) => readonly SigningKey[] | undefined
@@ -49,14 +51,13 @@ interface ClaimedZone {
   readonly lacksKey: boolean
 }
 
-/** Longest domain for which `ns1.TOKEN.DOMAIN` fits into 253 characters. Anybody can claim a longer one. */
-export const domainCharsMax = 216
 /** Registries check a domain several times within minutes. */
 const zonesMax = 100
 const keyRetryMs = 5000
+/** The name servers also depend on the team, and on the releases of the edges. */
+const keptMs = 60_000
 const ttlS = 3600
 const apexTypes: ReadonlySet<number> = new Set([types.SOA, types.NS, types.DNSKEY])
-const tokenPattern = /^[0-9a-f]{32}$/
 /** Zonemaster asks for such a name to see a signed denial. No zone has one, so the denial hides no record. */
 const probePattern = /^xx--[0-9a-z]+--xx\.(.+)$/
 const hostPattern = /^ns\d\.[0-9a-z]{32}\.(.+)$/
@@ -65,22 +66,19 @@ export function withAddresses<Edge extends { address: string; ipv6: string }>(ed
   return { ...edge, addresses: [edge.address, edge.ipv6].filter(text => text !== '') }
 }
 
-/** Returns the name servers that the claimant is told to enter. Only admitted edges can sign. */
-export function serversOfClaim(
-  claim: ClaimEntry,
-  edges: readonly EdgeEntry[],
-  log: ChangeLog | undefined,
-): NameServer[] {
-  const able = edges.filter(({ address }) => !log?.settings.signing || log.admits(address)).map(withAddresses)
-  return serversBelowDomain(claim, able)
-}
-
-/** Whether resolvers ask edges for a domain, or for a zone above it. A host without glue is known by its token. */
-export function leadsToEdges(finding: LookupResult, isEdge: (address: string) => boolean): boolean {
+/** Whether resolvers ask edges for a domain, or for a zone above it. A host without glue is known by its name. */
+export function leadsToEdges(
+  finding: LookupResult,
+  suffix: string,
+  isEdge: (address: string) => boolean,
+): boolean {
   const hosts = finding.kind === 'undelegated' ? [] : (finding.hosts ?? [])
-  return hosts.some(({ name, addresses }) =>
-    addresses.length > 0 ? addresses.some(isEdge) : labelsOf(name).some(label => tokenPattern.test(label)),
-  )
+  return hosts.some(({ name, addresses }) => {
+    if (isServerOfSuffix(nameText(name).slice(0, -1), suffix)) return true
+    return addresses.length > 0
+      ? addresses.some(isEdge)
+      : labelsOf(name).some(label => tokenPattern.test(label))
+  })
 }
 
 export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOptions): Respond {
@@ -94,7 +92,7 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
     const kept = cache.get(domain)
     if (kept?.sources.every((source, i) => source === sources[i])) return kept
     const made = { ...createClaimedZone(claim, options), sources }
-    cache.set(domain, made, { ttl: made.lacksKey ? keyRetryMs : 0 })
+    cache.set(domain, made, { ttl: made.lacksKey ? keyRetryMs : keptMs })
     return made
   }
   const zoneFor = ({ name, type }: { name: string; type: number }): ClaimedZone | undefined => {
@@ -121,14 +119,13 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
 
 function createClaimedZone(
   claim: ClaimEntry,
-  { registry, ttls, logOf, keysOf, date }: ClaimedDomainsOptions,
+  { serversOf, ttls, logOf, keysOf, date }: ClaimedDomainsOptions,
 ): Omit<ClaimedZone, 'sources'> {
   const log = logOf(claim)
-  const servers = serversOfClaim(claim, registry.edges(), log)
+  const servers = serversOf(claim)
   const hosts = servers.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
-  // Without a site, the zone has nothing but its name servers.
   const names = { site: () => undefined, serial: () => 1 }
-  const zone = createDomainZone({ domain: claim.name, site: 'site', names, hosts, ttlS, ttls })
+  const zone = createDomainZone({ domain: claim.name, site: undefined, names, hosts, ttlS, ttls })
   const keys = log?.settings.signing ? keysOf(log) : undefined
   const signed = keys && signedZone(zone, log!, keys, date)
   return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }

@@ -66,7 +66,12 @@ export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile
     }))
     const isClear =
       finding.kind === 'undelegated' || (finding.kind === 'delegated' && finding.ds !== undefined)
-    return { isClear, hosts: await Promise.all(withAddresses), ds: ds.map(toHex) }
+    const servers = await Promise.all(withAddresses)
+    return {
+      isClear,
+      hosts: servers.map(one => ({ ...one, isEdge: domains.isOwnServer(one) })),
+      ds: ds.map(toHex),
+    }
   }
   return {
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {

@@ -1,7 +1,7 @@
 // Finds the site of a host among the custom domains. The main thread and the reader threads both use it.
 
 export interface DomainSites {
-  /** Site of the hosts that `byHost` lacks; undefined while it is not registered. */
+  /** Site of the hosts that `byHost` lacks; undefined if the domain implies none, or it is not registered. */
   readonly label: string | undefined
   /** Sites by host or wildcard, as the owner's zone names them. */
   readonly byHost: ReadonlyMap<string, string> | undefined

@@ -9,8 +9,10 @@
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
+import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
@@ -21,7 +23,10 @@ import type { BaseHost, Service } from '../host.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
 import { type Claimant, logKey } from './change-logs.ts'
+import type { ChildZone } from './child-zones.ts'
+import { withAddresses } from './claimed-domains.ts'
 import { type CheckZoneFile, domainRoutes } from './domain-routes.ts'
+import { domainStateRoutes } from './domain-states.ts'
 import type { Domains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
@@ -42,6 +47,8 @@ export interface DomainZonesOptions {
 const roundIntervalMs = 1000
 /** Interval at which missing secrets are requested. */
 const repairIntervalMs = 5000
+const suffixServersMax = 13
+const suffixTtlS = 3600
 
 export class DomainZones implements Service {
   readonly routes: Routes
@@ -56,6 +63,10 @@ export class DomainZones implements Service {
   readonly #actions: (() => void)[] = []
   #unavailable = new Map<Name, Zone>()
   #zones: readonly Zone[] = []
+  /** By served domain, the claimed domains for which it is the closest served one above. */
+  #subdomains = new Map<string | undefined, string[]>()
+  /** What the subdomains of a domain last read their delegations from. */
+  readonly #lastRead = new Map<string, readonly unknown[]>()
   #isStale = true
   #updateAt = 0
 
@@ -103,6 +114,7 @@ export class DomainZones implements Service {
         network: host.networkId,
         checkZoneFile: options.checkZoneFile,
       }),
+      ...domainStateRoutes(domains.stateOf),
       ...this.protocols.routes(),
     }
   }
@@ -112,10 +124,13 @@ export class DomainZones implements Service {
     const { host, domains, published } = options
     const aliases = await AliasTargets.open(host, domains.resolver, () => zones.#postpone())
     const zones: DomainZones = new DomainZones(options, await ZoneSecrets.open(host, domains.logs), aliases)
+    domains.readParentsFrom(() => zones.zones())
     zones.#updateAll()
     domains.logs.onChange(({ domain }) => {
       zones.#invalidate()
       zones.#update(domain)
+      const parent = domains.parentOf(domain)
+      if (parent !== undefined) zones.#update(parent)
     })
     domains.onChange(() => zones.#updateAll())
     host.peers.onChange(() => zones.#postpone())
@@ -231,6 +246,17 @@ export class DomainZones implements Service {
     this.#invalidate()
     // Names expire, and serials count hours.
     this.#updateAt = this.#options.host.clock.now() + 60_000
+    // Anybody can claim any number of names on an open network, so only the served ones are followed there.
+    const { host } = this.#options
+    const claims = host.isPrivateNetwork
+      ? host.registry.claims()
+      : domains.confirmed().map(({ claim }) => claim)
+    this.#subdomains = Map.groupBy(new Set(claims.map(({ name }) => name)), domains.parentOf)
+    for (const domain of this.#lastRead.keys()) {
+      if (domains.confirmedOf(domain)) continue
+      this.#lastRead.delete(domain)
+      domains.parentChanged(claims.map(({ name }) => name).filter(name => name.endsWith(`.${domain}`)))
+    }
     for (const { log } of this.#built.all())
       if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
     for (const { claim } of domains.confirmed()) this.#update(claim.name)
@@ -252,7 +278,7 @@ export class DomainZones implements Service {
     const label = confirmed && this.#options.host.registry.labelOf(confirmed.claim.site)
     const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
     if (log?.hasZone) {
-      if (this.#built.update(log, confirmed!)) {
+      if (this.#built.update(log, confirmed!, this.#childrenOf(domain))) {
         this.#invalidate()
         this.protocols.zoneChanged(domain)
       }
@@ -268,6 +294,53 @@ export class DomainZones implements Service {
     const file = ownFile ?? (label === undefined ? undefined : published.zoneOf(label))
     const isOfDomain = file !== undefined && nameText(file.apex) === `${domain}.`
     domains.setSites(domain, this.#built.get(domain)?.sites ?? (isOfDomain ? siteHostsOf(file) : undefined))
+    const removed = log?.hasZone ? impliedNames.filter(name => isImpliedRecordRemoved(log, name)) : []
+    domains.setUnimplied(
+      domain,
+      removed.map(name => (name === '@' ? domain : `${name}.${domain}`)),
+    )
+    this.#informSubdomains(domain, file)
+  }
+
+  #childrenOf(domain: string): ChildZone[] {
+    const { host, domains, published } = this.#options
+    const children = (this.#subdomains.get(domain) ?? []).flatMap((child): ChildZone[] => {
+      const confirmed = domains.confirmedOf(child)
+      if (confirmed === undefined) return []
+      const { hosts, ttlS } = confirmed.delegation
+      const log = domains.logs.find({ domain: child, owner: confirmed.claim.owner })
+      if (log?.hasZone) return [{ domain: child, hosts, ttlS, log }]
+      const key = log?.settings.published ? logKey(log.id) : host.registry.labelOf(confirmed.claim.site)
+      const file = key === undefined ? undefined : published.zoneOf(key)
+      return [{ domain: child, hosts, ttlS, zone: file?.apex === parseName(child) ? file : undefined }]
+    })
+    const suffix = host.settings['edge.suffix']
+    if (!host.isPrivateNetwork || domains.parentOf(suffix) !== domain) return children
+    const hosts = host.peers
+      .live()
+      .slice(0, suffixServersMax)
+      .map(edge => ({
+        name: parseName(serverHost(edge.peerKey, suffix)),
+        addresses: withAddresses(edge).addresses,
+      }))
+    return hosts.length === 0 ? children : [...children, { domain: suffix, hosts, ttlS: suffixTtlS }]
+  }
+
+  /** Subdomains read their delegation from the zone of `domain`, once resolvers ask the edges for that. */
+  #informSubdomains(domain: string, file: Zone | undefined): void {
+    const { domains } = this.#options
+    const subdomains = this.#subdomains.get(domain)
+    const confirmed = domains.confirmedOf(domain)
+    if (subdomains === undefined || confirmed === undefined) return void this.#lastRead.delete(domain)
+    const isDelegated = confirmed.delegation.pending === undefined
+    const sources = [
+      isDelegated,
+      isDelegated && (this.#built.get(domain)?.zone ?? file),
+      this.exchange.hasCaughtUp,
+    ]
+    if (this.#lastRead.get(domain)?.every((source, i) => source === sources[i])) return
+    this.#lastRead.set(domain, sources)
+    domains.parentChanged(subdomains)
   }
 
   #round(): void {

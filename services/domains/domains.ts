@@ -7,8 +7,13 @@
 // query was refused is looked up soon: resolvers send queries as soon as the parent names this edge, which is when the
 // owner waits for it.
 
+import type { DomainState } from '../../base/api/domain-states.ts'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { memoize } from '../../base/memoize.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
+import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import {
@@ -17,6 +22,7 @@ import {
   type ClaimStatus,
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
+import type { Finding } from '../../resolver/delegation/evaluate-claims.ts'
 import { delegationFault, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -26,22 +32,40 @@ import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost } from '../host.ts'
 import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
-import { leadsToEdges, serversOfClaim } from './claimed-domains.ts'
-import { withTextConfirmation } from './confirm-by-text.ts'
+import { leadsToEdges } from './claimed-domains.ts'
+import { assumedDelegation, type ClaimedDomain, type Confirmation, confirmClaims } from './confirm-claims.ts'
 import { domainLimits } from './domain-limits.ts'
+import { DomainServers } from './domain-servers.ts'
+import { delegationStateOf } from './domain-states.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
+import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
-export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf'> {
+export interface Domains
+  extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf' | 'zoneOf'> {
   readonly logs: ChangeLogs
   readonly resolver: RecordResolver
   /** Whether the previous run served the domain for this owner. */
   isRestored(claimant: Claimant): boolean
   /** Asks the parent zone now. The owner is at work, so the claim is looked up again soon too. */
   lookUp(domain: string): Promise<LookupResult>
+  /** Whether a name server leads to the edges of a private network. On an open one, only a token shows that. */
+  isOwnServer(server: NameServer): boolean
+  /** Returns the name servers that the claimant is told to enter. */
+  serversOf(claim: ClaimEntry): readonly NameServer[]
+  /** Returns the addresses at which resolvers ask for a served domain, as far as they are known. */
+  serverAddressesOf(domain: string): readonly string[] | undefined
+  admittedByToken(): ReadonlyMap<string, readonly string[]>
+  /** Sets the source of the owners' zones, from which the delegations of subdomains are read. */
+  readParentsFrom(zones: () => readonly Zone[]): void
+  /** Reads the delegations of these subdomains again. */
+  parentChanged(children: readonly string[]): void
+  /** Returns undefined for an unknown claim. The owner is waiting, so a domain that is not delegated is looked up. */
+  stateOf(claimant: Claimant): DomainState | undefined
   /** Wraps `respond` to observe refused queries. */
   withRefusalHook(respond: Respond): Respond
   /** Whether a look-up has found that the parent sends no resolver to the edges for a claimed domain. */
@@ -55,11 +79,12 @@ export interface Domains extends Omit<ServedDomains, 'change' | 'relabel' | 'cou
 
 const problemsMax = 50
 
-/** Loads the saved domains before it returns. */
+/** Loads the saved domains before it returns. `findOldEdges` says whether an edge lacks `shared-name-servers`. */
 export async function openDomains(
   host: BaseHost,
   names: Names,
   { lookup }: Pick<DomainSockets, 'lookup'>,
+  findOldEdges?: () => Promise<boolean>,
 ): Promise<Domains> {
   const { settings, stack, meter, log, registry } = host
   const suffix = settings['edge.suffix']
@@ -85,38 +110,65 @@ export async function openDomains(
     },
   })
   const resolver = new RecordResolver(lookup)
-  const isEdge = (address: string): boolean =>
-    registry.edges().some(edge => edge.address === address || edge.ipv6 === address)
+  const servers = new DomainServers(host, logs, findOldEdges)
+  const confirmation: Confirmation = {
+    suffix,
+    isPrivateNetwork: host.isPrivateNetwork,
+    resolver,
+    isEdge: address => servers.isEdge(address),
+    needsNoToken: claim => servers.needsNoToken(claim),
+    mayChange(claim) {
+      const domain = { claim, label: registry.labelOf(claim.site) }
+      return (
+        !host.isPrivateNetwork ||
+        domainRefusal(host.team(), holderOf(claim), domain, host.date()) === undefined
+      )
+    },
+    serversOf: claim => servers.of(claim),
+  }
+  let ownZones: (() => readonly Zone[]) | undefined
+  const parentOf = (domain: string): ClaimedDomain['parent'] => {
+    const name = served.parentOf(domain)
+    if (name === undefined) return undefined
+    const { claim, delegation } = served.confirmedOf(name)!
+    const log = logs.find({ domain: name, owner: claim.owner })
+    const zone = ownZones && served.zoneOf(name, ownZones())
+    const records = readParentZone({ zone, log: log?.hasZone ? log : undefined }, domain)
+    return records && { ...records, claim, isDelegated: delegation.pending === undefined }
+  }
   /** The parents of these domains name the edges. An unclear look-up changes nothing. */
   const atEdges = new Set<string>()
-  const find = async (domain: string): Promise<LookupResult> => {
-    const finding = await lookup.find(domain)
-    if (leadsToEdges(finding, isEdge)) atEdges.add(domain)
-    else if (finding.kind !== 'unclear') atEdges.delete(domain)
-    return withTextConfirmation(domain, finding, {
-      resolver,
-      claims: claimsTo(registry.claims(), domain),
-      isServed: served.confirmedOf(domain) !== undefined,
-      isEdge,
-      serversOf: claim => serversOfClaim(claim, registry.edges(), logs.find({ domain, owner: claim.owner })),
-    })
+  const find = async (domain: string): Promise<Finding> => {
+    const parent = parentOf(domain)
+    const found = parent?.isDelegated ? parent.finding : await lookup.find(domain)
+    if (parent?.isDelegated || leadsToEdges(found, suffix, confirmation.isEdge)) atEdges.add(domain)
+    else if (found.kind !== 'unclear') atEdges.delete(domain)
+    const claims = claimsTo(registry.claims(), domain)
+    await servers.prepare(claims)
+    return confirmClaims({ claims, served: served.confirmedOf(domain), found, parent }, confirmation)
   }
-  const liveNow = (): Set<string> =>
-    new Set(host.peers.live().flatMap(({ address, ipv6 }) => [address, ipv6]))
+  // The registry decides about names under our own suffix, whatever a parent zone says.
+  const isOfSuffix = (domain: string): boolean => `.${domain}`.endsWith(`.${suffix}`)
+  const liveNow = memoize(
+    host.peers.live,
+    live => new Set(live.flatMap(({ address, ipv6 }) => [address, ipv6])),
+  )
   const problemIn = (claimStatus: ClaimStatus<ClaimEntry>, live: Set<string>): Problem | undefined => {
     const { domain } = claimStatus
-    const label = served.labelOf(domain)
-    const what = problemOf(claimStatus, { label, security: served.securityOf(claimStatus), live })
-    return what === undefined ? undefined : { domain, site: label ?? '', what }
+    const site = claimStatus.confirmed?.claim.site ?? noSite
+    const lacksSite = site !== noSite && registry.labelOf(site) === undefined
+    const what =
+      problemOf(claimStatus, { lacksSite, security: served.securityOf(claimStatus), live }) ??
+      (claimStatus.confirmed && servers.problemOf(claimStatus.confirmed))
+    return what === undefined ? undefined : { domain, site: served.labelOf(domain) ?? '', what }
   }
   const warn = createWarning(host)
   let questions = 0
   const lost = new Set<string>()
   const running = runClaimMonitor({
     monitor,
-    // The registry decides about names under our own suffix, whatever a parent zone says.
-    find: async domain =>
-      `.${domain}`.endsWith(`.${suffix}`) ? { kind: 'undelegated' } : await find(domain),
+    find: async domain => (isOfSuffix(domain) ? { kind: 'undelegated' } : await find(domain)),
+    assume: claim => (isOfSuffix(claim.name) ? undefined : assumedDelegation(claim, confirmation)),
     clock: host.clock,
     onChanges(changes) {
       served.change(changes)
@@ -158,9 +210,41 @@ export async function openDomains(
     logs,
     resolver,
     isRestored: claimant => restored.has(logKey(claimant)),
-    lookUp(domain) {
+    async lookUp(domain) {
       running.queried(domain)
-      return lookup.find(domain)
+      const parent = isOfSuffix(domain) ? undefined : parentOf(domain)
+      if (!parent?.isDelegated) return lookup.find(domain)
+      const delegation = served.confirmedOf(domain)?.delegation
+      return delegation && !delegation.pending ? { ...delegation, ds: parent.ds } : parent.finding
+    },
+    isOwnServer: server => servers.isOwn(server),
+    serversOf: confirmation.serversOf,
+    serverAddressesOf(domain) {
+      const confirmed = served.confirmedOf(domain)
+      return confirmed && servers.addressesOf(confirmed)
+    },
+    admittedByToken: () => servers.admittedByToken(),
+    readParentsFrom(zones) {
+      ownZones = zones
+    },
+    parentChanged: running.hurry,
+    stateOf({ domain, owner }) {
+      const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
+      const claimStatus = claim && monitor.status(domain)
+      if (claim === undefined || claimStatus === undefined) return undefined
+      const state = delegationStateOf(claimStatus, owner)
+      if (state.delegation !== 'edges') running.queried(domain)
+      const problem = monitor.isNotable(claimStatus) ? problemIn(claimStatus, liveNow())?.what : undefined
+      const parent = state.isServed ? served.parentOf(domain) : undefined
+      return {
+        domain,
+        owner,
+        ...state,
+        dnssec: state.isServed ? served.securityOf(claimStatus) : 'unclear',
+        servers: servers.of(claim),
+        ...(parent !== undefined && { parent }),
+        ...(problem !== undefined && { problem }),
+      }
     },
     isElsewhere: domain => monitor.status(domain)?.resultKind !== undefined && !atEdges.has(domain),
     statusOf: domain => monitor.status(domain),

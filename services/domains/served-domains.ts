@@ -1,8 +1,9 @@
 // The custom domains that an edge serves, indexed for every query: zones for DNS, labels for HTTP.
 
 import { isFault } from '../../base/fault.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import type { Change, ClaimStatus, ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import { type Security, securityOf } from '../../resolver/delegation/evaluate-claims.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
@@ -30,7 +31,7 @@ export interface ServedDomainsOptions {
 
 interface Served {
   readonly confirmed: ConfirmedClaim<ClaimEntry>
-  /** Undefined while the site is not registered. */
+  /** Undefined without a site, and while that is not registered. */
   readonly label: string | undefined
   readonly zone: Zone | undefined
 }
@@ -51,13 +52,16 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   const actions = new Set<() => void>()
   const labelActions = new Set<() => void>()
   const sites = new Map<string, { given: ReadonlyMap<Name, string>; byHost: ReadonlyMap<string, string> }>()
+  /** By domain, the hosts whose implied records the owner has removed. */
+  const unimplied = new Map<string, readonly string[]>()
   let own: readonly Zone[] = []
   let ownByApex: ReadonlyMap<Name, Zone> = new Map()
   let all: readonly Zone[] | undefined
   const put = (domain: string, confirmed: ConfirmedClaim<ClaimEntry>): void => {
     const label = registry.labelOf(confirmed.claim.site)
     const { hosts, ttlS } = confirmed.delegation
-    const zone = label === undefined ? undefined : zoneOf({ domain, site: label, names, hosts, ttlS, ttls })
+    const hasZone = label !== undefined || confirmed.claim.site === noSite || confirmed.claim.isAdded
+    const zone = hasZone ? zoneOf({ domain, site: label, names, hosts, ttlS, ttls }) : undefined
     served.set(domain, { confirmed, label, zone })
   }
   const changed = (): void => {
@@ -65,15 +69,24 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     for (const action of [...actions, ...labelActions]) action()
   }
   const domainOf = (host: string): string | undefined => closestDomain(served, host)
+  const zones = (ownZones: readonly Zone[]): readonly Zone[] => {
+    if (all !== undefined && ownZones === own) return all
+    if (ownZones !== own) ownByApex = new Map(ownZones.map(zone => [zone.apex, zone]))
+    own = ownZones
+    const generated = [...served.values()]
+      .flatMap(({ zone }) => zone ?? [])
+      .filter(({ apex }) => !ownByApex.has(apex))
+    return (all = [...ownZones, ...generated])
+  }
   const sitesOf = (domain: string): DomainSites => ({
-    label: served.get(domain)!.label,
+    label: unimplied.get(domain)?.length === impliedNames.length ? undefined : served.get(domain)!.label,
     byHost: sites.get(domain)?.byHost,
   })
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
       for (const { domain, after } of changes) {
         if (after !== undefined) put(domain, after)
-        else for (const map of [served, sites]) map.delete(domain)
+        else for (const map of [served, sites, unimplied]) map.delete(domain)
       }
       changed()
     },
@@ -95,7 +108,10 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     announces(host: string): boolean {
       const domain = domainOf(host)
       if (domain === undefined) return false
-      return host === domain || host === `www.${domain}` || sites.get(domain)?.byHost.has(host) === true
+      if (sites.get(domain)?.byHost.has(host)) return true
+      const isImplied =
+        (host === domain || host === `www.${domain}`) && !unimplied.get(domain)?.includes(host)
+      return isImplied && served.get(domain)!.confirmed.claim.site !== noSite
     },
     /** Returns the announced hosts directly below `parent`. */
     hostsBelow(parent: string): string[] {
@@ -111,6 +127,21 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       else sites.set(domain, { given, byHost: new Map(hosts) })
       if (!isSame) for (const action of labelActions) action()
     },
+    /** Sets the hosts whose implied records the owner has removed. */
+    setUnimplied(domain: string, hosts: readonly string[]): void {
+      if (`${hosts}` === `${unimplied.get(domain) ?? []}`) return
+      if (hosts.length === 0) unimplied.delete(domain)
+      else unimplied.set(domain, hosts)
+      for (const action of labelActions) action()
+    },
+    /** Returns the closest served domain above `name`. */
+    parentOf: (name: string) =>
+      name.includes('.') ? domainOf(name.slice(name.indexOf('.') + 1)) : undefined,
+    /** Returns the zone that answers for a served domain, given the current zones of owners. */
+    zoneOf(domain: string, ownZones: readonly Zone[]): Zone | undefined {
+      zones(ownZones)
+      return ownByApex.get(parseName(domain)) ?? served.get(domain)?.zone
+    },
     /** Calls `action` whenever `labelOf` may have changed. */
     onLabelsChange: (action: () => void) => void labelActions.add(action),
     confirmedOf: (domain: string) => served.get(domain)?.confirmed,
@@ -118,15 +149,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     /** `domain` is in lower case, without a dot at the end. */
     serves: (domain: string, label: string) => served.get(domain)?.label === label,
     /** Adds a generated zone for each served domain without one. The array is the same until either changes. */
-    zones(ownZones: readonly Zone[]): readonly Zone[] {
-      if (all !== undefined && ownZones === own) return all
-      if (ownZones !== own) ownByApex = new Map(ownZones.map(zone => [zone.apex, zone]))
-      own = ownZones
-      const generated = [...served.values()]
-        .flatMap(({ zone }) => zone ?? [])
-        .filter(({ apex }) => !ownByApex.has(apex))
-      return (all = [...ownZones, ...generated])
-    },
+    zones,
     withSite: (zone: Zone, site: string) => withSiteAndServices(zone, site, names, ttls),
     /** Calls `action` after each change of the served domains. */
     onChange: (action: () => void) => void actions.add(action),

@@ -6,7 +6,7 @@ import { notificationsRoot, tlsKeysRoot } from '../../registry-contract/signed/u
 const paths = (text: string): string[] => text.trim().split(/\s+/)
 
 export const keyedPaths = paths(`
-  /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
+  /inxt/domain-states /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
   /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes
   /inxt/domains/<domain>/excerpt /inxt/domains/<domain>/proof
   /inxt/domains/<domain>/health`)

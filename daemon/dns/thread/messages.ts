@@ -45,6 +45,7 @@ export interface Snapshot {
   readonly clientMap: PrefixMapData<readonly MappedEdge[]>
   readonly shares: readonly (readonly [PlannedClient, readonly Share<PeerId>[]])[]
   readonly claimedDomains: ReadonlySet<string>
+  readonly admittedByToken?: ReadonlyMap<string, readonly string[]> | undefined
   readonly services: DnsScope
   readonly serial: number
   readonly isStale: boolean

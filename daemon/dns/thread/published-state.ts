@@ -69,6 +69,7 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
     clientMap: clientMap(),
     shares: shares(),
     claimedDomains: claimed(),
+    admittedByToken: names.admittedByToken?.(),
     services: discovery.scope(),
     serial: names.serial(),
     isStale: names.isStale?.() === true,

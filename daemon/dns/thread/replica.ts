@@ -143,6 +143,7 @@ export class Replica {
       service: label => (this.snapshot.services.sites.has(label) ? leaveToMainThread() : undefined),
       isRoot: leaveToMainThread,
       challenges: leaveToMainThread,
+      admittedByToken: () => this.snapshot.admittedByToken,
     }
   }
 

@@ -1,0 +1,129 @@
+// The name servers of claims as this edge sees them: which ones an owner must enter, and where they lead.
+
+import { memoize } from '../../base/memoize.ts'
+import { isPublicName, isServerOfSuffix, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
+import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
+import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
+import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
+import type { BaseHost } from '../host.ts'
+import type { ChangeLogs, Claimant } from './change-logs.ts'
+import { withAddresses } from './claimed-domains.ts'
+import { hostText } from './confirm-claims.ts'
+
+export class DomainServers {
+  readonly #host: BaseHost
+  readonly #logs: ChangeLogs
+  readonly #findOldEdges: (() => Promise<boolean>) | undefined
+  readonly #addresses: () => ReadonlySet<string>
+  readonly #ring
+  #hasOldEdges = false
+  #admitted: ReadonlyMap<string, readonly string[]> | undefined
+
+  constructor(host: BaseHost, logs: ChangeLogs, findOldEdges?: () => Promise<boolean>) {
+    this.#host = host
+    this.#logs = logs
+    this.#findOldEdges = findOldEdges
+    this.#addresses = memoize(
+      () => host.registry.edges(),
+      edges => new Set(edges.map(withAddresses).flatMap(({ addresses }) => addresses)),
+    )
+    this.#ring = memoize(
+      host.peers.live,
+      live => new ServerRing(live.map(edge => ({ ...withAddresses(edge), hasIpv6: edge.ipv6 !== '' }))),
+    )
+    logs.onChange(id => {
+      if (`${this.#admittedOf(id)}` !== `${this.#admitted?.get(tokenOfLog(id))}`) this.#admitted = undefined
+    })
+  }
+
+  isEdge(address: string): boolean {
+    return this.#addresses().has(address)
+  }
+
+  isOwn({ host, addresses }: NameServer): boolean {
+    if (!this.#host.isPrivateNetwork) return false
+    return isServerOfSuffix(host, this.#suffix) || addresses.some(address => this.isEdge(address))
+  }
+
+  needsNoToken(claim: ClaimEntry): boolean {
+    return this.#host.isPrivateNetwork && needsNoToken(this.#host.team(), claim)
+  }
+
+  /** Await it before `of`. Only a network without old edges can add a domain. */
+  async prepare(claims: readonly ClaimEntry[]): Promise<void> {
+    const mayUsePair = this.#host.isPrivateNetwork || isPublicName(this.#suffix)
+    if (mayUsePair && this.#findOldEdges !== undefined && !claims.some(({ isAdded }) => isAdded))
+      this.#hasOldEdges = await this.#findOldEdges()
+  }
+
+  /** Returns the name servers that the claimant is told to enter. */
+  of(claim: ClaimEntry): NameServer[] {
+    return nameServersOf(claim, this.#host.registry.edges().map(withAddresses), {
+      suffix: this.#suffix,
+      isTrusted: this.needsNoToken(claim),
+      hasOldEdges: this.#hasOldEdges && !claim.isAdded,
+      admitted: this.#admittedOf({ domain: claim.name, owner: claim.owner }),
+    })
+  }
+
+  /** Returns the addresses of a domain's name servers: those behind the pair now, and the glue of all others. */
+  addressesOf({ claim, delegation }: ConfirmedClaim<ClaimEntry>): string[] {
+    const behindPair = new Map<string, readonly string[]>()
+    for (const token of [undefined, claim.token]) {
+      const pair = this.#ring().pair(
+        token,
+        token === undefined ? undefined : this.admittedByToken().get(token),
+      )
+      for (const [i, host] of pairHosts(this.#suffix, token).entries())
+        behindPair.set(
+          host,
+          pair[i]!.flatMap(({ addresses }) => addresses),
+        )
+    }
+    return [...new Set(delegation.hosts.flatMap(host => behindPair.get(hostText(host)) ?? host.addresses))]
+  }
+
+  /** Returns the same map until an owner admits other edges. */
+  admittedByToken(): ReadonlyMap<string, readonly string[]> {
+    if (this.#admitted !== undefined) return this.#admitted
+    const admitted = new Map<string, readonly string[]>()
+    for (const { id, settings } of this.#logs.all())
+      if (Array.isArray(settings.edges)) admitted.set(tokenOfLog(id), settings.edges)
+    return (this.#admitted = admitted)
+  }
+
+  /** Says why the shared pair does not suit a domain that is delegated to it. */
+  problemOf({ claim, delegation }: ConfirmedClaim<ClaimEntry>): string | undefined {
+    const shared = pairHosts(this.#suffix)
+    if (delegation.pending || !delegation.hosts.some(host => shared.includes(hostText(host))))
+      return undefined
+    if (delegation.owner !== undefined && !this.needsNoToken(claim))
+      return `is delegated without its token, so a new edge would not serve it: run \`inxt domain add ${claim.name}\``
+    const log = this.#logs.find({ domain: claim.name, owner: claim.owner })
+    if (
+      !log?.settings.signing ||
+      this.#ring()
+        .pair()
+        .flat()
+        .every(({ address }) => log.admits(address))
+    )
+      return undefined
+    const own = pairHosts(this.#suffix, claim.token).join(' and ')
+    return `is delegated to edges that it does not admit: change its name servers to ${own}`
+  }
+
+  get #suffix(): string {
+    return this.#host.settings['edge.suffix']
+  }
+
+  #admittedOf(claimant: Claimant): readonly string[] | undefined {
+    const edges = this.#logs.find(claimant)?.settings.edges
+    return edges === 'all' ? undefined : edges
+  }
+}
+
+function tokenOfLog({ domain, owner }: Claimant): string {
+  const hash = domainHash(domain)
+  // The log of a key has no domain.
+  return hash === undefined ? '' : tokenOf(hash, owner)
+}

@@ -1,0 +1,43 @@
+// Serves the route of base/api/domain-states.ts from what the edge has looked up anyway.
+
+import { type DomainState, domainStateApi } from '../../base/api/domain-states.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { ClaimStatus } from '../../resolver/delegation/claim-monitor.ts'
+import type { Claimant } from './change-logs.ts'
+import { hostText } from './confirm-claims.ts'
+
+/** The caller names the claims, so the route discloses no domain of another member. */
+export function domainStateRoutes(stateOf: (claimant: Claimant) => DomainState | undefined): Routes {
+  function* statesOf(claims: readonly Claimant[]): Generator<void, DomainState[]> {
+    const states: DomainState[] = []
+    for (const claim of claims) {
+      const state = stateOf(claim)
+      if (state !== undefined) states.push(state)
+      yield
+    }
+    return states
+  }
+  return serve(domainStateApi.states, async ({ body }) => ({
+    states: await runInSlices(statesOf(body.claims)),
+  }))
+}
+
+/** Says where the parent sends resolvers, as the claim of `owner` sees it. */
+export function delegationStateOf(
+  { confirmed, resultKind }: ClaimStatus,
+  owner: string,
+): Pick<DomainState, 'isServed' | 'delegation' | 'hosts'> {
+  if (confirmed?.claim.owner === owner) {
+    const { pending, hosts } = confirmed.delegation
+    return {
+      isServed: true,
+      delegation: pending?.kind ?? 'edges',
+      hosts: pending?.hosts ?? hosts.map(hostText),
+    }
+  }
+  const isUnclear = resultKind === undefined || resultKind === 'unclear'
+  const delegation = isUnclear ? 'unclear' : resultKind === 'undelegated' ? resultKind : 'elsewhere'
+  return { isServed: false, delegation, hosts: [] }
+}
