@@ -26,6 +26,7 @@ import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.t
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
 import { serverHost } from '../resolver/zone/edge-name-servers.ts'
+import type { Zone } from '../resolver/zone/zone.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { DomainZones } from '../services/domains/domain-zones.ts'
 import { type Domains, openDomains } from '../services/domains/domains.ts'
@@ -550,6 +551,11 @@ async function followOwners(context: ServiceContext, { events, chain }: Core) {
   return tenures
 }
 
+/** A team may add a domain with the apex of one of the operator's `own` zones, which then takes precedence. */
+function withZones(others: readonly Zone[], own: readonly Zone[]): Zone[] {
+  return [...others.filter(({ apex }) => !own.some(zone => zone.apex === apex)), ...own]
+}
+
 async function openListeners(context: ServiceContext, parts: Parts, routes?: Routes): Promise<void> {
   const { core, early, naming, reports, sites } = parts
   const { chain, network, content, clients } = core
@@ -560,7 +566,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     context.settings['gateway.domain'] === ''
       ? undefined
       : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
-  const zones = gateway ? memoize(naming.zones, others => [...others, ...gateway.zones]) : naming.zones
+  const zones = gateway ? memoize(naming.zones, others => withZones(others, gateway.zones)) : naming.zones
   // DNS opens first, so that it answers until the last HTTP response has ended.
   const dns = await openDns(context, {
     ...naming,

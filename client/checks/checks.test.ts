@@ -179,7 +179,7 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
       },
     } as unknown as ZonePath
     const options = { suffix: 'inxt', edges: [edge], serving: [edge.address], helper: edge, needsPage: false }
-    const domains = [{ domain: 'shop.example', claims: [{ token: 'abc', site: undefined }] }]
+    const domains = [{ domain: 'shop.example', claims: [{ token: 'abc', owner: '0xme', site: undefined }] }]
     const reader = new ReaderPath({ ...options, delegable: [], viewpoint: { roots: [] }, path })
     const { checks } = await reader.check({ sites: [], domains, domainCount: 1 }, undefined)
     return verdictOf(checks).readers.what

@@ -12,8 +12,9 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface ChosenDomain {
   readonly domain: string
-  /** The name servers of a claim have its token. */
-  readonly claims: readonly (Pick<ClaimEntry, 'token'> & { readonly site: string | undefined })[]
+  readonly claims: readonly (Pick<ClaimEntry, 'token' | 'owner' | 'isAdded'> & {
+    readonly site: string | undefined
+  })[]
 }
 
 export interface ChosenHosts {
@@ -53,8 +54,10 @@ export async function sampleHosts(chain: OpenChain, suspects: readonly string[])
   const published = await publishedAmong(chain, [...labels, ...ofDomains])
   const domains = names.map(domain => ({
     domain,
-    claims: claims.get(domain)!.map(({ token, site }) => ({
+    claims: claims.get(domain)!.map(({ token, owner, isAdded, site }) => ({
       token,
+      owner,
+      isAdded,
       site: published.find(label => label === team.labelOf(site)),
     })),
   }))
@@ -77,7 +80,7 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
   const own = all.filter(claim => claim.site === node)
   const domains = own
     .slice(0, domainsMax)
-    .map(({ name, token }) => ({ domain: name, claims: [{ token, site }] }))
+    .map(({ name, token, owner, isAdded }) => ({ domain: name, claims: [{ token, owner, isAdded, site }] }))
   return { sites: [site], domains, domainCount: own.length }
 }
 
@@ -90,6 +93,8 @@ export async function hostsOfDomain(chain: OpenChain, domain: string): Promise<C
   )
   const claims = found.map(({ claim, label }) => ({
     token: claim.token,
+    owner: claim.owner,
+    isAdded: claim.isAdded,
     site: published.find(one => one === label),
   }))
   return { sites: [], domains: [{ domain, claims }], domainCount: 1 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { secondServerHint } from '../../base/text/second-server-hint.ts'
-import { serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
+import { pairOf, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
 import { glueChanges } from './glue.ts'
 
 const claim = { name: 'example.com', token: 'abc' }
@@ -12,6 +12,7 @@ function changes(glue: string[][], edges: string[][], label = claim.token): stri
     claim,
     glue.map((addresses, i) => ({ host: `ns${i + 1}.${label}.example.com`, addresses })),
     edges.map((addresses, i) => ({ peerKey: `0x0${i}`, dnsPort: 53, addresses })),
+    'cdn.example.com',
   ).map(({ host, wanted }) => `${host.slice(0, 3)} ${wanted}`)
 }
 
@@ -42,4 +43,14 @@ test('a domain that depends on one of several edges gets a second one', () => {
   assert.equal(new Set(changes([[c]], [[a], [b]]).flatMap(line => line.split(' '))).size, 4)
   assert.deepEqual(changes([[a]], [[a], [b]], 'provider'), [])
   assert.deepEqual(changes([], [[a], [b]]), [])
+})
+
+test('the pair needs new addresses only in the domain that contains the suffix', () => {
+  const edges = [1, 3].map(n => ({ peerKey: `0x0${n}`, dnsPort: 53, addresses: [`192.0.2.${n}`] }))
+  const [a, b] = pairOf('cdn.example.com', undefined, edges)
+  const servers = [a!, { ...b!, addresses: ['192.0.2.2'] }]
+  assert.deepEqual(glueChanges(claim, servers, edges, 'cdn.example.com'), [
+    { domain: 'example.com', host: 'b.ns.cdn.example.com', present: ['192.0.2.2'], wanted: b!.addresses },
+  ])
+  assert.deepEqual(glueChanges({ ...claim, name: 'other.com' }, servers, edges, 'cdn.example.com'), [])
 })

@@ -3,7 +3,12 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
+import {
+  type NameServer,
+  needsGlue,
+  pairOf,
+  serversBelowDomain,
+} from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 
@@ -31,6 +36,7 @@ const checkMs = 30_000
 export async function checkGlue(
   claims: readonly Claim[],
   edges: readonly Edge[],
+  suffix: string,
   roots: readonly string[],
 ): Promise<GlueCheck> {
   const lookup = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 })
@@ -47,7 +53,7 @@ export async function checkGlue(
         host: nameText(name).replace(/\.$/, ''),
         addresses,
       }))
-      glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges)))
+      glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges, suffix)))
     }
   }
   await Promise.all(Array.from({ length: lookupsMax }, work))
@@ -57,17 +63,39 @@ export async function checkGlue(
   }
 }
 
-/**
- * A host stays with the edge that has one of its addresses. Any other host gets an edge that the domain lacks, which is
- * the moved one after a move. Hosts without the token of the claim may be another provider's.
- */
+/** The pair needs glue only in the domain that contains the suffix. */
 export function glueChanges(
   claim: Claim,
   servers: readonly NameServer[],
   edges: readonly Edge[],
+  suffix: string,
+): GlueChange[] {
+  const pairs = [undefined, claim.token].flatMap(token => pairOf(suffix, token, edges))
+  const ofPair = servers.flatMap(({ host, addresses: present }) => {
+    const wanted = pairs.find(one => one.host === host)?.addresses ?? []
+    if (!needsGlue(claim.name, { host }) || wanted.length === 0 || isSame(wanted, present)) return []
+    return { domain: claim.name, host, present, wanted }
+  })
+  const isOfPair = ({ host }: NameServer): boolean => pairs.some(one => one.host === host)
+  return [...ofPair, ...changesBelowDomain(claim, servers, edges, isOfPair)]
+}
+
+const isSame = (a: readonly string[], b: readonly string[]): boolean =>
+  `${a.toSorted()}` === `${b.toSorted()}`
+
+/**
+ * A host stays with the edge that has one of its addresses. Any other host gets an edge that the domain lacks, which is
+ * the moved one after a move. Hosts without the token of the claim may be another provider's.
+ */
+function changesBelowDomain(
+  claim: Claim,
+  servers: readonly NameServer[],
+  edges: readonly Edge[],
+  isOfPair: (server: NameServer) => boolean,
 ): GlueChange[] {
   const own = servers.filter(
-    ({ host }) => host.endsWith(`.${claim.name}`) && host.split('.').includes(claim.token),
+    server =>
+      needsGlue(claim.name, server) && !isOfPair(server) && server.host.split('.').includes(claim.token),
   )
   const all = [...serversBelowDomain(claim, edges), ...edges.filter(({ dnsPort }) => dnsPort === 53)]
   const places = [...new Map(all.map(({ addresses }) => [addresses[0], addresses])).values()]
@@ -77,7 +105,7 @@ export function glueChanges(
   const changes = own.flatMap((server, i) => {
     const { host, addresses: present } = server
     const wanted = placeOf(server) ?? unnamed.shift() ?? places[i % places.length]
-    if (wanted === undefined || `${wanted.toSorted()}` === `${present.toSorted()}`) return []
+    if (wanted === undefined || isSame(wanted, present)) return []
     return { domain: claim.name, host, present, wanted }
   })
   const isOnOneEdge = own.length === servers.length && places.length - unnamed.length === 1

@@ -5,11 +5,13 @@ import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { rcodes } from '../../resolver/wire/codes.ts'
-import { labelsOf, nameText } from '../../resolver/wire/name.ts'
+import { nameText } from '../../resolver/wire/name.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
+import { askParent } from '../domains/ask-parent.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
 import {
@@ -104,6 +106,7 @@ export class ReaderPath {
     const works = {
       delegation: named('delegation')[0]?.what ?? '',
       domains: `the parent zones list the edges for ${subjects('domains')}${sample}`,
+      'added domains': `served, but not delegated to the edges: ${subjects('added domains')}`,
       'name servers': `all answer for ${subjects('name servers')}`,
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: 'no record forbids the certificates',
@@ -159,7 +162,7 @@ export class ReaderPath {
   }
 
   async #checkDomain({ domain, claims }: ChosenDomain): Promise<void> {
-    const { path, helper, edges } = this.#options
+    const { path, helper, edges, suffix } = this.#options
     const name = 'domains'
     const parent = await path.parentOf(domain, Promise.resolve(helper))
     const hint = `\`inxt domain show ${domain}\` prints the records for its registrar.`
@@ -168,17 +171,19 @@ export class ReaderPath {
       return void this.#results.push(unknown('readers', name, what, 'Run this command again later.'))
     }
     const delegated = parent.kind === 'delegated' ? parent.hosts : []
-    const labels = delegated.flatMap(host => labelsOf(host.name))
-    const claim = claims.find(({ token }) => labels.includes(token))
-    // Its readers may still be with another provider.
-    if (claim === undefined)
-      return void this.#results.push(warning(name, `${domain} is not delegated to the edges`, hint))
     const servers = delegated.map(host => ({ ...host, host: nameText(host.name).slice(0, -1) }))
-    const glue = glueChanges(
-      { name: domain, token: claim.token },
-      servers,
-      (await this.#registeredEdges()) ?? [],
-    )
+    const claim = await this.#confirmedClaim({ domain, claims }, servers)
+    // Its readers may still be with another provider.
+    if (claim === undefined) {
+      const isAdded = claims.some(({ isAdded }) => isAdded)
+      return void this.#results.push(
+        isAdded
+          ? ok('added domains', domain)
+          : warning(name, `${domain} is not delegated to the edges`, hint),
+      )
+    }
+    const registered = (await this.#registeredEdges()) ?? []
+    const glue = glueChanges({ name: domain, token: claim.token }, servers, registered, suffix)
     const changes = glue.map(({ host, present, wanted }) => {
       const change = present.length > 0 ? `set ${host} to` : `add the name server ${host} with`
       return `at the registrar, ${change} ${wanted.join(' and ')}`
@@ -190,6 +195,18 @@ export class ReaderPath {
     )
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
     await this.#checkZone(domain, targets, await path.serversOf(parent, edges), parent, hint)
+  }
+
+  /** Without a token among the name servers, only an edge knows whether they confirm a claim. */
+  async #confirmedClaim({ domain, claims }: ChosenDomain, servers: readonly { readonly host: string }[]) {
+    const { helper, suffix } = this.#options
+    const labels = servers.flatMap(({ host }) => host.split('.'))
+    const hasPair = servers.some(({ host }) => pairHosts(suffix).includes(host))
+    const known = claims.find(({ token, isAdded }) => labels.includes(token) || (isAdded && hasPair))
+    if (known !== undefined || helper === undefined || servers.length === 0) return known
+    for (const claim of claims.filter(({ isAdded }) => isAdded || hasPair))
+      if ((await askParent([helper], { domain, owner: claim.owner })).isDelegated) return claim
+    return undefined
   }
 
   /** `recordsHint` says where the owner of a domain finds its records. */

@@ -2,7 +2,9 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
 import { usesLocalAuthority } from '../checks/visit-host.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { DomainSession } from './domain-session.ts'
@@ -17,8 +19,15 @@ import {
 import { recordsOf } from './served-records.ts'
 
 async function certificatesOf(session: DomainSession): Promise<EarlyCertificate[]> {
-  const [{ sets }, { addresses }] = await Promise.all([recordsOf(session), session.chain()])
-  return earlyCertificates(session.domain, sets, addresses.suffix)
+  const [{ sets }, { addresses }, { claim }] = await Promise.all([
+    recordsOf(session),
+    session.chain(),
+    session.claim(),
+  ])
+  const implied = impliedNames.filter(
+    name => claim.site !== noSite && !isImpliedRecordRemoved(session.zone.log, name),
+  )
+  return earlyCertificates(session.domain, sets, addresses.suffix, implied)
 }
 
 /** Every edge is a name server of the suffix, so the owner's choice of edges does not limit these records. */

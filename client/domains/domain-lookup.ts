@@ -5,6 +5,7 @@ import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { endpointOf } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
@@ -25,6 +26,8 @@ import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import { listClaims, listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { askParent } from './ask-parent.ts'
+import { standingOf } from './name-servers.ts'
 
 /** Edges that are asked for the keys of a domain. */
 const askedMax = 4
@@ -64,7 +67,8 @@ export async function silentServers(
   servers: readonly NameServer[],
   edges: readonly RegisteredEdge[],
 ): Promise<string[]> {
-  const asked = servers.map(async ({ addresses: [server = ''] }) => {
+  const addresses = new Set(servers.flatMap(({ addresses }) => addresses.filter(one => !one.includes(':'))))
+  const asked = [...addresses].map(async server => {
     if (proxyFor(server, 443) !== undefined) return []
     const port = edges.find(({ addresses }) => addresses[0] === server)?.dnsPort ?? 53
     const query = { server, port, name: domain, type: types.SOA, timeoutMs: keysTimeoutMs }
@@ -116,11 +120,32 @@ export async function domainState(
     findParent(chain, domain, roots),
     listEdges(chain),
   ])
-  const result = evaluateClaims(
+  const result = await evaluateOn(
+    chain,
     claims.map(({ claim }) => claim),
     finding,
   )
   return { claims, edges, finding, result }
+}
+
+/** Works like `evaluateClaims`. In a private network, name servers without a token may confirm a claim too. */
+export async function evaluateOn(
+  chain: OpenChain,
+  claims: readonly ClaimEntry[],
+  finding: LookupResult,
+): Promise<ClaimResult<ClaimEntry>> {
+  const result = evaluateClaims(claims, finding)
+  if (result.kind !== 'elsewhere' || chain.addresses.builtIn === undefined) return result
+  const pair = pairHosts(chain.addresses.suffix)
+  const hasPair = result.delegation.hosts.some(({ name }) => pair.includes(nameText(name).slice(0, -1)))
+  for (const claim of claims) {
+    const { name: domain, owner } = claim
+    const isConfirmed =
+      (hasPair && (await standingOf(chain, claim)).isTrusted) ||
+      (await askParent(chain.edges, { domain, owner })).isDelegated
+    if (isConfirmed) return evaluateClaims(claims, { ...result.delegation, owner })
+  }
+  return result
 }
 
 /** Names below the suffix are answered from the chain and cannot be claimed. */

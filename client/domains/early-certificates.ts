@@ -2,6 +2,7 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { targetOf } from '../../resolver/changes/name-index.ts'
 import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
 import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
@@ -31,18 +32,25 @@ export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
   type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
 
 /** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
-export function siteHosts(domain: string, sets: readonly RecordSet[]): Set<string> {
-  return new Set([...sitesByName(domain, sets).keys()].map(name => hostOf(name, domain)))
+export function siteHosts(domain: string, sets: readonly RecordSet[], implied = impliedNames): Set<string> {
+  return new Set([...sitesByName(domain, sets, implied).keys()].map(name => hostOf(name, domain)))
 }
 
-/** Returns the site that each of those names shows. Undefined stands for the site of the claim. */
-export function sitesByName(domain: string, sets: readonly RecordSet[]): Map<string, string | undefined> {
+/**
+ * Returns the site that each of those names shows. Undefined stands for the site of the claim, which only the `implied`
+ * names can show.
+ */
+export function sitesByName(
+  domain: string,
+  sets: readonly RecordSet[],
+  implied = impliedNames,
+): Map<string, string | undefined> {
   const apex = parseName(domain)
   const byKey = new Map(sets.map(set => [setKey(set), set.entries]))
   const entriesOf = (name: string, type: string) => byKey.get(setKey({ name, type })) ?? []
   const names = [
     ...sets.flatMap(({ name, type }) => (type === 'SITE' ? name : [])),
-    ...['@', 'www'].filter(name => showsClaimedSite({ apex, settings: {}, entriesOf }, name)),
+    ...implied.filter(name => showsClaimedSite({ apex, settings: {}, entriesOf }, name)),
   ]
   const isOnlyAlias = ({ name, type }: RecordSet): boolean =>
     (type === 'CNAME' || type === 'ALIAS') && addressKinds.flatMap(kind => entriesOf(name, kind)).length === 1
@@ -61,8 +69,9 @@ export function earlyCertificates(
   domain: string,
   sets: readonly RecordSet[],
   suffix: string,
+  implied = impliedNames,
 ): EarlyCertificate[] {
-  const hosts = siteHosts(domain, sets)
+  const hosts = siteHosts(domain, sets, implied)
   return [...hosts].map(host => {
     const ordered = certificateOf(host, hosts)
     return { host, record: `${challengeName(ordered)}. IN CNAME ${challengeAlias(ordered, suffix)}.` }

@@ -15,7 +15,7 @@ export function hostRecords(
   siteHost: string,
   servers: readonly NameServer[],
 ): HostRecord[] {
-  const addresses = servers.flatMap(server => server.addresses)
+  const addresses = [...new Set(servers.flatMap(server => server.addresses))]
   const pointing =
     siteHost.split('.').length > 2
       ? [{ name, type: 'CNAME', data: `${siteHost}.` }]

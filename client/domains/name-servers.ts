@@ -33,6 +33,13 @@ export async function nameServersToEnter(
   })
 }
 
+/** Returns the closest domain above `domain` that the team of a private network has added. */
+export async function addedParentOf({ rpc, addresses }: Chain, domain: string): Promise<string | undefined> {
+  const team = addresses.builtIn && (await readTeam(rpc, addresses))
+  const above = team?.claims().filter(({ name, isAdded }) => isAdded && domain.endsWith(`.${name}`)) ?? []
+  return above.map(({ name }) => name).sort((a, b) => b.length - a.length)[0]
+}
+
 /** Says whether the team of a private network has added a domain, and whether it needs no token. */
 export async function standingOf(
   { rpc, addresses }: Chain,

@@ -1,7 +1,8 @@
 // Looks a domain up from the root servers, as edges do, and compares the result with its claims.
 
+import { withoutFault } from '../../base/fault.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
@@ -12,8 +13,10 @@ import type { SignedRequest } from '../signed-request.ts'
 import { claimantNames } from './claimant-names.ts'
 import { type Signer, signerOf } from './describe-signer.ts'
 import { answersFor, delegationOf, domainState, requireRoots, securityAt } from './domain-lookup.ts'
-import { nameServersToEnter } from './name-servers.ts'
+import { readDomainStates } from './domain-states.ts'
+import { nameServersToEnter, standingOf } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
+import { nameServerWarning } from './suffix-delegation.ts'
 
 export interface DomainReport {
   readonly claims: readonly {
@@ -21,14 +24,20 @@ export interface DomainReport {
     /** On a private network, "the team" or a member's name. */
     readonly ownerName: string
     readonly isOfTeam: boolean
+    /** Null for an unregistered name, and without `hasSite`. */
     readonly site: string | null
+    readonly hasSite: boolean
     readonly token: string
   }[]
   readonly verdict: Awaited<ReturnType<typeof domainState>>['result']['kind']
   /** Verdict as a phrase to print after the domain name. */
   readonly says: string
-  /** Whether the edges answer for the domain although it is not delegated to them. */
+  /** Whether the team has added the domain, so that the edges answer for it whatever its parent says. */
+  readonly isAdded: boolean
+  /** Whether the edges answer for a domain that is neither added nor delegated to them. */
   readonly isConfirmedByText: boolean
+  /** The zone at the same edges that delegates the domain by itself. */
+  readonly parentZone: string | undefined
   /** Whether a DS record of the parent matches a key of the served zone. */
   readonly security: Security | undefined
   readonly signer: Signer | undefined
@@ -38,6 +47,8 @@ export interface DomainReport {
   readonly glue: readonly GlueChange[]
   /** The only claim, with the name servers still to be entered at the registrar. */
   readonly pending: { readonly claim: ClaimEntry; readonly servers: readonly NameServer[] } | undefined
+  /** What stands in the way of those name servers. */
+  readonly warning: string | undefined
 }
 
 /**
@@ -60,6 +71,7 @@ export async function readDomain(
       ownerName: names(claim.owner),
       isOfTeam: (await teamOf(chain, claim.owner)).rosterOf(claim.owner) !== undefined,
       site: label,
+      hasSite: claim.site !== noSite,
       token: claim.token,
     })),
   )
@@ -69,18 +81,31 @@ export async function readDomain(
   const parent = delegationOf(finding)
   const security =
     evaluated.kind === 'served' ? await securityAt(edges, domain, evaluated.delegation.ds) : undefined
-  const isConfirmedByText = evaluated.kind !== 'served' && (await answersFor(edges, domain))
+  const isAdded = served !== undefined && (await standingOf(chain, served)).isAdded
+  const states = served && (await readDomainStates(chain.edges, [served]).catch(withoutFault))
+  const state = states?.get(domain)
+  const isSubdomain = state?.parent !== undefined
+  const isConfirmedByText =
+    evaluated.kind !== 'served' && !isAdded && !isSubdomain && (await answersFor(edges, domain))
+  // An edge knows which edges the domain admits. Those of an open network are strangers, and must not choose the names.
+  const told = isAdded ? state?.servers : undefined
   const pending =
-    served && evaluated.kind !== 'served'
-      ? { claim: served, servers: await nameServersToEnter(chain, served, edges) }
+    served && evaluated.kind !== 'served' && !isSubdomain
+      ? { claim: served, servers: told ?? (await nameServersToEnter(chain, served, edges)) }
       : undefined
   const servers = parent.hosts.map(server => ({ ...server, host: server.host.replace(/\.$/, '') }))
-  const glue = evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges) : []
+  const glue =
+    evaluated.kind === 'served' ? glueChanges(evaluated.claim, servers, edges, chain.addresses.suffix) : []
   return {
     claims: rows,
     verdict: evaluated.kind,
-    says: resultText(evaluated, names),
+    says:
+      isAdded && evaluated.kind === 'elsewhere'
+        ? 'is not delegated to the edges'
+        : resultText(evaluated, names),
+    isAdded,
     isConfirmedByText,
+    parentZone: state?.parent,
     security,
     signer,
     parent,
@@ -89,5 +114,6 @@ export async function readDomain(
       ({ present, wanted }) => present.length === 0 || present.some(one => !wanted.includes(one)),
     ),
     pending,
+    warning: pending && (await nameServerWarning(chain, pending.servers)),
   }
 }

@@ -4,6 +4,7 @@
 // a domain that has a log with records. No publication takes the zone of another domain away.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, domainHash } from '../../registry-contract/names/domain-claims.ts'
@@ -214,15 +215,17 @@ export class PublicationTarget {
     }
   }
 
-  /** Returns the NS set of the file if none of its hosts has the token of the claim. */
+  /** Returns the NS set of the file if none of its hosts confirms the claim. */
   #foreignServers(records: readonly ResourceRecord[]): string[] {
     const token = this.#claimed?.claim.token
     const hosts = records.flatMap(({ name, type, data }) =>
       type === types.NS && foldCase(name) === this.apex && data.kind === 'host' ? [foldCase(data.host)] : [],
     )
-    return token === undefined || hosts.some(host => labelsOf(host).includes(token))
-      ? []
-      : hosts.map(nameText)
+    const { suffix } = this.#site.chain.addresses
+    const isOwn = (host: Name): boolean =>
+      labelsOf(host).includes(token!) ||
+      (this.#claimed?.claim.isAdded === true && pairHosts(suffix).includes(nameText(host).slice(0, -1)))
+    return token === undefined || hosts.some(isOwn) ? [] : hosts.map(nameText)
   }
 
   get isUnreadable(): boolean {

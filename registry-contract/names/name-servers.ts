@@ -61,9 +61,17 @@ export function nameServersOf(
   const fitsHosts = claim.name.length <= domainCharsMax && claim.name.split('.').every(isLabel)
   const isPairResolvable = isPublicName(suffix) || (isTrusted && !(fitsHosts && isPublicName(claim.name)))
   if (hasOldEdges || !isPairResolvable) return serversBelowDomain(claim, able)
-  const token = isTrusted && admitted === undefined ? undefined : claim.token
+  return pairOf(suffix, isTrusted && admitted === undefined ? undefined : claim.token, able)
+}
+
+/** Returns the pair below the suffix, with the addresses that it has while all `edges` are alive. */
+export function pairOf(
+  suffix: string,
+  token: string | undefined,
+  edges: readonly NameServerEdge[],
+): NameServer[] {
   const ring = new ServerRing(
-    able.map(edge => ({ ...edge, address: edge.addresses[0]!, hasIpv6: edge.addresses.length > 1 })),
+    edges.map(edge => ({ ...edge, address: edge.addresses[0]!, hasIpv6: edge.addresses.length > 1 })),
   )
   const pair = ring.pair(token)
   return pairHosts(suffix, token).map((host, i) => ({

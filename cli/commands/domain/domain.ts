@@ -5,7 +5,9 @@
 
 import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
 import { requireRoots } from '../../../client/domains/domain-lookup.ts'
+import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { readDomain } from '../../../client/domains/read-domain.ts'
+import { nameServerWarning } from '../../../client/domains/suffix-delegation.ts'
 import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -18,6 +20,7 @@ import {
   printGlueChanges,
   printHostRecords,
   printServers,
+  printServerWarning,
   printSilent,
 } from './print-servers.ts'
 
@@ -66,8 +69,14 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
   }
   if (records === undefined) {
     terminal.line(`\n  If ${domain} has mail or other records, copy them first: inxt domain import ${domain}`)
-    printServers(terminal, claim, servers)
-    printSilent(terminal, silent)
+    await using chain = await openChainFor(options)
+    const parent = claim.isAdded && (await addedParentOf(chain, domain))
+    if (parent) terminal.line(`\n  ${parentText(parent)}\n`)
+    else {
+      printServers(terminal, claim, servers)
+      printServerWarning(terminal, await nameServerWarning(chain, servers))
+      printSilent(terminal, silent)
+    }
     if (claimed.isContested) printContested(terminal, claim)
   } else printHostRecords(terminal, records)
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(transaction)}\n`)
@@ -87,6 +96,9 @@ export async function domainRelease(
   )
 }
 
+const parentText = (parent: string): string =>
+  `The edges keep its NS and DS records in ${parent}. It needs nothing at a registrar, and moves with that zone.`
+
 function transactionText(transaction: string | undefined): string {
   return transaction === undefined ? ' No change was necessary.' : `\n  transaction ${transaction}`
 }
@@ -98,12 +110,15 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     claims: rows,
     verdict,
     says,
+    isAdded,
     isConfirmedByText,
+    parentZone,
     security,
     signer,
     parent,
     glue,
     pending,
+    warning,
   } = await readDomain({
     ...requestOn(network, options),
     domain,
@@ -112,7 +127,9 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   if (options.json) {
     const result = {
       verdict,
+      isAdded,
       isConfirmedByText,
+      ...(parentZone && { parentZone }),
       says,
       ...(security && { security }),
       ...(signer && { signing: signer.facts }),
@@ -123,11 +140,14 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       ...result,
       ...parent,
       glue,
+      ...(pending && { servers: pending.servers }),
     })
   }
   const { builtIn } = await addressesOf(network)
   const terminal = createTerminal()
   terminal.line(`\n  ${domain} ${says}\n`)
+  if (isAdded && verdict !== 'served') terminal.line('  The edges answer for it already.\n')
+  if (parentZone !== undefined) terminal.line(`  ${parentText(parentZone)}\n`)
   if (isConfirmedByText)
     terminal.line(
       verdict === 'unclear'
@@ -136,9 +156,9 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     )
   if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
   else {
-    const table = rows.map(({ owner, ownerName, isOfTeam, site, token }) => [
+    const table = rows.map(({ owner, ownerName, isOfTeam, site, hasSite, token }) => [
       builtIn ? ownerName : `${isOfTeam ? 'the team ' : ''}${owner}`,
-      site ?? '(an unregistered name)',
+      site ?? (hasSite ? '(an unregistered name)' : '(no site)'),
       token,
     ])
     terminal.table(['claimed by', 'for', 'token'], table)
@@ -158,10 +178,12 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     security === 'island' && signer?.facts.hasLeft
       ? 'is signed, but its parent has no DS record: replace the key before you add one'
       : security && securityText(security)
-  if (problem !== undefined) terminal.line(`\n  ${terminal.paint('yellow', `${domain} ${problem}`)}`)
+  if (security === 'bogus') terminal.line(`\n  ${terminal.paint('yellow', `${domain} ${problem}`)}`)
+  else if (problem !== undefined) terminal.line(`\n  ${domain} ${problem}`)
   if (security === 'secure')
     terminal.line('  It matches a key of the served zone, so resolvers can validate the zone.')
   if (signer !== undefined) terminal.line(`\n  ${signer.lines.join('\n  ')}`)
   if (pending !== undefined) printServers(terminal, pending.claim, pending.servers)
+  printServerWarning(terminal, warning)
   terminal.line()
 }

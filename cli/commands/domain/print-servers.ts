@@ -4,7 +4,11 @@ import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { GlueChange } from '../../../client/checks/glue.ts'
 import type { HostRecord } from '../../../client/domains/host-records.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
-import { confirmationHost, type NameServer } from '../../../registry-contract/names/name-servers.ts'
+import {
+  confirmationHost,
+  type NameServer,
+  needsGlue,
+} from '../../../registry-contract/names/name-servers.ts'
 import type { Terminal } from '../../terminal.ts'
 
 export function printServers(
@@ -12,14 +16,32 @@ export function printServers(
   { name, token }: ClaimEntry,
   servers: readonly NameServer[],
 ): void {
-  terminal.line(`\n  Enter these name servers for ${name} at its registrar, with their addresses (glue):\n`)
-  terminal.table(
-    ['name server', 'addresses'],
-    servers.map(({ host, addresses }) => [host, addresses.join(', ')]),
-  )
+  const [first] = servers
+  const isPair = first !== undefined && !first.host.startsWith('ns1.')
+  if (servers.some(server => needsGlue(name, server)) || !isPair) {
+    terminal.line(`\n  Enter these name servers for ${name} at its registrar, with their addresses (glue):\n`)
+    terminal.table(
+      ['name server', 'addresses'],
+      servers.map(({ host, addresses }) => [host, addresses.join(', ')]),
+    )
+    if (isPair)
+      terminal.line(
+        '  Only this domain needs glue, because the names lie within it. Update it when a server changes.',
+      )
+  } else {
+    terminal.line(
+      `\n  Enter these name servers for ${name} at its registrar. They need no addresses (glue):\n`,
+    )
+    for (const { host } of servers) terminal.line(`    ${host}`)
+  }
   const hint = secondServerHint(servers)
-  if (hint !== undefined) terminal.line(`  ${hint}`)
-  terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
+  if (hint !== undefined) terminal.line(`${isPair ? '\n' : ''}  ${hint}`)
+  if (first?.host.split('.').includes(token))
+    terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
+}
+
+export function printServerWarning(terminal: Terminal, warning: string | undefined): void {
+  if (warning !== undefined) terminal.line(`  ${terminal.paint('yellow', 'warning')} ${warning}`)
 }
 
 export function printSilent(terminal: Terminal, addresses: readonly string[]): void {
@@ -27,7 +49,7 @@ export function printSilent(terminal: Terminal, addresses: readonly string[]): v
   terminal.line(
     `  ${terminal.paint('yellow', 'warning')} This machine gets no DNS answer from ${addresses.join(', ')}. ` +
       'Enter all the names anyway, because some registries compare them with those that the edges report. If an ' +
-      'edge stays down, give its name the address of another from `inxt status`. If the registry refuses that, ' +
+      'edge stays down and its name has glue, enter the address of another from `inxt status`. If the registry refuses that, ' +
       'run this command again once the edge is back or has left the network.',
   )
 }

@@ -2,11 +2,10 @@
 
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { answersFor, delegationOf, findParent } from '../../../client/domains/domain-lookup.ts'
+import { answersFor, delegationOf, evaluateOn, findParent } from '../../../client/domains/domain-lookup.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
-import { evaluateClaims } from '../../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import type { Terminal } from '../../terminal.ts'
 
@@ -36,9 +35,9 @@ export async function watchDomain(
       continue
     }
     const finding = await findParent(chain, claim.name, roots)
-    const result = evaluateClaims([claim], finding)
+    const result = await evaluateOn(chain, [claim], finding)
     if (result.kind === 'served' && (await answersFor(edges, claim.name))) break
-    const now = new Set(delegationOf(finding).hosts.map(({ host }) => host))
+    const now = new Set(delegationOf(finding).hosts.map(({ host }) => host.slice(0, -1)))
     const what =
       result.kind === 'served' ? 'is delegated; the edges notice it within a minute' : resultText(result)
     const text = `${what}${[...now].join()}`

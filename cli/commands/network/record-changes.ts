@@ -31,7 +31,7 @@ export async function findRecordChanges(
   })
   const [delegation, glue] = await Promise.all([
     checkDelegation(addresses.suffix, edges, roots),
-    checkGlue(team?.claims() ?? [], edges, roots),
+    checkGlue(team?.claims() ?? [], edges, addresses.suffix, roots),
   ])
   return { delegation, ...glue }
 }

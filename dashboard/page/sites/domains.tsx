@@ -126,7 +126,7 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
                 </tr>
               ))}
             </Table>
-            {nameServers.length === 1 && <small>{secondServerHint(nameServers)}</small>}
+            {secondServerHint(nameServers) && <small>{secondServerHint(nameServers)}</small>}
           </li>
         </ol>
       ) : (
