@@ -19,7 +19,7 @@ import { askParent, type Parent } from './ask-parent.ts'
 import { requireForeign } from './domain-lookup.ts'
 import type { DomainSession } from './domain-session.ts'
 import { exportsIn, exportsMax, readExportFile } from './export-files.ts'
-import { delegationTypes, hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
+import { hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
 import {
   askForZone,
   type ImportRequest,
@@ -92,8 +92,6 @@ interface Job {
   readonly zone: ImportedZone | undefined
   readonly outcome: Outcome
   isNew?: boolean
-  /** Whether the parent at the edges delegates the domain without a DS record. */
-  isInsecure?: boolean
 }
 
 /**
@@ -244,13 +242,11 @@ class Addition {
         parentAmong(child, zones) === domain ? hiddenRecords(own, { domain: child, sets: [] }) : []
       if (hidden.length > 0) warn(hiddenText(domain, child, hidden))
     }
-    if (outcome.parent === undefined) return
+    if (outcome.parent === undefined || !job.isNew) return
     const sets = await this.#setsOf(outcome.parent)
     if (sets === undefined)
       return warn(`you may not read ${outcome.parent}: its records for ${domain} and below are hidden now`)
-    const parent = { domain: outcome.parent, sets }
-    job.isInsecure = delegationTypes(parent, domain).join() === 'NS'
-    if (job.isNew) warn(...requireNothingHidden(parent, own))
+    warn(...requireNothingHidden({ domain: outcome.parent, sets }, own))
   }
 
   /** Returns the records that a zone has, or is about to get. Undefined if the account may not read them. */
@@ -282,7 +278,7 @@ class Addition {
     for (const { outcome } of missing) fail(outcome, failure)
   }
 
-  async #import({ domain, zone, outcome, isNew, isInsecure }: Job): Promise<void> {
+  async #import({ domain, zone, outcome, isNew }: Job): Promise<void> {
     const claimed = this.#own.get(domain)
     if (claimed === undefined) return
     const session = await sessionOn(this.#chain, this.#request, claimed)
@@ -296,7 +292,6 @@ class Addition {
       onWarning: text => later.push(text),
       // An empty zone is what was asked for.
       ...(zone === undefined && { dropMx: true }),
-      ...(isInsecure && { unsigned: true }),
     }
     const imported = zone ?? importRecords([], zoneOf(domain))
     // The records of a released domain outlast its claim.
@@ -316,7 +311,6 @@ class Addition {
     }
     const review = await reviewImport(session, imported, request, true)
     const { stored } = await storeImport(session, parent, review, request)
-    if (isInsecure && !this.#request.unsigned) later.push(leftUnsigned(domain))
     outcome.changed = review.plan.changed.filter(text => !isUsualNote(text))
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored
@@ -359,12 +353,5 @@ function requireSameRecords({ plan }: ImportReview, file = 'FILE'): void {
       meaning: 'Its records were not changed.',
       hint: `To see the differences, run \`inxt domain import ${domain} ${typedLine([file])} --dry-run\`. Without --dry-run, it replaces them.`,
     },
-  )
-}
-
-function leftUnsigned(domain: string): string {
-  return (
-    'it is not signed, because resolvers may still ask its old name servers, which have no keys. ' +
-    `Two days after the move, run \`inxt domain dns sign ${domain}\``
   )
 }

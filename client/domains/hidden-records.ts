@@ -14,15 +14,13 @@ const shownMax = 5
 
 const isAtOrBelow = (host: string, domain: string): boolean => host === domain || host.endsWith(`.${domain}`)
 
-/** Returns the types with which `parent` delegates `child`: NS, DS, both or none. */
-export function delegationTypes(parent: ZoneSets, child: string): string[] {
-  const atCut = parent.sets.filter(({ name }) => hostOf(name, parent.domain) === child)
-  return atCut.map(({ type }) => type).filter(type => type === 'NS' || type === 'DS')
+function delegates(parent: ZoneSets, child: string): boolean {
+  return parent.sets.some(({ name, type }) => type === 'NS' && hostOf(name, parent.domain) === child)
 }
 
 /** Returns the hosts and types that `parent` answers with now, and that the zone `child` lacks. */
 export function hiddenRecords(parent: ZoneSets, child: ZoneSets): string[] {
-  if (delegationTypes(parent, child.domain).includes('NS')) return []
+  if (delegates(parent, child.domain)) return []
   // The domain itself can replace a CNAME only by addresses or an ALIAS.
   const kindOf = (type: string): string => (addressKinds.includes(type) ? 'A' : type)
   const kept = new Set(child.sets.map(({ name, type }) => `${hostOf(name, child.domain)} ${kindOf(type)}`))
@@ -41,8 +39,7 @@ export function hiddenText(parent: string, child: string, hidden: readonly strin
 
 /** Returns the warnings about a new zone below `parent`. Fault input/invalid if answers would be lost. */
 export function requireNothingHidden(parent: ZoneSets, child: ZoneSets): string[] {
-  const isDelegated = delegationTypes(parent, child.domain).includes('NS')
-  if (isDelegated && child.sets.length === 0) {
+  if (delegates(parent, child.domain) && child.sets.length === 0) {
     throw new Fault('input/invalid', `${parent.domain} delegates ${child.domain} to other name servers`, {
       meaning: 'The edges would answer from the empty zone at once. Nothing was changed.',
       hint: `Add it with its records: inxt domain add ${child.domain} FILE, or with --from ADDRESS.`,

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { delay } from '../../base/io/clock.ts'
 import type { CheckedCertificate } from '../../client/domains/early-certificates.ts'
+import type { ListedDomain } from '../../client/domains/domain-overview.ts'
 import { labMissing } from '../conformance/tools.ts'
 import { projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
@@ -166,7 +167,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.setProvider(confirmed)
     await lab.type('inxt domain check example.com || true')
     await lab.atEdges('example.com MX', /mail\.example\.com/)
-    const early = await lab.try(step('domain check'))
+    const early = await lab.try(step('domain check example'))
     assert.equal(early.code, 1, early.stdout)
     assert.match(early.stdout, /does not publish the key of the edges/)
 
@@ -176,7 +177,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
 
     // The suffix of a devnet is not in the public DNS, so only the JSON has the record.
     const certificate = async (): Promise<CheckedCertificate> =>
-      JSON.parse((await lab.try(`${step('domain check')} --json`)).stdout).certificates[0]
+      JSON.parse((await lab.try(`${step('domain check example')} --json`)).stdout).certificates[0]
     const { host, record } = await certificate()
     assert.equal(host, webHost)
     await lab.setProvider(`${confirmed}${recordIn(imported, 'DNSKEY')}${record}\n`)
@@ -187,7 +188,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
     )
     const [oldDs, newDs] = [await lab.dsOf('example.com'), recordIn(imported, 'DS')]
     await lab.setParent(`${oldDelegation}${oldDs}${newDs}`)
-    const checked = await lab.type(step('domain check'))
+    const checked = await lab.type(step('domain check example'))
     assert.match(checked, /\d{3} record sets were compared/)
     await watcher.passed()
 
@@ -197,7 +198,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.setParent(`${delegationIn(checked)}${newDs}`)
     delegation = delegationIn(checked)
     ds = newDs
-    await lab.type(step('domain dns sign'))
+    assert.match(await lab.type(step('domain dns sign')), /example\.com +publishes only its own keys/)
     await watcher.passed()
     await reader.stop()
     assert.deepEqual(reader.failures, [])
@@ -263,6 +264,26 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.answered(resolverAddress, 'demo.example.com MX', /NOERROR.* ad;/s)
     await watcher.passed()
     await lab.type('inxt service remove demo --under mysite --yes')
+  })
+
+  test('a folder adds zones without sites, and a bad file stops no other', async () => {
+    await lab.type('mkdir exports')
+    await lab.namespace.file('exports/db.dev.example.com', `$TTL ${ttlS}\n@ MX 10 mail.example.com.\n`)
+    await lab.namespace.file('exports/lan.example.com.zone', `$TTL ${ttlS}\nh0 A 198.51.100.0\n`)
+    const added = await lab.try(`${step('domain add')} --yes`)
+    assert.equal(added.code, 1, added.stderr)
+    assert.match(added.stdout, /✔ dev\.example\.com +1 record\n.*✖ lan\.example\.com +.* hides .*h1\.lan/s)
+    await lab.answered(resolverAddress, 'dev.example.com MX', /IN\sMX\s10/)
+    await lab.atEdges('www.dev.example.com A', /NXDOMAIN/)
+    const { domains } = JSON.parse(await lab.type('inxt domain list --json'))
+    assert.deepEqual(
+      domains.map(({ domain, parent, sites }: ListedDomain) => [domain, parent, sites]),
+      [
+        ['dev.example.com', 'example.com', []],
+        ['example.com', undefined, ['mysite']],
+      ],
+    )
+    await lab.type('inxt domain release dev.example.com --drop-mx --yes')
   })
 
   test('all edges restart', async () => {

@@ -75,7 +75,7 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
     steps.push(['at the current provider', ...recordsOf('DNSKEY', signing.dnskey)])
   if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus'))
     steps.push(
-      ['at the registrar, beside the present DS record', ...recordsOf('DS', signing.ds)],
+      [`at ${parent ? `the provider of ${parent}` : 'the registrar'}, beside the present DS record`, ...recordsOf('DS', signing.ds)],
       ['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)],
     )
   return steps
