@@ -19,7 +19,11 @@ const extension = /\.(zone|zonefile|db|txt|json|ya?ml|bind|dns|hosts|signed|expo
 export function zoneNameOf({ file, text }: IncludedText): string {
   const decoded = decodeZoneText(text)
   const zoneText = convertedExport(decoded, file) ?? withoutOldFlaws(decoded)
-  const { records } = readMaster(zoneText, { origin: unknownOrigin, defaultTtlS: 0, errorsMax: 10_000 })
+  const { records, errors } = readMaster(zoneText, {
+    origin: unknownOrigin,
+    defaultTtlS: 0,
+    errorsMax: 10_000,
+  })
   const owners = records.map(({ name }) => foldCase(name))
   const soa = records.find(({ type }) => type === types.SOA)
   const name =
@@ -27,6 +31,10 @@ export function zoneNameOf({ file, text }: IncludedText): string {
     fittingName(nameInFileName(file), owners) ??
     topmostName(owners)
   if (name !== undefined) return name
+  if (records.length === 0) {
+    const why = errors.length === 0 ? '' : `: ${errors[0]!.message}`
+    throw otherFormat(decoded, file) ?? new Fault('config/invalid', `${file} has no DNS records${why}`)
+  }
   throw (
     otherFormat(decoded, file) ??
     new Fault('config/invalid', `${file} does not say which zone it is`, {
@@ -81,6 +89,6 @@ function fittingName(name: string | undefined, owners: readonly Name[]): string 
 /** Returns the host that all others are below, as in the JSON of Cloudflare, which has no SOA record. */
 function topmostName(owners: readonly Name[]): string | undefined {
   const [top] = owners.toSorted((a, b) => a.length - b.length)
-  if (top === undefined || isWithin(top, unknownOrigin)) return undefined
+  if (top === undefined || new Set(owners).size === 1 || isWithin(top, unknownOrigin)) return undefined
   return owners.every(owner => isWithin(owner, top)) ? asDomain(nameText(top)) : undefined
 }

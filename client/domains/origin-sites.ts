@@ -87,7 +87,7 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
     const hash = createHash('sha256')
       .update([token, ...origins, ca ?? ''].join(' '))
       .digest('hex')
-    const label = `${domain.slice(0, 40)}-${hash.slice(0, 8)}`.replace(/[^a-z0-9]+/g, '-')
+    const label = `${domain.slice(0, 40)}-${hash.slice(0, 8)}`.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')
     return { label, origins, names: group.map(({ name }) => name), files }
   })
   return { sites, warnings }

@@ -40,8 +40,10 @@ export function timeText(atS: number): string {
     : 'never'
 }
 
+export const keyFoldersRoot = (): string => join(settingsFolder(), 'zones')
+
 export function defaultKeyFolder(apex: Name): string {
-  return join(settingsFolder(), 'zones', fileNameOf(apex).replace(/\.$/, '') || 'root')
+  return join(keyFoldersRoot(), fileNameOf(apex).replace(/\.$/, '') || 'root')
 }
 
 const witnessesMax = 5

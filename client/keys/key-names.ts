@@ -19,7 +19,7 @@ export function formatKeyName(key: KeyName): string {
 export function parseKeyName(text: string): KeyName {
   // The contract of open networks accepts any label, and every key must be revocable.
   if (isLabel(text)) return { kind: 'key', name: text }
-  const [, domain, name] = /^dns:([a-z0-9.-]{1,253})\/([a-z0-9-]{1,63})$/.exec(text) ?? []
+  const [, domain, name] = /^dns:([a-z0-9._/-]{1,253})\/([a-z0-9-]{1,63})$/.exec(text) ?? []
   if (domain !== undefined && name !== undefined) return { kind: 'dns', domain, name }
   const kind = siteKinds.find(one => text.startsWith(`${one}:`))
   const site = text.slice(text.indexOf(':') + 1)

@@ -25,7 +25,15 @@ test('a token names its network and up to three edges, also with the longest suf
 })
 
 test('every kind of key has a name, and a token in its place is not quoted', () => {
-  for (const name of ['ci', 'deploy:shop', 'pin:shop', 'purge:shop', 'redis:shop', 'dns:example.org/acme'])
+  for (const name of [
+    'ci',
+    'deploy:shop',
+    'pin:shop',
+    'purge:shop',
+    'redis:shop',
+    'dns:0/26.2.0.192.in-addr.arpa/acme',
+    'dns:example.org/acme',
+  ])
     assert.equal(formatKeyName(parseKeyName(name)), name)
   for (const text of [
     '',

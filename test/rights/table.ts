@@ -256,7 +256,13 @@ export const rights: readonly Right[] = [
 
 /** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
 export const otherCommands = {
-  'Every member and valid key can read this.': ['sites', 'domain check', 'key list', 'network delegation'],
+  'Every member and valid key can read this.': [
+    'sites',
+    'domain list',
+    'domain check',
+    'key list',
+    'network delegation',
+  ],
   'So can all but keys for previews. A zone file needs a right to its site or domain.': [
     'domain dns list',
     'domain dns export',
@@ -267,6 +273,7 @@ export const otherCommands = {
     'network history',
   ],
   'Every publisher can add a name, and a key can add those that it is for.': ['name register'],
+  'This needs the right to change domains for all sites, or for the new domain.': ['domain add'],
   'These publish, and also need the right to their subject.': [
     'key pin',
     'discovery',

@@ -37,7 +37,7 @@ export async function domainAdd(typed: string, file: string | undefined, options
   const terminal = createTerminal()
   printOutcomes(terminal, domains.map(lineOf))
   printSummary(terminal, result, options.dryRun)
-  printMoveSteps(terminal, domains, request.network.suffix)
+  printMoveSteps(terminal, domains, request.network.suffix, options.keys)
   terminal.line()
 }
 

@@ -3,6 +3,7 @@
 import { counted } from '../../../base/text/counted.ts'
 import type { AddedDomain } from '../../../client/domains/add-domains.ts'
 import type { MoveSteps } from '../../../client/domains/import-domain.ts'
+import { keyFoldersRoot } from '../../../client/domains/zone-keys.ts'
 import { needsGlue } from '../../../registry-contract/names/name-servers.ts'
 import type { Terminal } from '../../terminal.ts'
 
@@ -13,7 +14,12 @@ interface Moving extends MoveSteps {
 
 const hostsOf = ({ servers }: MoveSteps): string => servers.map(({ host }) => host).join('  ')
 
-export function printMoveSteps(terminal: Terminal, domains: readonly AddedDomain[], suffix: string): void {
+export function printMoveSteps(
+  terminal: Terminal,
+  domains: readonly AddedDomain[],
+  suffix: string,
+  keys: string | undefined,
+): void {
   const { line } = terminal
   const done = domains.flatMap(({ domain, parent, steps }) =>
     steps ? { ...steps, domain: domain!, parent } : [],
@@ -35,7 +41,7 @@ export function printMoveSteps(terminal: Terminal, domains: readonly AddedDomain
       for (const record of records) line(`      ${record}`)
     }
   }
-  printSigningHints(terminal, done)
+  printSigningHints(terminal, done, keys)
 }
 
 /** Returns the name servers that most domains have, unless each has its own. */
@@ -75,17 +81,20 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
     steps.push(['at the current provider', ...recordsOf('DNSKEY', signing.dnskey)])
   if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus'))
     steps.push(
-      [`at ${parent ? `the provider of ${parent}` : 'the registrar'}, beside the present DS record`, ...recordsOf('DS', signing.ds)],
+      [
+        `at ${parent ? `the provider of ${parent}` : 'the registrar'}, beside the present DS record`,
+        ...recordsOf('DS', signing.ds),
+      ],
       ['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)],
     )
   return steps
 }
 
-function printSigningHints({ line }: Terminal, done: readonly Moving[]): void {
+function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: string | undefined): void {
   const signed = done.flatMap(({ signing }) => signing ?? [])
   if (signed.length === 0) return
   line(
-    `\n  The edges sign ${counted(signed.length, 'zone')}. Back up the folder that \`inxt domain zone keys\` shows.`,
+    `\n  The edges sign ${counted(signed.length, 'zone')}. Back up the keys in ${keys ?? keyFoldersRoot()}.`,
   )
   if (signed.some(({ security }) => security === 'island'))
     line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')
