@@ -381,3 +381,50 @@ describe('unverified claims', () => {
     monitor.requested('', 20_000)
   })
 })
+
+describe('an added domain', () => {
+  const added: Claim = { ...mine, isAdded: true }
+  const delegated: Delegation = { ...delegatedTo(), owner: 'me' }
+  const awaited: Delegation = { ...delegated, pending: { kind: 'elsewhere', hosts: ['ns.other.net'] } }
+  const pendingOf = (monitor: ClaimMonitor) => monitor.status(added.name)!.confirmed!.delegation.pending
+  function serving(): ClaimMonitor {
+    const monitor = watching([added])
+    assert.equal(monitor.confirmAdded(() => awaited, 0).length, 1)
+    return monitor
+  }
+
+  test('is served without a look-up, and also after days without an answer', () => {
+    const monitor = serving()
+    run(monitor, 0, 3 * options.graceMs, () => unanswered)
+    assert.deepEqual(pendingOf(monitor), awaited.pending)
+  })
+
+  test('is looked up every minute until it is delegated, and at once on request', () => {
+    const monitor = serving()
+    assert.ok(run(monitor, 0, 30 * minuteMs, () => awaited).get(added.name)! > 30)
+    const now = monitor.status(added.name)!.checkedAt + 10_000
+    assert.ok(monitor.requested(added.name, now))
+    run(monitor, now, now, () => delegated)
+    assert.equal(pendingOf(monitor), undefined)
+  })
+
+  test('needs two contrary answers to lose its delegation', () => {
+    const monitor = serving()
+    monitor.finish(added.name, delegated, 0)
+    assert.deepEqual(monitor.finish(added.name, awaited, 1), [])
+    assert.equal(monitor.finish(added.name, awaited, 2).length, 1)
+  })
+
+  test('keeps its state over a restart', () => {
+    const saved = parseConfirmed(
+      JSON.parse(confirmedText([{ claim: added, delegation: delegated, clearAt: 0 }])),
+    )!
+    const monitor = watching([added])
+    assert.equal(monitor.restore(saved, 0).length, 1)
+    assert.deepEqual(
+      monitor.confirmAdded(() => awaited, 0),
+      [],
+    )
+    assert.equal(pendingOf(monitor), undefined)
+  })
+})

@@ -138,3 +138,28 @@ test('a suffix must be a valid name that is short enough', () => {
     )
   }
 })
+
+test('the pair leads to the live edges, and below a token to those that its domain admits', () => {
+  const [token, other] = ['a'.repeat(32), 'b'.repeat(32)]
+  const edge = (n: number): Server => ({
+    name: `e${n}`,
+    address: { ipv4: `192.0.2.${n}`, ipv6: `2001:db8::${n}` },
+  })
+  let servers = [edge(1), edge(2)]
+  const admitted = new Map([[token, ['192.0.2.2']]])
+  const zone = createSuffixZone({
+    suffix: 'inxt',
+    names: { site: () => undefined, serial: () => 1, admittedByToken: () => admitted },
+    servers: { servers: () => servers },
+    ttls: defaultTtls,
+  })
+  const pair = (type: number, ...above: string[]) =>
+    ['a', 'b'].flatMap(label => texts(zone.node(below(...above, label, 'ns'), apex)?.rrset(type))).sort()
+  assert.deepEqual(pair(types.A), ['192.0.2.1', '192.0.2.2'])
+  assert.deepEqual(pair(types.AAAA, other), ['2001:db8::1', '2001:db8::2'])
+  assert.deepEqual(pair(types.A, token), ['192.0.2.2', '192.0.2.2'])
+  assert.equal(zone.node(below('short', 'a', 'ns'), apex), undefined)
+  servers = [edge(1)]
+  assert.deepEqual(pair(types.A), ['192.0.2.1', '192.0.2.1'])
+  assert.deepEqual(pair(types.A, token), ['unavailable', 'unavailable'])
+})

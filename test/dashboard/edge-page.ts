@@ -146,7 +146,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('changes a record after showing the difference', async () => {
     await visit(owner, 'sites/shop/domains')
     await confirm(owner, 'Add a domain', { Domain: 'example.test' }, 'Add')
-    await owner.getByRole('cell', { name: /^ns1\..*example\.test/ }).waitFor()
+    await owner.getByRole('cell', { name: /^a\.ns\.cdn\.test/ }).waitFor()
     await visit(owner, 'sites/shop/dns')
     await confirm(owner, 'Add a record', { Name: 'mail', Data: '192.0.2.1' }, 'Review')
     await owner.getByRole('button', { name: 'Save' }).click()

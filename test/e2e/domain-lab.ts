@@ -190,6 +190,8 @@ export class DomainLab {
 
 /** Returns the delegation for the name servers in the output of a command. */
 export function delegationIn(output: string): string {
+  const pair = [...output.matchAll(/^ *((?:\w{32}\.)?[ab]\.ns\.\S+)$/gm)]
+  if (pair.length === 2) return pair.map(([, host]) => `example NS ${host}.\n`).join('')
   const servers = [...output.matchAll(/^ *(ns\d\.\S+\.example\.com) +(\S+)$/gm)]
   assert.equal(servers.length, 2, output)
   return servers.map(([, host, address]) => `example NS ${host}.\n${host}. A ${address}\n`).join('')

@@ -21,7 +21,8 @@ async function startClaimant(stack: AsyncDisposableStack) {
   await team.json('ada', 'name register shop --yes')
   const claim = await team.json('ada', `domain claim ${domain} shop`)
   const edge = team.edges[0]!
-  const [host] = /ns1\.[\w.]+/.exec(JSON.stringify(claim))!
+  // Both networks have the same suffix, so only the token tells their name servers apart.
+  const host = `ns1.${/"token":"(\w+)"/.exec(JSON.stringify(claim))![1]}.${domain}`
   return { ...team, edge, host, server: `${edge.address}:${edge.dnsPort}` }
 }
 

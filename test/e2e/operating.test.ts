@@ -276,7 +276,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     assert.equal(await namesOf(read!), `DNS:${host}`, 'an open network has no wildcard for sites')
     const [start] = await digShort(machines.address(2), 53, suffix)
     assert.equal(await namesOf(`curl --resolve ${suffix}:443:${start} https://${suffix}/`), `DNS:${suffix}`)
-    assert.match(await runAll(publisher, guide, 'Use your own domain'), /ns1\.\w+\.example\.com/)
+    assert.match(await runAll(publisher, guide, 'Use your own domain'), /\w{32}\.a\.ns\.inxt\.test/)
   })
 
   test('an edge is restored on an empty disk, another one leaves', async () => {

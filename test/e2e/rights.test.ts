@@ -50,7 +50,7 @@ async function delegate(
   { stdout }: Ran,
   stack: AsyncDisposableStack,
 ) {
-  const [host] = /ns1\.\w+\.shop\.test/.exec(stdout)!
+  const [host] = /a\.ns\.[\w.]+/.exec(stdout)!
   const zone = [
     '. 60 SOA a.root. h.root. 1 60 60 600 60',
     '. 60 NS a.root.',

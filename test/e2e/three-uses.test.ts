@@ -68,7 +68,7 @@ describe('the three uses', () => {
   test('a domain that is delegated to the edge has the site and its mail record', async () => {
     const { folder, rootAddress } = network
     const claimed = await network.run('ada', 'domain claim shop.test shop --yes')
-    const [host] = /ns1\.\w+\.shop\.test/.exec(claimed.stdout) ?? assert.fail(claimed.stderr)
+    const [host] = /a\.ns\.[\w.]+/.exec(claimed.stdout) ?? assert.fail(claimed.stderr)
     const added = await network.run('ada', 'domain dns add shop.test @ MX 10 mail.example.org.')
     assert.equal(added.code, 0, added.stderr)
 

@@ -117,7 +117,9 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
             <Copyable text={`inxt domain import ${domain}`} />
           </li>
           <li>
-            <p>Enter these name servers at the registrar, with their addresses.</p>
+            <p>
+              Enter these name servers at the registrar. Only names that end in {domain} need their addresses.
+            </p>
             <Table heads={['Name server', 'Addresses']}>
               {nameServers.map(({ host, addresses }) => (
                 <tr key={host}>
