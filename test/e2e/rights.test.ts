@@ -8,6 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { openChainFor } from '../../cli/open-chain.ts'
+import type { DomainQueries } from '../../client/domains/domain-queries.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
 import { startInxt } from '../harness/launcher.ts'
@@ -174,6 +175,24 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   }
 
   for (const right of rights) test(right.what, () => requireTable([right], callers.all))
+
+  test('a viewer finds a missing name in the query statistics of the domain', async () => {
+    const { address, dnsPort } = place.network.edges[0]!
+    // The main thread answers for challenges.
+    const questions = ['vpn.shop.test', 'VPN.shop.test', '+tcp', '_acme-challenge.gone.shop.test', 'TXT']
+    await ran('dig', ['+tries=1', '-p', `${dnsPort}`, `@${address}`, ...questions])
+    const { missingNames } = await callers.json<DomainQueries>('viewer', 'domain queries shop.test')
+    assert.deepEqual(
+      missingNames.filter(({ name }) => /vpn|gone/.test(name)),
+      [
+        { name: 'vpn.shop.test', types: ['A'], exists: false, queries: 2 },
+        { name: '_acme-challenge.gone.shop.test', types: ['TXT'], exists: false, queries: 1 },
+      ],
+    )
+    const shown = async (line: string) => (await callers.run('viewer', line)).stdout
+    assert.match(await shown('domain queries shop.test'), /vpn\.shop\.test +2 +A +no such name/)
+    assert.match(await shown('domain queries'), /^ +shop\.test +[1-9][\d,]* +[1-9]/m)
+  })
 
   test('members, sites and zones need a valid key, and some routes an administrator', async () => {
     const ended = ['key-expired', 'key-revoked', 'key-of-a-removed-member', 'founder', 'stranger']

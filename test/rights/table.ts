@@ -97,6 +97,13 @@ export const rights: readonly Right[] = [
     commands: ['stats shop'],
   },
   {
+    what: 'read the query statistics of a domain',
+    actions: [],
+    roles: everybody,
+    scopes: ['statistics'],
+    commands: ['domain queries shop.test'],
+  },
+  {
     what: 'list the names of secrets',
     actions: ['secretNames'],
     roles: publishers,
