@@ -2,10 +2,9 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
-import { impliedNames } from '../../resolver/changes/implied-records.ts'
+import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { targetOf } from '../../resolver/changes/name-index.ts'
 import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
-import { showsClaimedSite } from '../../resolver/changes/zone-records.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias, challengeName, isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import { hasCertificate } from '../checks/visit-host.ts'

@@ -1,8 +1,8 @@
 // Takes the next step in the rollover of a zone-signing key that a removed server had (RFC 6781 §4.1.1.1).
 
 import { Fault } from '../../base/fault.ts'
-import { keyRecords } from '../../resolver/changes/build-served-zone.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keyRecords } from '../../resolver/changes/key-records.ts'
 import { keyTag } from '../../resolver/dnssec/dnskey.ts'
 import type { Keyring } from '../../resolver/dnssec/keyring.ts'
 import { isRolling, nextStateAtS, usesOf } from '../../resolver/dnssec/rollover.ts'

@@ -17,8 +17,6 @@ import type { CheckedServer, Surroundings } from './surroundings.ts'
 import { type Audience, isPresigned, ZoneRecords } from './zone-records.ts'
 import { chainedView, plainView, presignedView, type ViewSource } from './zone-view.ts'
 
-export { keyRecords }
-
 export interface BuildOptions {
   readonly names: Names
   readonly knowledge: ServerKnowledge

@@ -12,14 +12,11 @@ import type { LogContent } from './change-log.ts'
 import { Delegations, validates } from './delegations.ts'
 import { addressRecords, addressSets, type GeneratedSet } from './generated-set.ts'
 import { AddressFinder, familyOf, limitedTo } from './host-addresses.ts'
-import { showsClaimedSite } from './implied-records.ts'
 import { nameKey } from './name-index.ts'
 import { findOverride, isRemoved } from './overrides.ts'
 import { isChosenPerQuery, isMadeByEdges, recordsOfSet, relativeName, singleTypes } from './record-sets.ts'
 import { SiteRecords } from './site-records.ts'
 import type { CheckedServer, HostAddresses, Server, Surroundings } from './surroundings.ts'
-
-export { showsClaimedSite }
 
 /**
  * Transfers differ from answers by the TTLs that tools have set, and by what answers cannot do without: a tool may
