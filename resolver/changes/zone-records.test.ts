@@ -3,9 +3,10 @@ import { test } from 'node:test'
 import { classes, types } from '../wire/codes.ts'
 import { nameText, parseName } from '../wire/name.ts'
 import { createZoneLookup } from '../zone/look-up-name.ts'
+import { beginZone } from './begin-zone.ts'
 import type { Entry } from './change.ts'
 import { keyAuthor } from './change-key.ts'
-import type { ChangeLog } from './change-log.ts'
+import { ChangeLog } from './change-log.ts'
 import { differenceLines } from './draft.ts'
 import { impliedRecords, removeAllImpliedRecords, removeImpliedRecord } from './implied-records.ts'
 import type { Surroundings } from './surroundings.ts'
@@ -84,4 +85,20 @@ test('the SOA record names a live edge', async () => {
   }
   assert.equal(primaryOf({ liveHosts: [hosts[1]!.name] }), 'ns2.token.example.com.')
   assert.equal(primaryOf({ liveHosts: [] }), 'ns1.token.example.com.')
+})
+
+test('the contact of a zone is a mail address, whatever the name of the zone', async () => {
+  const contactOf = async (domain: string) => {
+    const log = await edited(new ChangeLog({ network: 'test', domain, owner: '0xowner' }), beginZone)
+    return linesIn(builtOf(log).zone)
+      .find(line => line.includes(' SOA '))!
+      .split(' ')[4]
+  }
+  assert.equal(await contactOf('0/26.2.0.192.in-addr.arpa'), 'hostmaster.2.0.192.in-addr.arpa.')
+  assert.equal(await contactOf('_acme-challenge.example.org'), 'hostmaster.example.org.')
+  const label = 'a'.repeat(61)
+  assert.equal(
+    await contactOf([label, label, label, label, 'org'].join('.')),
+    `hostmaster.${`${label}.`.repeat(3)}org.`,
+  )
 })

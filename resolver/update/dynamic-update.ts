@@ -137,7 +137,7 @@ function update(
   for (const record of updates) wanted.apply(record.name, record.type, operationOf(record))
   const mayOverride = (name: string): boolean => {
     const { by, certificate } = keyAuthor(key.secret, key.certificate)
-    const writes = [{ name, type: overrideType, after: [], seen: [] }]
+    const writes = [{ name, type: overrideType, after: draft.entriesOf(name, overrideType), seen: [] }]
     return draft.log.refusalOf({ by, certificate, id: '', writes }) === undefined
   }
   const dependsOnSoa = prerequisites.some(({ type, data }) => type === 'SOA' && data !== undefined)
