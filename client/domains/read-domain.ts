@@ -114,6 +114,6 @@ export async function readDomain(
       ({ present, wanted }) => present.length === 0 || present.some(one => !wanted.includes(one)),
     ),
     pending,
-    warning: pending && (await nameServerWarning(chain, pending.servers)),
+    warning: pending && (await nameServerWarning(chain, domain, pending.servers)),
   }
 }

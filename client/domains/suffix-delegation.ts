@@ -11,6 +11,7 @@ const timeoutMs = 5000
 /** Says why resolvers would not find `servers`, or why these need glue although the suffix is public. */
 export async function nameServerWarning(
   { addresses: { suffix }, edges }: Pick<OpenChain, 'addresses' | 'edges'>,
+  domain: string,
   servers: readonly NameServer[],
 ): Promise<string | undefined> {
   if (servers.length === 0 || !isPublicName(suffix)) return undefined
@@ -20,6 +21,8 @@ export async function nameServerWarning(
       `upgrade. From then on, domains can use name servers below ${suffix} instead.`
     )
   }
+  // The glue of the domain that contains the suffix leads resolvers to both.
+  if (suffix.endsWith(`.${domain}`)) return undefined
   const parents = await Promise.all(
     edges.slice(0, askedMax).map(edge => parentFromEdge(edge, suffix, timeoutMs)),
   )

@@ -235,14 +235,16 @@ export async function openDomains(
       const state = delegationStateOf(claimStatus, owner)
       if (state.delegation !== 'edges') running.queried(domain)
       const problem = monitor.isNotable(claimStatus) ? problemIn(claimStatus, liveNow())?.what : undefined
-      const parent = state.isServed ? served.parentOf(domain) : undefined
+      const parent = state.isServed ? parentOf(domain) : undefined
+      // A subdomain that moves with its parent has the DS records of that zone at the edges.
+      const ds = state.delegation === 'edges' ? undefined : parent?.ds
       return {
         domain,
         owner,
         ...state,
-        dnssec: state.isServed ? served.securityOf(claimStatus) : 'unclear',
+        dnssec: state.isServed ? served.securityOf(claimStatus, ds) : 'unclear',
         servers: servers.of(claim),
-        ...(parent !== undefined && { parent }),
+        ...(parent !== undefined && { parent: parent.claim.name }),
         ...(problem !== undefined && { problem }),
       }
     },

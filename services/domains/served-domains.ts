@@ -155,12 +155,12 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     onChange: (action: () => void) => void actions.add(action),
     confirmed: () => Array.from(served.values(), ({ confirmed }) => confirmed),
     count: () => served.size,
-    securityOf({ domain, confirmed }: ClaimStatus): Security {
+    securityOf({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security {
       if (confirmed === undefined) return 'unclear'
       const apex = parseName(domain)
       const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)
       const rdata = keys !== undefined && 'data' in keys ? keys.data.map(dataOctets) : []
-      return securityOf(apex, confirmed.delegation.ds, rdata)
+      return securityOf(apex, ds, rdata)
     },
   }
 }

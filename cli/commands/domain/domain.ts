@@ -74,7 +74,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     if (parent) terminal.line(`\n  ${parentText(parent)}\n`)
     else {
       printServers(terminal, claim, servers)
-      printServerWarning(terminal, await nameServerWarning(chain, servers))
+      printServerWarning(terminal, await nameServerWarning(chain, domain, servers))
       printSilent(terminal, silent)
     }
     if (claimed.isContested) printContested(terminal, claim)
