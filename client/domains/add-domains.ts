@@ -296,7 +296,7 @@ class Addition {
     const imported = zone ?? importRecords([], zoneOf(domain))
     // The records of a released domain outlast its claim.
     const isToKeep = zone === undefined ? log.hasZone || !isNew : !isNew
-    if (isToKeep && (await isInUse(session, parent, zone !== undefined))) {
+    if (isToKeep && (await isInUse(session, parent, imported.sets.length > 0))) {
       if (zone !== undefined) requireSameRecords(await reviewImport(session, zone, request), outcome.file)
       else
         outcome.recordCount = log

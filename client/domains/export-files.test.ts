@@ -49,7 +49,8 @@ test('an origin of a part of the zone does not name it, and no name is guessed',
   const text = `@ ${soa}\n$ORIGIN lan.example.com.\nhost A 192.0.2.1\n`
   assert.equal(nameOf('db.example.com', text), 'example.com')
   assert.throws(() => nameOf('export.txt', text), /does not say which zone/)
-  assert.throws(() => nameOf('notes.md', 'Zones of the company\n'), /has no DNS records/)
+  assert.throws(() => nameOf('notes.md', 'Zones of the company\n'), /notes\.md:1:/)
+  assert.throws(() => nameOf('example.com.zone', ''), /has no DNS records/)
   assert.throws(() => nameOf('example.com.txt', '<!doctype html>'), /is a web page/)
 })
 

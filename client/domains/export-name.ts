@@ -6,7 +6,7 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import { relativeName } from '../../resolver/changes/record-sets.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, type Name, nameText, parseName } from '../../resolver/wire/name.ts'
-import { type IncludedText, readMaster } from '../../resolver/zone/parse-zone-file.ts'
+import { diagnosticText, type IncludedText, readMaster } from '../../resolver/zone/parse-zone-file.ts'
 import { decodeZoneText } from '../../resolver/zone/zone-file-encoding.ts'
 import { convertedExport, otherFormat } from './export-formats.ts'
 import { withoutOldFlaws } from './read-export.ts'
@@ -23,6 +23,7 @@ export function zoneNameOf({ file, text }: IncludedText): string {
     origin: unknownOrigin,
     defaultTtlS: 0,
     errorsMax: 10_000,
+    file,
   })
   const owners = records.map(({ name }) => foldCase(name))
   const soa = records.find(({ type }) => type === types.SOA)
@@ -32,8 +33,9 @@ export function zoneNameOf({ file, text }: IncludedText): string {
     topmostName(owners)
   if (name !== undefined) return name
   if (records.length === 0) {
-    const why = errors.length === 0 ? '' : `: ${errors[0]!.message}`
-    throw otherFormat(decoded, file) ?? new Fault('config/invalid', `${file} has no DNS records${why}`)
+    const what = errors.length === 0 ? `${file} has no DNS records` : diagnosticText(errors[0]!)
+    const hint = 'Correct the file, or take it out of the folder if it is not an export.'
+    throw otherFormat(decoded, file) ?? new Fault('config/invalid', what, { hint })
   }
   throw (
     otherFormat(decoded, file) ??

@@ -1,6 +1,7 @@
 // Prints what remains to do for new domains: first what they have in common, then the extra steps of each.
 
 import { counted } from '../../../base/text/counted.ts'
+import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { AddedDomain } from '../../../client/domains/add-domains.ts'
 import type { MoveSteps } from '../../../client/domains/import-domain.ts'
 import { keyFoldersRoot } from '../../../client/domains/zone-keys.ts'
@@ -31,6 +32,8 @@ export function printMoveSteps(
     line(`\n  When ${check} finds no problem, enter these name servers at the registrar:\n`)
     line(`    ${common}`)
   } else if (moving.length > 0) line(`\n  Change the name servers when ${check} finds no problem.`)
+  const hint = secondServerHint(moving[0]?.servers ?? [])
+  if (hint !== undefined) line(`\n  ${hint}`)
   for (const one of done) {
     const isListed = !moving.includes(one) || hostsOf(one) === common
     const steps = [...earlySteps(one, suffix), ...(isListed ? [] : [serverStep(one)])]
