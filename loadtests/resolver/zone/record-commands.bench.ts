@@ -53,13 +53,12 @@ const print = (...cells: readonly string[]): void =>
 
 await using network = new PrivateNetwork(undefined)
 await network.start(2)
-await network.publishPage('shop')
 print('records', 'command', 'CPU', 'bytes')
 for (const records of [100, 100_000]) {
   const domain = `zone-${records}.test`
   const file = join(network.folder, domain)
   writeFileSync(file, zoneFile(domain, records))
-  await network.command('domain', 'import', domain, file, '--site', 'shop')
+  await network.command('domain', 'add', domain, file)
   for (const [name, wordsOf] of Object.entries(commands)) {
     const costs: CommandCost[] = []
     for (const run of [0, 1, 2])
