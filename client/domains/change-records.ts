@@ -3,6 +3,7 @@
 import type { Feature } from '../../base/api/features.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
@@ -23,6 +24,7 @@ import { hostOf, requireMailKept } from './guard-domain.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
+import { subdomainsOf } from './subdomains.ts'
 
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
@@ -77,7 +79,7 @@ export async function addRecord(
     const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
   })
-  return await withHealth(session, set, change)
+  return await withHealth(session, set, await withHiddenWarning(session, set, change))
 }
 
 /** Replaces the records of a name and type. Faults as `addRecord`. */
@@ -90,7 +92,7 @@ export async function setRecord(request: RecordRequest): Promise<RecordChange> {
     begin(draft)
     setRecords(draft, set)
   })
-  return await withHealth(session, set, change)
+  return await withHealth(session, set, await withHiddenWarning(session, set, change))
 }
 
 /** Removes a record, also an implied one, or without `data` all of the name and type. Faults as `addRecord`. */
@@ -212,6 +214,22 @@ function recordCheckOf(text: string): string {
   const port = check.port ?? { http: 80, https: 443, tcp: undefined, udp: undefined }[check.protocol]
   if (port === undefined) throw invalidCheck(text, `needs a port, as in ${check.protocol}:5432`)
   return checkText({ ...check, port })
+}
+
+/** Only a private network lists its domains in one request, and a key file works without the chain. */
+async function withHiddenWarning(
+  session: DomainSession,
+  { name, type }: RecordSet,
+  change: RecordChange,
+): Promise<RecordChange> {
+  if (session.key !== undefined || name === '@' || type === 'NS' || type === 'DS') return change
+  if (!isPrivateNetwork((await session.chain()).addresses)) return change
+  const host = hostOf(name, session.domain)
+  const subdomains = (await subdomainsOf(session).catch(withoutFault)) ?? []
+  const subdomain = subdomains.find(one => `.${host}`.endsWith(`.${one}`))
+  if (subdomain === undefined) return change
+  const warning = `The edges answer for ${host} from the zone ${subdomain}, so add the record to that domain.`
+  return { ...change, warnings: [...change.warnings, warning] }
 }
 
 /** Adds the first results of the checks that the change has set. */

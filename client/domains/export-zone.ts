@@ -57,7 +57,11 @@ function impliedLines(sets: readonly RecordSet[]): string[] {
 }
 
 /** Returns what another provider would answer differently. `shown` are the hosts that show the site of the claim. */
-export function exportWarnings(sets: readonly RecordSet[], shown: readonly string[]): string[] {
+export function exportWarnings(
+  sets: readonly RecordSet[],
+  shown: readonly string[],
+  subdomains: readonly string[] = [],
+): string[] {
   const isSupplied = ({ type }: RecordSet): boolean => type === 'SITE' || type === 'ALIAS'
   const isChosen = (set: RecordSet): boolean => !isSupplied(set) && set.entries.some(isChosenPerQuery)
   const supplied = [...shown, ...sets.filter(isSupplied).map(({ name }) => name)].join(', ')
@@ -66,7 +70,9 @@ export function exportWarnings(sets: readonly RecordSet[], shown: readonly strin
     supplied && `Edges supply the addresses of ${supplied}. Another provider needs records for these names.`,
     chosen &&
       `Edges choose among the servers of ${chosen}. Another provider returns them all, even the backups.`,
-  ].filter(Boolean)
+    subdomains.length > 0 &&
+      `Edges delegate ${subdomains.join(', ')} themselves. Another provider needs NS and DS records for that.`,
+  ].flatMap(warning => warning || [])
 }
 
 function servedSoa(data: string, count: number): string {

@@ -7,6 +7,7 @@ import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { impliedNames, impliedRecords, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { isMadeByEdges, type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
+import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
@@ -14,6 +15,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import { exportWarnings, sortedSets, zoneFileOf } from './export-zone.ts'
 import { teamOf } from './open-zone.ts'
 import { recordsOf, type ServedRecords } from './served-records.ts'
+import { subdomainsOf } from './subdomains.ts'
 
 export interface DnsRecord extends Entry {
   /** The name below the domain. `@` is the domain itself. */
@@ -32,6 +34,8 @@ export interface RecordList {
   readonly implied: readonly DnsRecord[]
   /** Names that serve the claim's site, because they have no address records. */
   readonly siteAt: readonly string[]
+  /** Domains directly below this one. While the edges serve them, they generate their NS and DS records. */
+  readonly subdomains: readonly string[]
   /** CID of the published zone file that the records come from. */
   readonly zoneFile: string | undefined
 }
@@ -45,6 +49,11 @@ async function impliedIn(session: DomainSession, { file }: ServedRecords) {
   // A request with a key file also works without the chain, which names the site.
   const found = await session.claim().catch(withoutFault)
   return { names: found?.claim.site === noSite ? [] : names, sets: impliedRecords(log, found?.label) }
+}
+
+async function delegatedIn(session: DomainSession, { file }: ServedRecords): Promise<string[]> {
+  if (file !== undefined || isPresigned(session.zone.log)) return []
+  return (await subdomainsOf(session).catch(withoutFault)) ?? []
 }
 
 const recordsIn = (sets: readonly RecordSet[]): DnsRecord[] =>
@@ -73,6 +82,7 @@ export async function listRecords(
     records,
     implied: recordsIn(implied.sets).filter(({ name }) => isWanted(name)),
     siteAt: implied.names.filter(isWanted),
+    subdomains: (await delegatedIn(session, served)).filter(one => isWanted(typedName(one, log.apex))),
     zoneFile: served.file?.root,
   }
 }
@@ -95,7 +105,8 @@ export async function exportRecords(request: DomainRequest): Promise<ZoneExport>
   const own = served.sets.filter(isOwn)
   const implied = await impliedIn(session, served)
   const zoneFile = zoneFileOf(zone.log, own, await nameServersFor(session), implied.sets)
-  return { domain, zoneFile, warnings: exportWarnings(own, implied.names) }
+  const warnings = exportWarnings(own, implied.names, await delegatedIn(session, served))
+  return { domain, zoneFile, warnings }
 }
 
 export interface RecordHistory {

@@ -20,7 +20,7 @@ export interface RecordOptions extends DnsOptions {
   readonly check?: string
   readonly backup: boolean
   readonly near?: string
-  readonly family?: string | number
+  readonly family?: 4 | 6
   readonly insteadOf?: string
 }
 
@@ -30,7 +30,7 @@ async function recordRequest(
   [domain, name, type, data]: RecordWords,
   options: RecordOptions,
 ): Promise<RecordRequest> {
-  const { ttl: ttlS, weight, check, backup: isBackup, near, dryRun } = options
+  const { ttl: ttlS, weight, check, backup: isBackup, near, family, dryRun } = options
   return {
     ...(await domainRequest(domain, options)),
     name,
@@ -41,7 +41,7 @@ async function recordRequest(
     check,
     isBackup,
     near,
-    family: options.family === undefined ? undefined : (Number(options.family) as 4 | 6),
+    family,
     dryRun,
   }
 }
@@ -63,11 +63,11 @@ export async function dnsRemove([domain, name, type, data]: RecordWords, options
 }
 
 export async function dnsList(typed: string, below: string | undefined, options: DnsOptions): Promise<void> {
-  const { domain, name, records, implied, siteAt, zoneFile } = await listRecords({
+  const { domain, name, records, implied, siteAt, subdomains, zoneFile } = await listRecords({
     ...(await domainRequest(typed, options)),
     name: below,
   })
-  if (options.json) return printJson({ domain, records, implied })
+  if (options.json) return printJson({ domain, records, implied, subdomains })
   const terminal = createTerminal()
   const rows = [
     ...implied.map(({ name, type, data }) => [name, '', type, `${data} (implied)`]),
@@ -90,6 +90,14 @@ export async function dnsList(typed: string, below: string | undefined, options:
     terminal.line(`  To remove one: inxt domain dns remove ${domain} ${implied.at(-1)!.name} SITE`)
   } else if (siteAt.length > 0)
     terminal.line(`\n  Without address records, the site of the claim is at ${siteAt.join(' and ')}.`)
+  if (subdomains.length > 0) {
+    terminal.line(
+      '\n  These subdomains have zones of their own. While the edges serve one, they generate its',
+    )
+    terminal.line(
+      `  NS and DS records here, and answer for its names from that zone: ${subdomains.join(', ')}`,
+    )
+  }
   if (zoneFile) terminal.line(`\n  These records are those of the published zone file ${zoneFile}.`)
 }
 
