@@ -37,9 +37,12 @@ export function zoneFileOf(
     }),
   )
   const hasServers = sets.some(({ name, type }) => name === '@' && type === 'NS')
+  const isInZone = (host: string): boolean => host.endsWith(`.${log.id.domain}`)
   const hosts = (hasServers ? [] : servers).flatMap(({ host, addresses }) => [
     `@\t3600\tIN\tNS\t${host}.`,
-    ...addresses.map(address => `${host}.\t3600\tIN\t${address.includes(':') ? 'AAAA' : 'A'}\t${address}`),
+    ...(isInZone(host) ? addresses : []).map(
+      address => `${host}.\t3600\tIN\t${address.includes(':') ? 'AAAA' : 'A'}\t${address}`,
+    ),
   ])
   if (hosts.length > 0)
     hosts.unshift('; At another provider, replace the following records by its NS records.')

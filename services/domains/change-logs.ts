@@ -76,6 +76,10 @@ export class ChangeLogs {
     return this.#options.settings['zones.bytesMax']
   }
 
+  date(): number {
+    return this.#options.date()
+  }
+
   /** A claim without changes has an empty log. */
   get(claimant: Claimant): ChangeLog {
     const { domain, owner } = claimant

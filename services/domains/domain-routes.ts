@@ -90,7 +90,7 @@ export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile
       const log = logOf({ domain, owner })
       const { bytesMax } = logs
       const changes = await runInSlices(excerptOf(log, names, by))
-      const compaction = await runInSlices(compactionForClient(log, by, bytesMax, Date.now()))
+      const compaction = await runInSlices(compactionForClient(log, by, bytesMax, logs.date()))
       return {
         changes,
         count: log.count,

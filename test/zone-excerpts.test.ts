@@ -1,16 +1,19 @@
+// The client of a domain's records against the real routes of two edges, which may lie, lag or lack excerpts.
+
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
-import { Fault } from '../../base/fault.ts'
-import { runToEnd } from '../../base/work-in-steps.ts'
-import { beginZone } from '../../resolver/changes/begin-zone.ts'
-import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
-import { Draft } from '../../resolver/changes/draft.ts'
-import { adding, changeOf, dataAt } from '../../resolver/changes/testing-changes.ts'
-import { changeZone, tryChange } from './change-zone.ts'
-import type { DomainSession } from './domain-session.ts'
-import { type Edit, RemoteZone } from './remote-zone.ts'
-import { startZoneEdge, type ZoneEdge } from './testing-zone-edges.ts'
+import { Fault } from '../base/fault.ts'
+import { runToEnd } from '../base/work-in-steps.ts'
+import { changeZone, tryChange } from '../client/domains/change-zone.ts'
+import type { DomainSession } from '../client/domains/domain-session.ts'
+import { setRecords } from '../client/domains/edit-records.ts'
+import { type Edit, RemoteZone } from '../client/domains/remote-zone.ts'
+import { beginZone } from '../resolver/changes/begin-zone.ts'
+import { type Author, keyAuthor } from '../resolver/changes/change-key.ts'
+import { Draft } from '../resolver/changes/draft.ts'
+import { adding, changeOf, dataAt } from '../resolver/changes/testing-changes.ts'
+import { startZoneEdge, type ZoneEdge } from './zone-edge.ts'
 
 const wallet = new Wallet(`0x${'22'.repeat(32)}`)
 const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
@@ -117,7 +120,7 @@ test('an excerpt gives the difference, the warnings and the refusals of the whol
     [['b', 'b.pool'], adding('b MX 10 b.pool.example.com'), /^$/],
     [
       ['voice'],
-      draft => [removing('voice', 'A'), adding('voice SITE shop')].forEach(one => one(draft)),
+      draft => setRecords(draft, { name: 'voice', type: 'SITE', entries: [{ ttlS: 60, data: 'shop' }] }),
       /port 5060/,
     ],
   ]

@@ -1,4 +1,4 @@
-// A test helper: edges that serve the real routes of a domain's log on loopback, and count the bytes of their bodies.
+// An edge that serves only the real routes of a domain's log, on loopback, and counts the bytes of their bodies.
 
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -8,17 +8,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
-import { domainApi } from '../../base/api/domains.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { DamagedFiles } from '../../base/io/damaged-files.ts'
-import { silentLog } from '../../base/io/log.ts'
-import { createMeter } from '../../base/meter.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
-import { callRoute } from '../../edge/testing-routes.ts'
-import { ChangeLogs } from '../../services/domains/change-logs.ts'
-import { domainRoutes } from '../../services/domains/domain-routes.ts'
-import type { Domains } from '../../services/domains/domains.ts'
-import type { LogExchange } from '../../services/domains/log-exchange.ts'
+import { domainApi } from '../base/api/domains.ts'
+import { Fault, isFault } from '../base/fault.ts'
+import { DamagedFiles } from '../base/io/damaged-files.ts'
+import { silentLog } from '../base/io/log.ts'
+import { createMeter } from '../base/meter.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
+import { callRoute } from '../edge/testing-routes.ts'
+import { ChangeLogs } from '../services/domains/change-logs.ts'
+import { domainRoutes } from '../services/domains/domain-routes.ts'
+import type { Domains } from '../services/domains/domains.ts'
+import type { LogExchange } from '../services/domains/log-exchange.ts'
 
 export type ZoneEdge = Awaited<ReturnType<typeof startZoneEdge>>
 
