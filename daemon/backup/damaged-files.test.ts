@@ -217,6 +217,7 @@ const rows: readonly (readonly [file: string, open: Open, atStart: Outcome, whil
   ['chain/role.json', openRole, 'intact', 'intact'],
   ['hosting/applications.json', stateIn('hosting/applications.json'), 'intact', 'intact'],
   ['aliases.json', stateIn('aliases.json'), 'empty', 'intact'],
+  ['edge-addresses.json', stateIn('edge-addresses.json'), 'empty', 'intact'],
 ]
 
 async function newEdge(t: TestContext) {
@@ -308,6 +309,7 @@ const deletions: readonly (readonly [pattern: string, open: Open, atStart: Outco
   ['tenures.json.mirror', openOwners, 'intact'],
   ['chain/role.json', openRole, 'intact'],
   ['aliases.json', stateIn('aliases.json'), 'empty'],
+  ['edge-addresses.json', stateIn('edge-addresses.json'), 'empty'],
 ]
 const remove = (path: string): Promise<void> => fs.rm(path, { recursive: true })
 const damagedIn = async (folder: string) => (await findDamage(folder)).map(({ file }) => file)
