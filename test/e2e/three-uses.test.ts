@@ -88,6 +88,17 @@ describe('the three uses', () => {
     await shows('shop.test', 'first')
   })
 
+  test('an added domain is answered before its delegation, with the same name servers and without a site', async () => {
+    const added = await network.run('ada', 'domain add parked.test --yes')
+    assert.equal(added.code, 0, added.stderr)
+    const dns = dnsAt(edge.address)
+    const hosts = await until('the name servers', 60_000, () => dns.resolveNs('parked.test'))
+    assert.equal(hosts.length, 2)
+    for (const host of hosts) assert.deepEqual(await dns.resolve4(host), [edge.address])
+    await assert.rejects(dns.resolve4('parked.test'), { code: 'ENODATA' })
+    assert.match((await network.run('ada', 'domain list')).stdout, /parked\.test .*\n.*shop\.test +the edges/)
+  })
+
   test('the check of the domain passes with a local authority, and says that it has no HTTPS', async () => {
     const { code, stdout } = await network.run('ada', 'domain check shop.test')
     assert.equal(code, 0, stdout)
