@@ -94,11 +94,7 @@ function refusalFor(
   claim: Claim,
 ): string | undefined {
   const target = { owner: holderOf(claim), domain: claim.name, label: registry.labelOf(claim.site) }
-  const refusal = refusalOf(team(), caller, 'statistics', target, now())
-  if (refusal === undefined || claim.owner === wholeTeam) return refusal
-  // The right to a single domain, without its site, is that to change its records.
-  const hasScope = team().rosterOf(target.owner)?.key(caller)?.scopes.includes('statistics') ?? true
-  return hasScope && refusalOf(team(), caller, 'dns', target, now()) === undefined ? undefined : refusal
+  return refusalOf(team(), caller, 'statistics', target, now())
 }
 
 function* detailsOf(

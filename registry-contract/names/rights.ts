@@ -212,7 +212,7 @@ function memberRefusal(roster: Roster, account: string, action: Action, target: 
 
 function covers({ sites, domains }: Reach, action: Action, { label, domain }: Target): boolean {
   if (sites === 'all' || (label !== undefined && sites.includes(label))) return true
-  return action === 'dns' && domain !== undefined && domains.includes(domain)
+  return (action === 'dns' || action === 'statistics') && domain !== undefined && domains.includes(domain)
 }
 
 const subjectOf = ({ domain, label }: Target): string => domain ?? label ?? 'the network'
