@@ -70,11 +70,9 @@ export async function checkSession(
   ])
   const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
   const hosts = parent.isDelegated ? parent.ownHosts : await nameServersFor(session)
-  const newServers = hosts.flatMap(({ addresses }) =>
-    addresses
-      .filter(address => !address.includes(':'))
-      .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 })),
-  )
+  const newServers = [...new Set(hosts.flatMap(({ addresses }) => addresses))]
+    .filter(address => !address.includes(':'))
+    .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 }))
   const report = await checkMove({
     domain: session.domain,
     parent,
