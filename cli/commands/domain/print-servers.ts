@@ -49,8 +49,8 @@ export function printSilent(terminal: Terminal, addresses: readonly string[]): v
   terminal.line(
     `  ${terminal.paint('yellow', 'warning')} This machine gets no DNS answer from ${addresses.join(', ')}. ` +
       'Enter all the names anyway, because some registries compare them with those that the edges report. If an ' +
-      'edge stays down and its name has glue, enter the address of another from `inxt status`. If the registry refuses that, ' +
-      'run this command again once the edge is back or has left the network.',
+      'edge stays down and its name has glue, enter the address of another from `inxt status`. If the registry ' +
+      'refuses that, run this command again once the edge is back or has left the network.',
   )
 }
 
