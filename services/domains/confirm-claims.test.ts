@@ -28,7 +28,7 @@ const inPrivate: Confirmation = {
   suffix: 'cdn.example',
   isPrivateNetwork: true,
   resolver: {
-    resolve: async () => ({ records: [], server: '198.51.100.1' }),
+    resolve: async () => ({ records: [], server: '198.51.100.1', ttlS: 60 }),
     async addresses(name) {
       if (name === parseName('silent.example')) return undefined
       return { addresses: [name === parseName('vanity.example') ? edge : '198.51.100.1'], ttlS: 60 }
