@@ -361,7 +361,7 @@ export type {
   NewDnsKeyRequest,
 } from './domains/dns-key-requests.ts'
 export type { FinishedMove, FinishMovesRequest } from './domains/finish-moves.ts'
-export type { SigningRecords } from './domains/prepare-signing.ts'
+export type { SigningChoices, SigningRecords } from './domains/prepare-signing.ts'
 export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
 export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'
 

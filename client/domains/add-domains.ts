@@ -45,7 +45,7 @@ import { inParallel } from './scan-zone.ts'
 import { recordsOf } from './served-records.ts'
 import { zoneOf } from './zone-keys.ts'
 
-/** Without `domain`, the file tells the name of its zone. Without `file`, the zone is empty, or read `from` a server. */
+/** Without `domain`, the file tells the name of its zone. Without `file` and `from`, the zone is empty. */
 export interface DomainSource {
   readonly domain?: string | undefined
   readonly file?: string | undefined
@@ -346,12 +346,13 @@ async function isInUse(session: DomainSession, parent: Parent, hasRecords: boole
 function requireSameRecords({ plan }: ImportReview, file = 'FILE'): void {
   const { domain, difference } = plan
   if (difference.length === 0) return
+  const command = typedLine(['inxt', 'domain', 'import', domain, file])
   throw new Fault(
     'input/invalid',
     `${domain} exists already, and differs in ${counted(difference.length, 'record')}`,
     {
       meaning: 'Its records were not changed.',
-      hint: `To see the differences, run \`inxt domain import ${domain} ${typedLine([file])} --dry-run\`. Without --dry-run, it replaces them.`,
+      hint: `\`${command} --dry-run\` lists the differences, and replaces the records without that option.`,
     },
   )
 }

@@ -83,7 +83,8 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const claim: ClaimEntry = { ...planned.claim, ...(isAdded && { isAdded }) }
   if (planned.before?.site === noSite)
     request.onWarning?.(
-      `The records of ${domain} stay as they are. To show the site, run \`inxt domain dns set ${domain} @ SITE ${label}\`.`,
+      `The records of ${domain} stay as they are. ` +
+        `To show the site, run \`inxt domain dns set ${domain} @ SITE ${label}\`.`,
     )
   const [edges, claims] = await Promise.all([listEdges(chain), listClaims(chain, domain)])
   const servers = await nameServersToEnter(chain, claim, edges)

@@ -12,7 +12,7 @@ import type { DomainSession } from './domain-session.ts'
 import type { OwnDomain } from './own-domains.ts'
 import { askServers } from './scan-zone.ts'
 
-/** Returns the delegation that resolvers follow now. `own` has the other domains of the owner. Fault net/unreachable. */
+/** Returns the delegation that resolvers follow now. `own` has the owner's domains. Fault net/unreachable. */
 export async function parentInUse(
   { domain, zone }: DomainSession,
   own: readonly OwnDomain[],
