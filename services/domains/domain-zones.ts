@@ -311,6 +311,7 @@ export class DomainZones implements Service {
       const log = domains.logs.find({ domain: child, owner: confirmed.claim.owner })
       if (log?.hasZone) return [{ domain: child, hosts, ttlS, log }]
       const key = log?.settings.published ? logKey(log.id) : host.registry.labelOf(confirmed.claim.site)
+      if (key === undefined && domains.generatedZoneOf(child) === undefined) return []
       const file = key === undefined ? undefined : published.zoneOf(key)
       return [{ domain: child, hosts, ttlS, zone: file?.apex === parseName(child) ? file : undefined }]
     })

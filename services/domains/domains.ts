@@ -244,6 +244,7 @@ export async function openDomains(
         ...state,
         dnssec: state.isServed ? served.securityOf(claimStatus, ds) : 'unclear',
         servers: servers.of(claim),
+        ...(state.isServed && { sites: served.shownSites(domain) }),
         ...(parent !== undefined && { parent: parent.claim.name }),
         ...(problem !== undefined && { problem }),
       }

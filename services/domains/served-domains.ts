@@ -60,7 +60,8 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   const put = (domain: string, confirmed: ConfirmedClaim<ClaimEntry>): void => {
     const label = registry.labelOf(confirmed.claim.site)
     const { hosts, ttlS } = confirmed.delegation
-    const hasZone = label !== undefined || confirmed.claim.site === noSite || confirmed.claim.isAdded
+    // Without a site, an empty zone would deny the records that are about to be imported, or those of its parent.
+    const hasZone = label !== undefined || (confirmed.claim.site !== noSite && confirmed.claim.isAdded)
     const zone = hasZone ? zoneOf({ domain, site: label, names, hosts, ttlS, ttls }) : undefined
     served.set(domain, { confirmed, label, zone })
   }
@@ -104,6 +105,11 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       return domain === undefined ? undefined : siteInDomain(host, domain, sitesOf(domain))
     },
     sitesByDomain: () => new Map(Array.from(served.keys(), domain => [domain, sitesOf(domain)])),
+    /** Returns the sites that the hosts of a served domain show. */
+    shownSites(domain: string): string[] {
+      const { label, byHost } = sitesOf(domain)
+      return [...new Set(byHost?.values() ?? (label === undefined ? [] : [label]))].sort()
+    },
     /** Whether DNS names the edges for a host or a wildcard, so that it needs a certificate. */
     announces(host: string): boolean {
       const domain = domainOf(host)

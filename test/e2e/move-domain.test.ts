@@ -277,10 +277,10 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.atEdges('www.dev.example.com A', /NXDOMAIN/)
     const { domains } = JSON.parse(await lab.type('inxt domain list --json'))
     assert.deepEqual(
-      domains.map(({ domain, parent }: ListedDomain) => [domain, parent]),
+      domains.map(({ domain, parent, sites }: ListedDomain) => [domain, parent, sites]),
       [
-        ['dev.example.com', 'example.com'],
-        ['example.com', undefined],
+        ['dev.example.com', 'example.com', []],
+        ['example.com', undefined, ['mysite']],
       ],
     )
     await lab.type('inxt domain release dev.example.com --drop-mx --yes')
