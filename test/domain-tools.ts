@@ -276,10 +276,8 @@ describe('the records of a domain, with real tools', () => {
     await until('the network', 60_000, () => inPrivate('publish blog blog --yes').catch(() => undefined))
     await inPrivate('domain claim other.com blog --yes')
     await lab.namespace.file('few', '@ 60 TXT private\n')
-    const imported = await inPrivate('domain import other.com few')
-    await lab.setParent(
-      `${delegation}cdn.provider A 127.0.2.2\n_inxt.other TXT ${/TXT "(\w{32})"/.exec(imported)![1]}\n`,
-    )
+    await inPrivate('domain import other.com few')
+    await lab.setParent(`${delegation}cdn.provider A 127.0.2.2\n`)
     await lab.answered('127.0.2.2', '+dnssec other.com TXT', /"private".*RRSIG/s)
   })
 
