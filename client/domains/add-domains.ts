@@ -18,7 +18,7 @@ import { type ClaimAdder, openClaimAdder } from './add-claims.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { requireForeign } from './domain-lookup.ts'
 import type { DomainSession } from './domain-session.ts'
-import { exportsIn, exportsMax, readExportFile } from './export-files.ts'
+import { type ExportFile, exportsIn, exportsMax, readExportFile } from './export-files.ts'
 import { hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
 import {
   askForZone,
@@ -41,14 +41,18 @@ import {
 } from './own-domains.ts'
 import { requireImportable } from './plan-import.ts'
 import { type ImportedZone, importRecords, isUsualNote } from './read-export.ts'
+import { readUpload } from './read-upload.ts'
 import { inParallel } from './scan-zone.ts'
 import { recordsOf } from './served-records.ts'
+import { unsignedWarnings } from './unsigned-warnings.ts'
 import { zoneOf } from './zone-keys.ts'
 
 /** Without `domain`, the file tells the name of its zone. Without `file` and `from`, the zone is empty. */
 export interface DomainSource {
   readonly domain?: string | undefined
   readonly file?: string | undefined
+  /** The content of an uploaded export. With it, `file` is only a name, and nothing is read from the disk. */
+  readonly content?: Uint8Array | undefined
 }
 
 export interface AddDomainsRequest
@@ -145,6 +149,11 @@ function outcomeOf({ domain, file }: DomainSource): Outcome {
   return { domain, file, status: 'ready', recordCount: 0, ...nothing }
 }
 
+function readExportOf({ file, content }: DomainSource, domain: string | undefined): ExportFile | undefined {
+  if (content !== undefined) return readUpload({ file: file ?? 'the upload', content }, domain)
+  return file === undefined ? undefined : readExportFile(file, domain)
+}
+
 /** Adds the files that the export includes to `included`. */
 async function readSource(
   source: DomainSource,
@@ -153,7 +162,7 @@ async function readSource(
   included: Set<string>,
 ): Promise<Job> {
   const typed = source.domain === undefined ? undefined : requireDomain(source.domain)
-  const read = source.file === undefined ? undefined : readExportFile(source.file, typed)
+  const read = readExportOf(source, typed)
   for (const path of read?.included ?? []) included.add(path)
   const domain = typed ?? read?.domain
   if (domain === undefined) throw new Fault('input/invalid', 'a domain needs a name or a file')
@@ -311,6 +320,7 @@ class Addition {
     }
     const review = await reviewImport(session, imported, request, true)
     const { stored } = await storeImport(session, parent, review, request)
+    if (request.unsigned) later.push(...unsignedWarnings(log, parent))
     outcome.changed = review.plan.changed.filter(text => !isUsualNote(text))
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored

@@ -34,6 +34,8 @@ export interface DomainOverview {
   readonly domain: string
   /** Whether the domain is delegated to the requesting account's name servers. */
   readonly isServed: boolean
+  /** Whether a team has added the domain, so that the edges answer for it without a confirmation. */
+  readonly isAdded: boolean
   /** Continues the sentence that begins with the domain. */
   readonly state: string
   /** Name servers to enter at the registrar. */

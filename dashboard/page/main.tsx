@@ -1,9 +1,10 @@
-// The page of `inxt dashboard`: the visitor's sites, the network, its team, what sites cost, and what edges earn.
+// The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
 import { render } from 'preact'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
+import { Domains } from './domains/domains.tsx'
 import { suffixText } from './format-text.ts'
 import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
@@ -22,6 +23,7 @@ import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
 const titles = {
   sites: 'Sites',
+  domains: 'Domains',
   network: 'Network',
   monitoring: 'Monitoring',
   members: 'Members',
@@ -34,7 +36,7 @@ type PageName = keyof typeof titles
 
 /** The first page is the one that opens. */
 function pagesOf(network: NetworkState | undefined): PageName[] {
-  const first: PageName[] = isSite ? ['network'] : ['sites', 'network']
+  const first: PageName[] = isSite ? ['network'] : ['sites', 'domains', 'network']
   if (network === undefined) return first
   return first.concat(
     network.isPrivate
@@ -51,6 +53,7 @@ function Content({ page, below }: { readonly page: PageName; readonly below: rea
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
   const pages = {
     sites: <Sites route={below} />,
+    domains: <Domains route={below} />,
     monitoring: <Monitoring />,
     members: <Members />,
     keys: <Keys />,

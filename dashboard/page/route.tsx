@@ -2,7 +2,15 @@
 
 import { useEffect, useState } from 'preact/hooks'
 
-const currentRoute = (): string[] => location.hash.slice(1).split('/').filter(Boolean)
+function decoded(segment: string): string {
+  try {
+    return decodeURIComponent(segment)
+  } catch {
+    return segment
+  }
+}
+
+const currentRoute = (): string[] => location.hash.slice(1).split('/').filter(Boolean).map(decoded)
 
 export function useRoute(): readonly string[] {
   const [route, setRoute] = useState(currentRoute)

@@ -148,9 +148,12 @@ export class NetworkAnswers {
     const isMissing = own !== undefined && !isServed
     const nameServers = isMissing ? await nameServersToEnter(chain, own.claim, edges) : []
     const security = isServed ? await securityAt(edges, domain, result.delegation.ds) : undefined
+    const isAdded = own?.claim.isAdded === true
+    const siteHost = own?.label && `${own.label}.${chain.addresses.suffix}`
     return {
       domain,
       isServed,
+      isAdded,
       state: resultText(
         result,
         await claimantNames(
@@ -159,9 +162,9 @@ export class NetworkAnswers {
         ),
       ),
       nameServers,
-      records: isMissing ? hostRecords(own.claim, `${own.label}.${chain.addresses.suffix}`, nameServers) : [],
+      records: isMissing && siteHost ? hostRecords(own.claim, siteHost, nameServers) : [],
       // With several claims, the answer of an edge does not say whose it serves.
-      isConfirmedByText: isMissing && claims.length === 1 && (await answersFor(edges, domain)),
+      isConfirmedByText: isMissing && !isAdded && claims.length === 1 && (await answersFor(edges, domain)),
       securityProblem: (security && securityText(security)) ?? null,
     }
   }

@@ -2,6 +2,7 @@
 // `inxt dashboard` on the server. The root server is an address at which nothing listens.
 
 import assert from 'node:assert/strict'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -146,7 +147,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('changes a record after showing the difference', async () => {
     await visit(owner, 'sites/shop/domains')
     await confirm(owner, 'Add a domain', { Domain: 'example.test' }, 'Add')
-    await owner.getByRole('cell', { name: /^a\.ns\.cdn\.test/ }).waitFor()
+    await owner.getByText('a.ns.cdn.test').waitFor()
     await visit(owner, 'sites/shop/dns')
     await confirm(owner, 'Add a record', { Name: 'mail', Data: '192.0.2.1' }, 'Review')
     await owner.getByRole('button', { name: 'Save' }).click()
@@ -157,6 +158,78 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('button', { name: 'Save' }).click()
     await owner.getByRole('cell', { name: '192.0.2.2', exact: true }).waitFor()
     assert.equal(await owner.getByRole('button', { name: 'Edit' }).count(), 1)
+  })
+
+  test('imports zones from files, shows their queries, and releases one', async () => {
+    const reverseZone = '0/26.2.0.192.in-addr.arpa'
+    const upload = (name: string, text: string) => ({
+      name,
+      mimeType: 'text/plain',
+      buffer: Buffer.from(text),
+    })
+    const mail = '@ 300 MX 10 mx.example.net.\n@ 300 TXT "v=spf1 mx -all"\n'
+    const names = [
+      'mail',
+      'parked',
+      'eu.mail',
+      'outlet',
+      'careers',
+      'a-rather-long-name-of-a-winter-campaign',
+    ]
+    await owner.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Domains' }).click()
+    await confirm(owner, 'Add a domain', { Domain: '_acme-challenge.example.org' }, 'Add')
+    await rowOf(owner, '_acme-challenge.example.org').waitFor()
+    await owner.getByRole('link', { name: 'Import files' }).click()
+    await owner
+      .locator('input[type=file]')
+      .setInputFiles([
+        ...names.map(name => upload(`${name}.test.zone`, mail)),
+        upload('typo.test.zone', '@ 300 MX 10 mx.example.net\n'),
+        upload('0_26.2.0.192.in-addr.arpa.zone', '1 300 PTR host.example.net.\n'),
+        upload('example.test.zone', 'mail 300 A 192.0.2.2\nnote 300 TXT imported\n'),
+        upload(markup, 'no zone'),
+      ])
+    await click('Check the files')
+    await click('Import 8 zones')
+    await owner.getByText('8 imported, 0 already there, 2 not imported.').waitFor()
+    await owner.getByRole('listitem').getByText(markup, { exact: true }).waitFor()
+    await inspectWithPhone(owner, 'domains-import')
+    await confirm(owner, 'Compare', {}, 'Review')
+    await owner.getByRole('dialog').getByText('+ note 300 TXT').waitFor()
+    await inspect(owner, 'domains-replace')
+    await click('Replace')
+    await owner.getByText('Replaced', { exact: true }).waitFor()
+
+    await visit(owner, 'domains')
+    await rowOf(owner, reverseZone).waitFor()
+    assert.equal(await owner.getByText('a.ns.cdn.test').count(), 1)
+    await inspectWithPhone(owner, 'domains')
+    await owner.getByRole('link', { name: reverseZone }).click()
+    await rowOf(owner, 'PTR').first().waitFor()
+    await confirm(owner, 'Release', { [`Type ${reverseZone} to confirm`]: reverseZone }, 'Release')
+    await rowOf(owner, 'parked.test').waitFor()
+    assert.equal(await rowOf(owner, reverseZone).count(), 0)
+
+    const resolver = new Resolver()
+    resolver.setServers([`${edge.address}:15353`])
+    for (let i = 0; i < 20; i++) {
+      await resolver.resolve4('mail.example.test')
+      await assert.rejects(resolver.resolveTxt('forgotten.example.test'), { code: 'ENOTFOUND' })
+    }
+    await owner.getByRole('link', { name: 'example.test', exact: true }).click()
+    await until('the queries are counted', 60_000, async () => {
+      await click('Refresh')
+      // The next click would cancel the request.
+      await owner.getByText('forgotten.example.test').waitFor({ timeout: 10_000 })
+      return true
+    })
+    const implied = rowOf(owner, 'SITE Implied')
+    await implied.nth(1).waitFor()
+    await inspectWithPhone(owner, 'domain')
+    await implied.filter({ hasText: 'www' }).getByRole('button', { name: 'Delete' }).click()
+    await owner.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await implied.nth(1).waitFor({ state: 'detached' })
+    await assert.rejects(resolver.resolve4('www.example.test'), { code: 'ENOTFOUND' })
   })
 
   test('sets a secret and a value, which the operator can read too', async () => {
@@ -413,7 +486,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await viewer.getByText(/requests? in 14 days/).waitFor()
     assert.deepEqual(await viewer.locator('.sites h2').allTextContents(), ['shop'])
     const reading =
-      /^(Changes|Check again|Export|Move the DNS|Keep my provider|Copy|DNS records|Show as a table)$/
+      /^(Changes|Check again|Export|Move the DNS|Keep my provider|Copy|Details|DNS records|Show as a table|7 days|30 days|Refresh)$/
     const parts = {
       versions: 'Previews',
       rules: 'user agent ExampleBot',
@@ -432,6 +505,15 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
         assert.match(label.trim(), reading, part)
     }
     await inspect(viewer, 'viewer')
+    await visit(viewer, 'domains')
+    await rowOf(viewer, 'example.test').waitFor()
+    assert.deepEqual(await viewer.locator('main a b').allTextContents(), ['example.test'])
+    assert.equal(await viewer.getByText(/Add a domain|Import files/).count(), 0)
+    await visit(viewer, 'domains/example.test')
+    await viewer.getByText('forgotten.example.test').waitFor()
+    await rowOf(viewer, 'SITE Implied').waitFor()
+    for (const label of await viewer.locator('main :is(button, .button)').allTextContents())
+      assert.match(label.trim(), reading)
     await visit(viewer, 'sites/shop/versions')
     const link = new URL((await viewer.locator('a[href*="inxt-preview="]').getAttribute('href'))!)
     assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')

@@ -1,7 +1,7 @@
 // The operations of the dashboard on a private network of one edge, while somebody else changes things too.
 
 import assert from 'node:assert/strict'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -23,6 +23,7 @@ import { removeMember } from '../../client/team/removal-requests.ts'
 import { setRole } from '../../client/team/team-requests.ts'
 import { keepZoneFile, publishZoneFile } from '../../client/zone-files/publish-zone-file.ts'
 import { networkOverview } from '../../dashboard/overviews/network-overview.ts'
+import { zoneUploads } from '../../dashboard/overviews/zone-uploads.ts'
 import { servingOf } from '../../dashboard/page/sites/serving-state.ts'
 import type { ActionContext } from '../../dashboard/server/action-context.ts'
 import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
@@ -49,13 +50,17 @@ describe('operations of the dashboard', () => {
   let [ada, ben, cleo, dora] = [] as unknown as [Wallet, Wallet, Wallet, Wallet]
   const asAda = () => ({ network, openWallet: async () => ada })
 
-  /** Ada uses the page, and answers each question with no. */
-  function perform<Name extends OperationName>(name: Name, input: InputOf<Name>): Promise<ResultOf<Name>> {
+  /** Ada uses the page unless another wallet is given, and answers each question with no. */
+  function perform<Name extends OperationName>(
+    name: Name,
+    input: InputOf<Name>,
+    wallet = ada,
+  ): Promise<ResultOf<Name>> {
     const { data } = team.edges[0]!
     const context = {
       network,
       options: { data },
-      visitor: { address: ada.address, openWallet: async () => ada },
+      visitor: { address: wallet.address, openWallet: async () => wallet },
       page: {
         emit: ({ warning }: { warning: string }) => warnings.push(warning),
         askWallet: async (_: string, [question]: [Question]) => void questions.push(question),
@@ -102,6 +107,86 @@ describe('operations of the dashboard', () => {
     assert.equal((await perform('dns.list', { domain })).records.length, 2)
     const again = await perform('dns.undo', { ...undo, dryRun: true })
     assert.notEqual((await perform('dns.undo', { ...undo, shown: again.digest })).change, null)
+  })
+
+  const reverseZone = '0/26.2.0.192.in-addr.arpa'
+  const upload = (name: string, text: string) => ({ name, base64: Buffer.from(text).toString('base64') })
+  const mailZone = upload('mail-only.test.zone', '@ 60 MX 10 mx.example.net.\nnote 60 TXT first\n')
+  const listed = async (wallet = ada) => (await perform('domain.list', {}, wallet)).domains
+  const recordsOf = async (domain: string) =>
+    (await perform('dns.list', { domain })).records.map(({ name, type, data }) => `${name} ${type} ${data}`)
+
+  test('uploaded files become unsigned zones, and none makes the server read a file', async () => {
+    const onDisk = join(team.folder, 'on-disk.test.zone')
+    await writeFile(onDisk, 'note 60 TXT private\n')
+    const files = [
+      mailZone,
+      upload('0_26.2.0.192.in-addr.arpa.zone', '1 60 PTR host.example.net.\n'),
+      upload('included.test.zone', `@ 60 TXT own\n$INCLUDE ${onDisk}\n`),
+      upload('generated.test.zone', '$GENERATE 1-60000 host$ 60 TXT many\n'),
+      upload(onDisk, ''),
+    ]
+    const outcomes = async (dryRun: boolean) => (await perform('domain.addFiles', { files, dryRun })).domains
+    const failed = ['failed', 'failed', 'failed']
+    assert.deepEqual(
+      (await outcomes(true)).map(({ status }) => status),
+      ['ready', 'ready', ...failed],
+    )
+    assert.equal((await listed()).length, 1)
+    const added = await outcomes(false)
+    assert.deepEqual(
+      added.map(({ status }) => status),
+      ['added', 'added', ...failed],
+    )
+    assert.match(added[2]!.error!.message, /has \$INCLUDE, which an uploaded file cannot use/)
+    assert.deepEqual(await recordsOf(reverseZone), ['1 PTR host.example.net.'])
+    assert.deepEqual(
+      (await listed()).map(({ domain, sites }) => [domain, ...sites]),
+      [[reverseZone], [domain, 'shop'], ['mail-only.test']],
+    )
+    assert.equal((await perform('domain.registrar', { domain: 'mail-only.test' })).signer, undefined)
+    const stored = await readdir(team.folder, { recursive: true })
+    assert.deepEqual(
+      stored.filter(path => path.endsWith('.private')),
+      [],
+    )
+    const half = upload('large.test.zone', ';'.repeat(zoneUploads.bytesMax / 2 + 1))
+    await assert.rejects(perform('domain.addFiles', { files: [half, half] }), { code: 'input/invalid' })
+  })
+
+  test('an upload replaces records only as it was shown', async () => {
+    const domain = 'mail-only.test'
+    const file = upload(mailZone.name, '@ 60 MX 10 mx.example.net.\nnote 60 TXT second\n')
+    const [outcome] = (await perform('domain.addFiles', { files: [file] })).domains
+    assert.match(outcome!.error!.message, /exists already/)
+    const { difference, digest } = await perform('domain.import', { domain, file, dryRun: true })
+    assert.deepEqual(difference, ['- note 60 TXT "first"', '+ note 60 TXT "second"'])
+    await assert.rejects(perform('domain.import', { domain, file }), declined)
+    const other = upload(file.name, '@ 60 MX 10 mx.example.net.\n')
+    await assert.rejects(perform('domain.import', { domain, file: other, shown: digest }), declined)
+    assert.ok((await recordsOf(domain)).includes('note TXT "first"'))
+    await perform('domain.import', { domain, file, shown: digest })
+    assert.ok((await recordsOf(domain)).includes('note TXT "second"'))
+    assert.equal((await perform('domain.registrar', { domain })).signer, undefined)
+  })
+
+  test('viewers and limited members see and change only their domains', async () => {
+    const denied = { code: 'access/denied' }
+    const other = { domain: 'mail-only.test' }
+    for (const role of ['viewer', 'publisher'] as const) {
+      await team.change({ kind: 'role', account: dora.address, role, sites: ['shop'] })
+      const own = (await listed(dora)).map(({ domain, mayChange }) => [domain, mayChange])
+      assert.deepEqual(own, [[domain, role === 'publisher']])
+      await assert.rejects(perform('domain.add', { domain: 'dora.test' }, dora), denied)
+      await assert.rejects(perform('domain.import', { ...other, file: mailZone, dryRun: true }, dora), denied)
+      await assert.rejects(perform('domain.registrar', other, dora), denied)
+      await assert.rejects(perform('domain.queries', { ...other, days: 7 }, dora))
+      await assert.rejects(perform('domain.release', { ...other, dropMx: true }, dora))
+    }
+    assert.equal((await perform('domain.queries', { domain, days: 7 }, dora)).days.length, 7)
+    for (const domain of [other.domain, reverseZone])
+      await perform('domain.release', { domain, dropMx: true })
+    assert.equal((await listed()).length, 1)
   })
 
   test('an import gives its warnings although a later step fails', async () => {

@@ -49,6 +49,8 @@ interface OperationButtonProps<Name extends OperationName> extends ButtonProps<R
   readonly input: (values: FormValues, shown: string) => InputOf<Name> | InputOf<Name>[]
   /** Returns the diff to show before anything is saved. */
   readonly review?: (values: FormValues, perform: Perform) => Review | Promise<Review | undefined>
+  /** A part of the input that is no field of the form. The review ends when it changes. */
+  readonly subject?: unknown
   /** Called on failure to reload the dialog, whose stale content may be the cause. */
   readonly onFailure?: () => void
 }
@@ -111,6 +113,7 @@ function OperationDialog<Name extends OperationName>(
     setValues(valuesOf(form.current!))
     setReviewed(undefined)
   }
+  useEffect(() => setReviewed(undefined), [props.subject])
   // A link in the dialog, or a newer list behind it, also ends the dialog.
   useEffect(() => () => void (hasStarted.current && onChange()), [])
   const isBlocked =

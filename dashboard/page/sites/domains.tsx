@@ -1,15 +1,20 @@
 // The domains that show a site, and what is missing for each of them.
 
 import { useState } from 'preact/hooks'
-import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { DomainOverview } from '../../overviews/network-overview.ts'
-import { Check, Copyable, Field } from '../controls/fields.tsx'
+import { lineOf } from '../controls/command-line.ts'
+import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
+import { domainLink } from '../domains/domain-state.tsx'
+import { NameServers } from '../domains/name-servers.tsx'
+import { ReleaseButton } from '../domains/release-button.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
+import { useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { Targets } from './site-health.tsx'
+import { recordsLink } from './site-records.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const ways = [
@@ -18,6 +23,8 @@ const ways = [
 ] as const
 
 export function Domains({ site: { name, domains } }: SiteProps) {
+  const all = useOperation('domain.list', {}).result?.domains ?? []
+  const others = all.filter(({ domain, sites }) => sites.includes(name) && !domains.includes(domain))
   const add = (
     <OperationButton
       needs="manage"
@@ -40,7 +47,12 @@ export function Domains({ site: { name, domains } }: SiteProps) {
   return (
     <>
       <Card class="wide" title="Domains" note="A domain that you own can show this site." tools={add}>
-        {domains.length === 0 && <Empty title="No domain shows this site" />}
+        {domains.length + others.length === 0 && <Empty title="No domain shows this site" />}
+        {others.map(({ domain }) => (
+          <p key={domain} class="breaks">
+            <a href={domainLink(domain)}>{domain}</a> shows it by a SITE record.
+          </p>
+        ))}
       </Card>
       {domains.map(domain => (
         <Domain key={domain} domain={domain} name={name} />
@@ -53,45 +65,29 @@ export function Domains({ site: { name, domains } }: SiteProps) {
 function Domain({ domain, name }: { readonly domain: string; readonly name: string }) {
   const { visitor } = useVisitor()
   const [round, reload] = useRound()
-  const query = `name=${domain}&owner=${visitor!.address}`
+  const query = `${new URLSearchParams({ name: domain, owner: visitor!.address })}`
   const { answer, problem } = useAnswer<DomainOverview>('/domain', query, round, 30_000)
   const isActive = answer?.isServed || answer?.isConfirmedByText
   // The name servers may still be those of another provider.
   const activeText = answer?.isConfirmedByText ? 'Confirmed' : 'Active'
   const tools = (
     <>
-      <a class="button" href={`#sites/${name}/dns/${domain}`}>
+      <a class="button" href={domainLink(domain)}>
+        Details
+      </a>
+      <a class="button" href={recordsLink(name, domain)}>
         DNS records
       </a>
       <button type="button" onClick={reload}>
         Check again
       </button>
-      <OperationButton
-        needs="dns"
-        label="Remove"
-        title={`Remove ${domain}`}
-        isDangerous
-        typed={domain}
-        operation="domain.release"
-        input={({ dropMx }) => ({ domain, dropMx: dropMx !== undefined })}
-        command={({ dropMx }) => ({
-          command: 'domain release',
-          arguments: [domain],
-          options: { 'drop-mx': dropMx !== undefined },
-        })}
-        done={`${domain} is removed.`}
-      >
-        <p>
-          The edges stop answering for {domain}, with all its records. If they are its name servers, its sites
-          and its mail stop working.
-        </p>
-        <Check name="dropMx" label="Remove it even if mail may still depend on its MX records" />
-      </OperationButton>
+      <ReleaseButton domain={domain} />
     </>
   )
   const note = answer && (
     <>
-      <Badge tone={isActive ? 'good' : 'warning'}>{isActive ? activeText : 'Not connected yet'}</Badge>{' '}
+      {isActive && <Badge tone="good">{activeText}</Badge>}
+      {!isActive && <Badge tone="info">{answer.isAdded ? 'Not delegated yet' : 'Not connected yet'}</Badge>}{' '}
       {answer.isConfirmedByText ? 'A TXT record at your DNS provider confirms it.' : `It ${answer.state}`}
     </>
   )
@@ -114,21 +110,11 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
         <ol class="stack">
           <li>
             <p>If the domain has records, such as those for mail, import them first.</p>
-            <Copyable text={`inxt domain import ${domain}`} />
+            <Copyable text={lineOf({ command: 'domain import', arguments: [domain] })} />
           </li>
           <li>
-            <p>
-              Enter these name servers at the registrar. Only names that end in {domain} need their addresses.
-            </p>
-            <Table heads={['Name server', 'Addresses']}>
-              {nameServers.map(({ host, addresses }) => (
-                <tr key={host}>
-                  <td class="hash">{host}</td>
-                  <td class="hash">{addresses.join(', ')}</td>
-                </tr>
-              ))}
-            </Table>
-            {secondServerHint(nameServers) && <small>{secondServerHint(nameServers)}</small>}
+            <p>Enter these name servers at the registrar.</p>
+            <NameServers domain={domain} servers={nameServers} />
           </li>
         </ol>
       ) : (

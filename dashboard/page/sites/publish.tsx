@@ -3,8 +3,8 @@
 import { useState } from 'preact/hooks'
 import { messageLengthMax } from '../../../base/api/publisher.ts'
 import type { PlanOverview } from '../../overviews/network-overview.ts'
+import { DropZone } from '../controls/drop-zone.tsx'
 import { submitting } from '../controls/fields.tsx'
-import { Icon } from '../controls/icon.tsx'
 import { Card, SiteLink } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { useOnChange } from '../controls/on-change.tsx'
@@ -125,35 +125,18 @@ interface FolderInputProps {
 }
 
 function FolderInput({ files, choose }: FolderInputProps) {
-  const [isOver, setOver] = useState(false)
   const bytes = files.reduce((sum, { file }) => sum + file.size, 0)
-  const drop = async (event: DragEvent): Promise<void> => {
-    event.preventDefault()
-    setOver(false)
-    if (event.dataTransfer) choose(await droppedFiles(event.dataTransfer))
-  }
   return (
-    <label
-      class={isOver ? 'folder over' : 'folder'}
-      onDragOver={event => {
-        event.preventDefault()
-        setOver(true)
-      }}
-      onDragLeave={() => setOver(false)}
-      onDrop={drop}
+    <DropZone
+      drop={async data => choose(await droppedFiles(data))}
+      choose={list => choose(chosenFiles(list))}
+      input={{ name: 'folder', webkitdirectory: true }}
     >
-      <Icon name="publish" />
       {files.length === 0
         ? 'Drop the folder of your site here, or'
         : `${countText(files.length, 'file')}, ${bytesText(bytes)}. Drop another folder, or`}
       <span class="link">choose a folder</span>
-      <input
-        type="file"
-        name="folder"
-        {...{ webkitdirectory: true }}
-        onChange={event => choose(chosenFiles(event.currentTarget.files!))}
-      />
-    </label>
+    </DropZone>
   )
 }
 

@@ -17,13 +17,13 @@ import { Objects } from './objects.tsx'
 import { Origin } from './origin.tsx'
 import { Overview } from './overview.tsx'
 import { NewVersion } from './publish.tsx'
-import { Records } from './records.tsx'
 import { Rules } from './rules.tsx'
 import { Secrets } from './secrets.tsx'
 import { Services } from './services.tsx'
 import { Settings } from './settings.tsx'
 import { HealthNotice, WithHealth } from './site-health.tsx'
 import { SiteList } from './site-list.tsx'
+import { SiteRecords } from './site-records.tsx'
 import { isPublished, type SiteProps, SiteState, useServing } from './site-state.tsx'
 import { Traffic } from './traffic.tsx'
 import { Values } from './values.tsx'
@@ -40,7 +40,7 @@ const parts = {
   logs: ['Logs', Logs],
   rules: ['Rules', Rules],
   domains: ['Domains', Domains],
-  dns: ['DNS records', Records],
+  dns: ['DNS records', SiteRecords],
   origin: ['Origin and cache', Origin],
   secrets: ['Secrets and keys', Secrets],
   values: ['Stored values', Values],

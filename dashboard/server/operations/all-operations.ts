@@ -1,6 +1,7 @@
 // Everything that the page can ask for. The page takes the types of inputs and results from here.
 
 import type { InferInput } from '../../../base/schema.ts'
+import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
 import { edgeOperations } from './edges.ts'
 import { keyOperations } from './keys.ts'
@@ -19,6 +20,7 @@ export const operations = {
   ...siteOperations,
   ...ruleOperations,
   ...domainOperations,
+  ...domainImportOperations,
   ...storageOperations,
   ...monitoringOperations,
   ...edgeOperations,

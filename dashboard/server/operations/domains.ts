@@ -1,6 +1,7 @@
 // Operations on a domain and its records.
 
 import * as v from 'valibot'
+import { detailDaysMax } from '../../../base/usage.ts'
 import {
   addRecord,
   type ChangeRequest,
@@ -9,11 +10,13 @@ import {
 } from '../../../client/domains/change-records.ts'
 import type { RecordChange } from '../../../client/domains/change-zone.ts'
 import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
+import { listDomains } from '../../../client/domains/domain-overview.ts'
+import { readDomainQueries } from '../../../client/domains/domain-queries.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
+import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
-import { flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
+import { domain, flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
-const domain = text(255)
 const data = text(65_535)
 const record = { domain, name: text(1024), type: text(32), data, dryRun: flag }
 
@@ -36,6 +39,18 @@ async function reviewed<Input extends { readonly shown?: string | undefined }>(
 }
 
 export const domainOperations = {
+  'domain.list': operation({
+    input: {},
+    run: (_, { request }) => listDomains(request),
+  }),
+  'domain.registrar': operation({
+    input: { domain },
+    run: (input, { request }) => readRegistrarEntries({ ...input, ...request }),
+  }),
+  'domain.queries': operation({
+    input: { domain, days: whole(1, detailDaysMax) },
+    run: (input, { request }) => readDomainQueries({ ...input, ...request }),
+  }),
   'domain.claim': operation({
     input: { domain, site },
     run: (input, { request }) => claimDomain({ ...input, ...request }),
@@ -64,6 +79,7 @@ export const domainOperations = {
       check: v.optional(text(1024)),
       isBackup: flag,
       near: v.optional(text(64)),
+      family: v.optional(v.picklist([4, 6])),
       insteadOf: v.optional(data),
       shown: v.optional(shown),
     },

@@ -71,6 +71,8 @@ export function serverOperation<Given extends Fields, Result>(row: {
 
 export const site = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/))
 
+export const domain = text(255)
+
 export const whole = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
 

@@ -1,5 +1,6 @@
 // The DNS records of a domain. Each change shows its difference before it is saved, and can be undone.
 
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, download, Field, type FormValues, Search } from '../controls/fields.tsx'
@@ -10,12 +11,13 @@ import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Problem, Warnings } from '../controls/states.tsx'
 import { agoText, timeText } from '../format-text.ts'
 import { readableData } from '../record-text.ts'
+import { Targets } from '../sites/site-health.tsx'
 import { useAction } from '../wallet/action.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
-import { Targets } from './site-health.tsx'
-import type { SiteProps } from './site-state.tsx'
+import { ReplaceButton } from './replace-button.tsx'
 
 type DnsRecord = ResultOf<'dns.list'>['records'][number]
+type ShownRecord = DnsRecord & { readonly isImplied?: boolean }
 type DnsChange = ResultOf<'dns.history'>['changes'][number]
 
 interface ZoneProps {
@@ -33,33 +35,26 @@ const examples: Readonly<Record<string, string>> = {
   CAA: '0 issue "letsencrypt.org"',
   SRV: '0 5 5060 sip.example.com',
   NS: 'ns1.example.net',
+  PTR: 'host.example.net',
+  DS: '12345 13 2 0b9f…',
   HTTPS: '1 . alpn=h2',
   TLSA: '3 1 1 0b9f…',
 }
+const families = [
+  ['', 'IPv4 and IPv6'],
+  ['4', 'IPv4 only'],
+  ['6', 'IPv6 only'],
+] as const
 const recordsShown = 200
 const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
-export function Records({ site: { name, domains, actions }, below: [wanted] }: SiteProps) {
-  const domain = domains.find(one => one === wanted) ?? domains[0]
-  if (domain !== undefined) return <Zone key={domain} name={name} domain={domain} domains={domains} />
-  return (
-    <Card class="wide" title="DNS records">
-      <Empty title="Records belong to a domain">
-        {actions.includes('manage') && (
-          <a class="button main" href={`#sites/${name}/domains`}>
-            Add a domain
-          </a>
-        )}
-      </Empty>
-    </Card>
-  )
-}
-
-function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'name' | 'domains'>) {
+/** `choice` selects another domain. */
+export function Records({ domain, choice }: ZoneProps & { readonly choice?: ComponentChildren }) {
   const list = useOperation('dns.list', { domain })
   const history = useOperation('dns.history', { domain })
+  const subdomains = list.result?.subdomains ?? []
   const exporting = useAction()
   const [exportWarnings, setExportWarnings] = useState<readonly string[]>([])
   const reload = (): void => {
@@ -72,23 +67,14 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
     // Each character of the result stands for one byte.
     if (result)
       download(
-        `${domain}.zone`,
+        `${domain.replaceAll('/', '_')}.zone`,
         Uint8Array.from(result.zoneFile, character => character.charCodeAt(0)),
       )
   }
   const tools = (
     <>
-      {domains.length > 1 && (
-        <select
-          aria-label="Domain"
-          value={domain}
-          onChange={event => location.assign(`#sites/${name}/dns/${event.currentTarget.value}`)}
-        >
-          {domains.map(one => (
-            <option key={one}>{one}</option>
-          ))}
-        </select>
-      )}
+      {choice}
+      <ReplaceButton domain={domain} />
       <button type="button" onClick={save}>
         Export
       </button>
@@ -100,20 +86,32 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
       <Card
         class="wide"
         title={`Records of ${domain}`}
-        note={`Unless they have address records, the domain and www point to the site ${name}.`}
+        note={
+          list.result?.implied.length
+            ? 'Implied records follow from the claim of the domain, and give way to address records.'
+            : undefined
+        }
         tools={tools}
       >
         <Problem text={exporting.problem} />
         <Warnings texts={exportWarnings} />
         <Read of={list} what="records">
-          {({ records }) =>
-            records.length === 0 ? (
-              <Empty title="The domain has no records of its own" />
+          {({ records, implied }) =>
+            records.length + implied.length === 0 ? (
+              <Empty title="The domain has no records" />
             ) : (
-              <RecordTable domain={domain} records={records} />
+              <RecordTable
+                domain={domain}
+                records={[...implied.map(one => ({ ...one, isImplied: true })), ...records]}
+              />
             )
           }
         </Read>
+        {subdomains.length > 0 && (
+          <p class="none breaks">
+            The edges keep the NS and DS records of {subdomains.join(', ')} by themselves.
+          </p>
+        )}
       </Card>
       <Targets matches={target => target.domain === domain} />
       {history.result && history.result.changes.length > 0 && (
@@ -125,7 +123,7 @@ function Zone({ name, domain, domains }: ZoneProps & Pick<SiteProps['site'], 'na
   )
 }
 
-function RecordTable({ domain, records }: ZoneProps & { readonly records: readonly DnsRecord[] }) {
+function RecordTable({ domain, records }: ZoneProps & { readonly records: readonly ShownRecord[] }) {
   const [search, setSearch] = useState('')
   const found = records.filter(({ name, type, data }) =>
     `${name} ${type} ${readableData(type, data)}`.toLowerCase().includes(search),
@@ -139,12 +137,13 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
       )}
       <Table class="rows" heads={['Name', 'Type', 'Data', 'TTL:number', 'Actions']}>
         {found.slice(0, recordsShown).map(record => {
-          const { name, type, data, ttlS, weight, check, isBackup, near } = record
+          const { name, type, data, ttlS, weight, check, isBackup, near, family, isImplied } = record
           const choices = [
             weight !== undefined && `weight ${weight}`,
             check,
             isBackup && 'backup',
             near && `near ${near}`,
+            family && `IPv${family} only`,
           ]
           return (
             <tr key={`${name} ${type} ${data}`}>
@@ -152,14 +151,14 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                 <b>{name}</b>
               </td>
               <td>
-                <Badge tone="info">{type}</Badge>
+                <Badge tone="info">{type}</Badge> {isImplied && <Badge>Implied</Badge>}
               </td>
               <td class="hash">
                 {readableData(type, data)} <small>{choices.filter(Boolean).join(', ')}</small>
               </td>
               <td class="number soft">{ttlS} s</td>
               <td class="actions">
-                <RecordButton domain={domain} record={record} />
+                {!isImplied && <RecordButton domain={domain} record={record} />}
                 <OperationButton
                   needs="dns"
                   label="Delete"
@@ -173,6 +172,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                 >
                   <p>
                     Resolvers may keep the record for {ttlS} more seconds.
+                    {type === 'SITE' && ` The host no longer shows the site ${data}.`}
                     {type === 'MX' && ' Without an MX record, the domain may receive no mail.'}
                   </p>
                   <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
@@ -190,7 +190,17 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
 }
 
 function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRecord }) {
-  const input = ({ name = '', type = '', data = '', ttl, weight, check, near, backup }: FormValues) => ({
+  const input = ({
+    name = '',
+    type = '',
+    data = '',
+    ttl,
+    weight,
+    check,
+    near,
+    backup,
+    family,
+  }: FormValues) => ({
     domain,
     name: name.trim(),
     type,
@@ -200,12 +210,13 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     check: check || undefined,
     near: near || undefined,
     isBackup: backup !== undefined,
+    family: family ? (Number(family) as 4 | 6) : undefined,
     insteadOf: record?.data,
   })
   const command = (values: FormValues) => {
-    const { name, type, data, ttlS, weight, check, near, isBackup, insteadOf } = input(values)
+    const { name, type, data, ttlS, weight, check, near, isBackup, family, insteadOf } = input(values)
     const choice = { weight: weight?.toString(), check, near, backup: isBackup }
-    const options = { ttl: ttlS?.toString(), ...choice, 'instead-of': insteadOf }
+    const options = { ttl: ttlS?.toString(), ...choice, family: family?.toString(), 'instead-of': insteadOf }
     return { command: 'domain dns add', arguments: [domain, name, type, data], options }
   }
   return (
@@ -261,6 +272,9 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
         placeholder={examples[type] ?? ''}
         required
       />
+      {type === 'ALIAS' && (
+        <Field label="Addresses" name="family" choices={families} value={record?.family} />
+      )}
       {['A', 'AAAA', 'ALIAS'].includes(type) && (
         <details open={hasChoice === true}>
           <summary>Choose among several servers</summary>

@@ -1,0 +1,48 @@
+// The pages below `#domains`: the list, the import of files, and one domain.
+
+import { useEffect, useRef } from 'preact/hooks'
+import { OnChange } from '../controls/on-change.tsx'
+import { Loading, Problem, Retry, Warnings } from '../controls/states.tsx'
+import { useOperation } from '../wallet/use-operation.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
+import { DomainList } from './domain-list.tsx'
+import { DomainPage } from './domain-page.tsx'
+import { ImportPage } from './import-page.tsx'
+
+const repeatMs = 15_000
+
+export function Domains({ route }: { readonly route: readonly string[] }) {
+  const { visitor, rightsRound } = useVisitor()
+  const { result, error, reload } = useOperation('domain.list', {}, { isKept: false })
+  useEffect(() => {
+    if ((result ?? error) === undefined) return undefined
+    const timer = window.setTimeout(reload, repeatMs)
+    return () => clearTimeout(timer)
+  }, [result, error])
+  useEffect(() => void (result && reload()), [rightsRound])
+  // A failed refresh must not close a dialog, or discard the results of an import.
+  const last = useRef(result)
+  last.current = result ?? last.current
+  if (last.current === undefined)
+    return error ? <Retry problem={error.message} reload={reload} /> : <Loading />
+
+  const { domains, warnings } = last.current
+  const { rights } = visitor!
+  const mayAdd =
+    rights === null || rights.role === 'administrator' || (rights.role !== 'viewer' && rights.sites === 'all')
+  // Somebody may type the slash of a reverse zone as it is.
+  const wanted = route.join('/')
+  // The name of every domain has a dot.
+  const isImport = wanted === 'import'
+  return (
+    <OnChange reload={reload}>
+      <Problem text={error?.message ?? ''} />
+      <Warnings texts={warnings} />
+      {isImport && mayAdd && <ImportPage domains={domains} />}
+      {(isImport ? !mayAdd : wanted === '') && <DomainList domains={domains} mayAdd={mayAdd} />}
+      {!isImport && wanted !== '' && (
+        <DomainPage key={wanted} name={wanted} listed={domains.find(({ domain }) => domain === wanted)} />
+      )}
+    </OnChange>
+  )
+}

@@ -1,0 +1,133 @@
+// What remains to do at the registrar of a domain: its name servers, and its DS record.
+
+import type { ResultOf } from '../../server/operations/all-operations.ts'
+import { lineOf } from '../controls/command-line.ts'
+import { Copyable } from '../controls/fields.tsx'
+import { Card } from '../controls/layout.tsx'
+import { Warnings } from '../controls/states.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { domainLink, type ListedDomain } from './domain-state.tsx'
+import { NameServers } from './name-servers.tsx'
+
+type Entries = ResultOf<'domain.registrar'>
+
+export function Registrar(listed: ListedDomain) {
+  const entries = useOperation('domain.registrar', { domain: listed.domain })
+  return (
+    <>
+      <Card title="Name servers">
+        <div class="stack">
+          <Warnings texts={listed.problem === undefined ? [] : [`${listed.domain} ${listed.problem}`]} />
+          <Delegation {...listed} confirmation={entries.result?.confirmation} />
+        </div>
+      </Card>
+      <Card title="DNSSEC">
+        <Read of={entries} what="keys">
+          {({ signer }) => (
+            <div class="stack">
+              {signer ? <Signed {...listed} signer={signer} /> : <Unsigned {...listed} />}
+            </div>
+          )}
+        </Read>
+      </Card>
+    </>
+  )
+}
+
+function Command({ command, domain }: { readonly command: string; readonly domain: string }) {
+  return <Copyable text={lineOf({ command, arguments: [domain] })} />
+}
+
+function Delegation(props: ListedDomain & Pick<Entries, 'confirmation'>) {
+  const { domain, parent, delegation, hosts, servers, isServed, confirmation } = props
+  if (parent !== undefined)
+    return (
+      <p>
+        There is nothing to enter. The edges delegate it from <a href={domainLink(parent)}>{parent}</a>.
+      </p>
+    )
+  if (delegation === 'edges')
+    return (
+      <>
+        <p>The domain is delegated to the edges, so there is nothing to enter.</p>
+        {hosts.length > 0 && <p class="hash">{hosts.join(', ')}</p>}
+      </>
+    )
+  return (
+    <>
+      {!isServed && confirmation && (
+        <>
+          <p>Add this record at the current provider, so that the edges answer before the move.</p>
+          <Copyable text={`${confirmation.host}. IN TXT "${confirmation.text}"`} />
+        </>
+      )}
+      {delegation !== 'undelegated' && (
+        <>
+          <p>Compare the answers of the edges with those of the current provider.</p>
+          <Command command="domain check" domain={domain} />
+        </>
+      )}
+      {servers.length > 0 && (
+        <>
+          <p>When the records are complete, enter these name servers at the registrar.</p>
+          <NameServers domain={domain} servers={servers} />
+        </>
+      )}
+    </>
+  )
+}
+
+function Unsigned({ domain, dnssec }: ListedDomain) {
+  if (dnssec === 'secure' || dnssec === 'island')
+    return (
+      <>
+        <p>The zone is signed. This command shows more.</p>
+        <Command command="domain show" domain={domain} />
+      </>
+    )
+  return (
+    <>
+      {dnssec === 'bogus' && (
+        <p class="notice">
+          The parent has a DS record that matches no key of this zone, so validating resolvers reject the
+          answers of the edges. Sign the zone, or remove that record at the registrar.
+        </p>
+      )}
+      <p>To turn DNSSEC on, sign the zone on your own computer, which then keeps its key-signing key.</p>
+      <Command command="domain dns sign" domain={domain} />
+    </>
+  )
+}
+
+function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['signer']> }) {
+  const { domain, dnssec, parent, signer } = props
+  const { by, hasLeft, ds = [] } = signer.facts
+  const lines = signer.lines.map(line => (
+    <p key={line} class="breaks">
+      {line}
+    </p>
+  ))
+  if (by === 'file' || hasLeft) return <div class="notice">{lines}</div>
+  return (
+    <>
+      <p>{parent === undefined ? dsSteps[dnssec] : `The edges keep its DS record in ${parent}.`}</p>
+      {ds.map(text => (
+        <Copyable key={text} text={text} />
+      ))}
+      {dnssec === 'bogus' && <Command command="domain check" domain={domain} />}
+      <details>
+        <summary>Keys</summary>
+        {lines}
+      </details>
+    </>
+  )
+}
+
+const dsSteps: Readonly<Record<ListedDomain['dnssec'], string>> = {
+  secure: 'Resolvers validate the zone. This is its DS record.',
+  island:
+    'The zone is signed. Once only the edges are its name servers, enter this DS record at the registrar.',
+  bogus: 'The parent has only other DS records. Add this one at the registrar, and then check the domain.',
+  unsigned: 'The zone has just been signed. This is its DS record.',
+  unclear: 'The zone is signed. The registrar needs this DS record once only the edges are its name servers.',
+}

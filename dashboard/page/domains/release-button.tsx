@@ -1,0 +1,30 @@
+// Releases a domain.
+
+import { Check } from '../controls/fields.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+
+export function ReleaseButton({ domain }: { readonly domain: string }) {
+  return (
+    <OperationButton
+      needs="dns"
+      label="Release"
+      title={`Release ${domain}`}
+      isDangerous
+      typed={domain}
+      operation="domain.release"
+      input={({ dropMx }) => ({ domain, dropMx: dropMx !== undefined })}
+      command={({ dropMx }) => ({
+        command: 'domain release',
+        arguments: [domain],
+        options: { 'drop-mx': dropMx !== undefined },
+      })}
+      done={`${domain} is released.`}
+    >
+      <p>
+        The edges stop answering for {domain}, with all its records. If they are its name servers, its sites
+        and its mail stop working.
+      </p>
+      <Check name="dropMx" label="Release it even if mail may still depend on its MX records" />
+    </OperationButton>
+  )
+}
