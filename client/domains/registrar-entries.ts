@@ -1,4 +1,4 @@
-// What the owner of a domain enters elsewhere besides its name servers: the TXT record with its token, and its DS record.
+// What the owner of a domain enters besides its name servers: the TXT record with its token, and a DS record.
 
 import { Fault } from '../../base/fault.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'

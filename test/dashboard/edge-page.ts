@@ -485,8 +485,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await viewer.getByRole('button', { name: 'Join' }).click()
     await viewer.getByText(/requests? in 14 days/).waitFor()
     assert.deepEqual(await viewer.locator('.sites h2').allTextContents(), ['shop'])
-    const reading =
-      /^(Changes|Check again|Export|Move the DNS|Keep my provider|Copy|Details|DNS records|Show as a table|7 days|30 days|Refresh)$/
+    const reading = [
+      ...['Changes', 'Check again', 'Export', 'Move the DNS', 'Keep my provider', 'Copy', 'Details'],
+      ...['DNS records', 'Show as a table', '7 days', '30 days', 'Refresh'],
+    ]
     const parts = {
       versions: 'Previews',
       rules: 'user agent ExampleBot',
@@ -502,7 +504,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       await visit(viewer, `sites/shop/${part}`)
       await viewer.getByText(text).first().waitFor()
       for (const label of await viewer.locator('main :is(button, .button)').allTextContents())
-        assert.match(label.trim(), reading, part)
+        assert.ok(reading.includes(label.trim()), `${part}: ${label}`)
     }
     await inspect(viewer, 'viewer')
     await visit(viewer, 'domains')
@@ -513,7 +515,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await viewer.getByText('forgotten.example.test').waitFor()
     await rowOf(viewer, 'SITE Implied').waitFor()
     for (const label of await viewer.locator('main :is(button, .button)').allTextContents())
-      assert.match(label.trim(), reading)
+      assert.ok(reading.includes(label.trim()), label)
     await visit(viewer, 'sites/shop/versions')
     const link = new URL((await viewer.locator('a[href*="inxt-preview="]').getAttribute('href'))!)
     assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')
