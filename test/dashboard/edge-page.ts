@@ -522,10 +522,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await inspect(viewer, 'versions')
     const previewsOf = async (name: string, page?: Page): Promise<number> =>
       JSON.parse(await (await send(page, 'GET', `/site?name=${name}`)).text()).previews.length
-    assert.deepEqual(
-      await Promise.all([previewsOf('other', owner), previewsOf('other', viewer), previewsOf('shop')]),
-      [1, 0, 0],
-    )
+    assert.deepEqual(await Promise.all([previewsOf('other', owner), previewsOf('shop')]), [1, 0])
+    assert.match(await (await send(viewer, 'GET', '/site?name=other')).text(), /access\/denied/)
     assert.equal((await send(viewer, 'POST', '/folder')).status, 403)
     assert.equal(await refusalOf(viewer, { name: 'value.list', input: { site: 'shop' } }), 'access/denied')
   })
