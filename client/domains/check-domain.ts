@@ -14,10 +14,12 @@ import { checkMove } from './check-move.ts'
 import { reportCertificates } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { CheckedCertificate } from './early-certificates.ts'
+import { delegates } from './hidden-records.ts'
 import { parentInUse } from './moving-parent.ts'
 import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
+import { undelegatedSuffix } from './suffix-delegation.ts'
 
 export interface DomainCheck {
   readonly claim: ClaimEntry
@@ -73,12 +75,19 @@ export async function checkSession(
   const newServers = [...new Set(hosts.flatMap(({ addresses }) => addresses))]
     .filter(address => !address.includes(':'))
     .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 }))
+  // A mere claim of a subdomain may have no effect, and then this zone answers for its names.
+  const subzones = own
+    .map(one => one.claim)
+    .filter(
+      ({ name, isAdded }) => name.endsWith(`.${domain}`) && (isAdded || delegates({ domain, sets }, name)),
+    )
+    .map(({ name }) => name)
   const report = await checkMove({
     domain: session.domain,
     parent,
     sets,
     implied: file === undefined ? impliedRecords(zone.log, label).map(({ name }) => name) : [],
-    subzones: own.map(({ claim }) => claim.name).filter(name => name.endsWith(`.${domain}`)),
+    subzones,
     ownKeys: await servedKeys(session),
     oldServers: from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)],
     newServers,
@@ -89,6 +98,8 @@ export async function checkSession(
     parent.isServed || parent.isDelegated || claim.isAdded
       ? []
       : [`add ${record} at the current provider; edges find it within a minute`]
+  const isToMove = !parent.isDelegated && parent.hosts.length > 0
+  const unfindable = isToMove ? await undelegatedSuffix(await session.chain(), domain, hosts) : undefined
   // A domain that leaves may be going to the provider of these services.
   const isLeaving = parent.isDelegated && from !== undefined
   const hasMoved = parent.isDelegated && parent.otherServers.length === 0 && !isLeaving
@@ -103,6 +114,7 @@ export async function checkSession(
     compared: report.compared,
     problems: [
       ...waits,
+      ...(unfindable === undefined ? [] : [unfindable]),
       ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
       ...report.problems,
       ...(bound.problems ?? []).map(({ text }) => text),

@@ -46,11 +46,11 @@ async function problemsOf(
     sets: readExport({ file: 'export', text: zone }, apex).sets,
     implied: [],
     subzones: [],
-    ...more,
     ownKeys: [],
     oldServers: [await serve(t, other)],
     newServers: [await serve(t, edges)],
     isEdge: address => address === edge,
+    ...more,
   })
   return problems
 }
@@ -82,6 +82,17 @@ test('names and types that the edges add are problems, unless a SITE record asks
     assert.match(problems.join('\n'), /^www\.example\.com A .*dns remove example\.com www SITE[^\n]*$/)
     assert.deepEqual(await problemsOf(t, false, before, shown, `${mail}; inxt: www 300 SITE shop\n`), [])
   }
+})
+
+test('a provider whose name servers have no known address is not taken for none', async t => {
+  const problemsWith = (hosts: Move['parent']['hosts']) => {
+    const state = { isClear: true, isDelegated: false, isServed: true }
+    const parent = { ...state, hosts, ownHosts: [], ds: [], otherServers: [] }
+    return problemsOf(t, false, '', '', undefined, { parent, oldServers: [] })
+  }
+  const [problem] = await problemsWith([{ host: 'ns.example.net', addresses: [] }])
+  assert.match(problem!, /^nothing was compared, because no address of ns\.example\.net is found/)
+  assert.deepEqual(await problemsWith([]), [])
 })
 
 test('the delegation of a subdomain that moves too may change', async t => {

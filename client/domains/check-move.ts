@@ -75,8 +75,10 @@ export async function checkMove(move: Move): Promise<MoveReport> {
     return hasAll ? [] : `the edge ${address} does not sign the zone: it is not admitted, or lacks the key`
   })
   if (move.newServers.length === 0) problems.push('no name server of the edges has an address at the parent')
-  if (move.oldServers.length === 0)
-    return { compared: 0, problems: [...problems, ...dsProblems(move, apex)], notes: [] }
+  if (move.oldServers.length === 0) {
+    const report = withoutComparison(move)
+    return { ...report, problems: [...problems, ...report.problems, ...dsProblems(move, apex)] }
+  }
   const old = await answeringFirst(move.oldServers, apex)
   const oldKeys = (await keysAt(old[0]!, apex)) ?? []
   const report =
@@ -84,6 +86,16 @@ export async function checkMove(move: Move): Promise<MoveReport> {
   const newKeys = keys.find(served => served !== undefined)
   const signing = [...dsProblems(move, apex), ...signerProblems(move, apex, oldKeys, newKeys)]
   return { ...report, problems: [...problems, ...report.problems, ...signing] }
+}
+
+/** A domain that has moved has no other provider, and `dsProblems` reports a parent without a clear answer. */
+function withoutComparison({ parent }: Move): MoveReport {
+  const nothing = { compared: 0, problems: [], notes: [] }
+  if (parent.isDelegated || !parent.isClear) return nothing
+  const hosts = parent.hosts.map(({ host }) => host).join(', ')
+  const why = hosts === '' ? 'the domain has no name servers' : `no address of ${hosts} is found`
+  const text = `nothing was compared, because ${why}: --from ADDRESS names a server of the present provider`
+  return hosts === '' ? { ...nothing, notes: [text] } : { ...nothing, problems: [text] }
 }
 
 /** Returns undefined if the server does not answer for the zone. */

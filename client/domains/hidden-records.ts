@@ -14,7 +14,7 @@ const shownMax = 5
 
 const isAtOrBelow = (host: string, domain: string): boolean => host === domain || host.endsWith(`.${domain}`)
 
-function delegates(parent: ZoneSets, child: string): boolean {
+export function delegates(parent: ZoneSets, child: string): boolean {
   return parent.sets.some(({ name, type }) => type === 'NS' && hostOf(name, parent.domain) === child)
 }
 

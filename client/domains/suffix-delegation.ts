@@ -5,15 +5,18 @@ import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { parentFromEdge } from '../io/edge-dns.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
+type Chain = Pick<OpenChain, 'addresses' | 'edges'>
+
 const askedMax = 2
 const timeoutMs = 5000
 
 /** Says why resolvers would not find `servers`, or why these need glue although the suffix is public. */
 export async function nameServerWarning(
-  { addresses: { suffix }, edges }: Pick<OpenChain, 'addresses' | 'edges'>,
+  chain: Chain,
   domain: string,
   servers: readonly NameServer[],
 ): Promise<string | undefined> {
+  const { suffix } = chain.addresses
   if (servers.length === 0 || !isPublicName(suffix)) return undefined
   if (!servers.some(({ host }) => isServerOfSuffix(host, suffix))) {
     return (
@@ -21,6 +24,16 @@ export async function nameServerWarning(
       `upgrade. From then on, domains can use name servers below ${suffix} instead.`
     )
   }
+  return await undelegatedSuffix(chain, domain, servers)
+}
+
+/** Returns what to do if `servers` are below a public suffix that its parent does not delegate. */
+export async function undelegatedSuffix(
+  { addresses: { suffix }, edges }: Chain,
+  domain: string,
+  servers: readonly NameServer[],
+): Promise<string | undefined> {
+  if (!isPublicName(suffix) || !servers.some(({ host }) => isServerOfSuffix(host, suffix))) return undefined
   // The glue of the domain that contains the suffix leads resolvers to both.
   if (suffix.endsWith(`.${domain}`)) return undefined
   const parents = await Promise.all(
@@ -28,7 +41,7 @@ export async function nameServerWarning(
   )
   if (parents.find(Boolean)?.kind !== 'undelegated') return undefined
   return (
-    `Public resolvers cannot find these name servers yet, because ${suffix} is not delegated. First add the ` +
-    'records that `inxt network delegation` prints.'
+    `Public resolvers cannot find the edges' name servers yet, because ${suffix} is not delegated. First add ` +
+    'the records that `inxt network delegation` prints.'
   )
 }

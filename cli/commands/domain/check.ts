@@ -23,7 +23,8 @@ export async function domainCheckAll(options: CheckOptions): Promise<void> {
   if (badCount > 0) process.exitCode = 1
   if (options.json) return printJson({ domains: domains.map(one => (one.check ? jsonOf(one.check) : one)) })
   const terminal = createTerminal()
-  if (domains.length === 0) return terminal.line('\n  You have no domains. `inxt domain add` adds some.\n')
+  if (domains.length === 0)
+    return terminal.line('\n  There is no domain that you may change, so nothing was checked.\n')
   printOutcomes(terminal, lines)
   const waiting = domains.flatMap(({ check }) => (check?.isDelegated === false ? check : []))
   const total = counted(domains.length, 'domain')
