@@ -19,6 +19,7 @@ import { askParent, type Parent } from './ask-parent.ts'
 import { requireForeign } from './domain-lookup.ts'
 import type { DomainSession } from './domain-session.ts'
 import { type ExportFile, exportsIn, exportsMax, readExportFile } from './export-files.ts'
+import { nameInFileName } from './export-name.ts'
 import { hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
 import {
   askForZone,
@@ -105,7 +106,7 @@ interface Job {
 export async function addDomains(request: AddDomainsRequest): Promise<AddedDomains> {
   const { jobs, unread } = await readSources(request)
   const domains = [...jobs.map(({ outcome }) => outcome), ...unread]
-  if (jobs.length === 0) return { domains, site: undefined }
+  if (domains.every(({ status }) => status === 'failed')) return { domains, site: undefined }
   await using chain = await openChainOf(request, request.network.edges)
   const site = await new Addition(chain, request, jobs).run()
   return { domains, site }
@@ -140,8 +141,9 @@ async function readSources(request: AddDomainsRequest): Promise<{ jobs: Job[]; u
   }
   const isOwnZone = ({ file }: Outcome): boolean => file === undefined || !included.has(resolve(file))
   const zones = jobs.filter(({ outcome }) => isOwnZone(outcome))
-  refuseRepeated(zones)
-  return { jobs: zones.sort((a, b) => depthOf(a) - depthOf(b)), unread: unread.filter(isOwnZone) }
+  const failed = unread.filter(isOwnZone)
+  refuseRepeated([...zones.map(({ outcome }) => outcome), ...failed])
+  return { jobs: zones.sort((a, b) => depthOf(a) - depthOf(b)), unread: failed }
 }
 
 function outcomeOf({ domain, file }: DomainSource): Outcome {
@@ -179,15 +181,19 @@ async function readSource(
   return { domain, zone, outcome }
 }
 
-/** Nothing tells which of two exports of a zone is the present one. */
-function refuseRepeated(jobs: readonly Job[]): void {
-  for (const [domain, same] of Map.groupBy(jobs, job => job.domain)) {
-    if (same.length === 1) continue
-    const sources = same.map(({ outcome }) => outcome.file ?? domain).join(', ')
+/**
+ * Nothing tells which of two exports of a zone is the present one. A failed one counts too, or an old copy or a part
+ * that it includes would become the zone.
+ */
+function refuseRepeated(outcomes: readonly Outcome[]): void {
+  const byDomain = Map.groupBy(outcomes, ({ domain, file = '' }) => domain ?? nameInFileName(file))
+  for (const [domain, same] of byDomain) {
+    if (domain === undefined || same.length === 1) continue
+    const sources = same.map(({ file }) => file ?? domain).join(', ')
     const fault = new Fault('input/invalid', `${domain} is given more than once: ${sources}`, {
       hint: 'Keep only one of them.',
     })
-    for (const { outcome } of same) fail(outcome, fault)
+    for (const outcome of same) if (outcome.status !== 'failed') fail(outcome, fault)
   }
 }
 
@@ -251,11 +257,19 @@ class Addition {
         parentAmong(child, zones) === domain ? hiddenRecords(own, { domain: child, sets: [] }) : []
       if (hidden.length > 0) warn(hiddenText(domain, child, hidden))
     }
-    if (outcome.parent === undefined || !job.isNew) return
+    if (outcome.parent === undefined || !(job.isNew || (await this.#isUnfinished(domain)))) return
     const sets = await this.#setsOf(outcome.parent)
     if (sets === undefined)
       return warn(`you may not read ${outcome.parent}: its records for ${domain} and below are hidden now`)
     warn(...requireNothingHidden({ domain: outcome.parent, sets }, own))
+  }
+
+  /** An interrupted run leaves a domain without a zone, which hides nothing of its parent yet. */
+  async #isUnfinished(domain: string): Promise<boolean> {
+    const claimed = this.#own.get(domain)!
+    if (claimed.claim.site !== noSite) return false
+    const { log } = (await sessionOn(this.#chain, this.#request, claimed)).zone
+    return !log.hasZone && !log.settings.published
   }
 
   /** Returns the records that a zone has, or is about to get. Undefined if the account may not read them. */

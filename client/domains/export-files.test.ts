@@ -27,6 +27,8 @@ test('the usual file names tell their zone', () => {
     ['export.txt', undefined],
     ['example.zone', undefined],
     ['db.192.0.2', undefined],
+    ['db.local', undefined],
+    ['named.empty', undefined],
   ] as const)
     assert.equal(nameInFileName(file), zone, file)
 })

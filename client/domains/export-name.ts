@@ -51,6 +51,8 @@ export function nameInFileName(file: string): string | undefined {
   const whole = basename(file)
     .toLowerCase()
     .replace(/~$| ?\(\d+\)(?=\.\w+$)/, '')
+  // BIND's own files, such as db.local and named.empty, look like domains.
+  if (/^(db|named)\.[^.]+$/.test(whole)) return undefined
   let name = whole.replace(/^db\.(?=.+\.)(?![^.]+\.(txt|json|ya?ml)$)/, '')
   // Some extensions are top-level domains too, so a further one goes only if a domain remains.
   if (name === whole) name = name.replace(extension, '')

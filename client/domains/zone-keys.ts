@@ -7,7 +7,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
-import { makeFolder } from '../../base/io/file.ts'
+import { makeFolder, unwritten } from '../../base/io/file.ts'
 import { lockFolder } from '../../base/io/folder-lock.ts'
 import { type Algorithm, algorithms } from '../../resolver/dnssec/algorithms.ts'
 import { type KeyFolder, openKeyFolder } from '../../resolver/dnssec/io/key-folder.ts'
@@ -66,7 +66,9 @@ export async function openKeys(
 ): Promise<ZoneKeys> {
   const apex = zoneOf(options.zone)
   const folder = options.keys ?? defaultKeyFolder(apex)
-  await makeFolder(folder, 0o700)
+  await makeFolder(folder, 0o700).catch(cause => {
+    throw unwritten(folder, cause)
+  })
   const keys = openKeyFolder(folder, apex, passphrases)
   const unlock = await lockFolder(folder)
   try {

@@ -10,7 +10,7 @@ import {
   addDomains,
 } from '../../../client/domains/add-domains.ts'
 import { requestFor } from '../../request-for.ts'
-import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { signingJson } from '../dns/sign.ts'
 import { type ImportOptions, importChoices } from './import.ts'
 import { printMoveSteps } from './print-move-steps.ts'
@@ -48,9 +48,13 @@ async function sourceOf(
 ): Promise<Pick<AddDomainsRequest, 'domains' | 'folder'>> {
   if (file !== undefined) return { domains: [{ domain: typed, file }] }
   const found = await stat(typed).catch(() => undefined)
+  // The slash of a reverse zone follows a digit (RFC 2317).
   const isPath = !typed.includes('.') || /^[./\\]|[^0-9][/\\]/.test(typed)
-  if (found?.isDirectory() && isPath) return { folder: typed }
   if (found?.isFile()) return { domains: [{ file: typed }] }
+  if (found?.isDirectory()) {
+    if (isPath || /[/\\]/.test(typed)) return { folder: typed }
+    printWarning(`${typed} is taken for a domain. For the folder of that name, write ./${typed}`)
+  }
   if (!isPath && !/\.(txt|json|ya?ml)$|\..+\.zone$/i.test(typed)) return { domains: [{ domain: typed }] }
   throw new Fault('input/invalid', `there is no file or folder ${typed}`, {
     hint: 'Check the path. If you mean a zone of that name, end it with a dot.',

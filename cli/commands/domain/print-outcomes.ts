@@ -1,5 +1,6 @@
 // What the commands for many domains print alike: a line for each domain, and the details of those with a problem.
 
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { DomainError } from '../../../client/domains/own-domains.ts'
 import type { Terminal } from '../../terminal.ts'
 
@@ -22,7 +23,9 @@ export function printOutcomes({ line, paint }: Terminal, lines: readonly Outcome
   const columns = Math.min(subjectColumnsMax, Math.max(...lines.map(({ subject }) => subject.length)))
   line()
   for (const { subject, isGood, text, details } of lines) {
-    line(`  ${isGood ? paint('green', '✔') : paint('red', '✖')} ${subject.padEnd(columns)}  ${text}`)
+    line(
+      `  ${isGood ? paint('green', '✔') : paint('red', '✖')} ${printableText(subject).padEnd(columns)}  ${text}`,
+    )
     for (const detail of details.slice(0, detailsMax)) line(`      ${detail}`)
     if (details.length > detailsMax)
       line(`      … and ${details.length - detailsMax} more, which --json lists`)
