@@ -3,7 +3,6 @@
 import type { Feature } from '../../base/api/features.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
-import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
@@ -24,7 +23,7 @@ import { hostOf, requireMailKept } from './guard-domain.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
-import { subdomainsOf } from './subdomains.ts'
+import { addedSubdomainsOf } from './subdomains.ts'
 
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
@@ -216,16 +215,16 @@ function recordCheckOf(text: string): string {
   return checkText({ ...check, port })
 }
 
-/** Only a private network lists its domains in one request, and a key file works without the chain. */
+/** Warns of a record that the zone of a subdomain hides. A key file works without the chain, which lists those. */
 async function withHiddenWarning(
   session: DomainSession,
   { name, type }: RecordSet,
   change: RecordChange,
 ): Promise<RecordChange> {
   if (session.key !== undefined || name === '@' || type === 'NS' || type === 'DS') return change
-  if (!isPrivateNetwork((await session.chain()).addresses)) return change
   const host = hostOf(name, session.domain)
-  const subdomains = (await subdomainsOf(session).catch(withoutFault)) ?? []
+  const subdomains =
+    (await addedSubdomainsOf(await session.chain(), session.domain).catch(withoutFault)) ?? []
   const subdomain = subdomains.find(one => `.${host}`.endsWith(`.${one}`))
   if (subdomain === undefined) return change
   const warning = `The edges answer for ${host} from the zone ${subdomain}, so add the record to that domain.`

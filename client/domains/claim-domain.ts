@@ -38,6 +38,7 @@ import { nameServersToEnter } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
 import { parentAmong, sessionOn } from './own-domains.ts'
 import { recordsOf } from './served-records.ts'
+import { addedSubdomainsOf } from './subdomains.ts'
 
 export interface ClaimRequest extends SignedRequest {
   readonly domain: string
@@ -78,8 +79,9 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const planned = await planClaim(chain, wallet, request, domain, label)
   const receipt =
     planned.call && (await sendWithConsent(request, wallet, `claim ${domain} for ${label}`, planned.call))
-  const isAdded =
-    planned.before?.isAdded || (!request.cname && (await addToTeam(chain, wallet, request, domain)))
+  const wasAdded = planned.before?.isAdded === true
+  const addition = wasAdded || request.cname ? undefined : await addToTeam(chain, wallet, request, domain)
+  const isAdded = wasAdded || addition !== undefined
   const claim: ClaimEntry = { ...planned.claim, ...(isAdded && { isAdded }) }
   if (planned.before?.site === noSite)
     request.onWarning?.(
@@ -96,7 +98,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
     silent: request.cname ? [] : await silentServers(domain, servers, edges),
     records: request.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined,
     isContested: claims.some(other => other.claim.owner !== claim.owner),
-    transaction: receipt?.transaction,
+    transaction: (receipt ?? addition)?.transaction,
   }
 }
 
@@ -145,17 +147,16 @@ export async function planClaim(
   return { claim, before, call }
 }
 
-/** Spares the domain of a private network its token, if the account may and all edges can. Returns whether it did. */
+/** Spares the domain of a private network its token, if the account may and all edges can. Returns the receipt. */
 async function addToTeam(chain: OpenChain, wallet: Wallet, request: SignedRequest, domain: string) {
   const team = wallet.print === undefined ? await readTeam(chain.rpc, chain.addresses) : undefined
   const change = { kind: 'domainsAdded' as const, domains: [domain] }
   if (team === undefined || changeRefusal(team, wallet.address, wallet.address, change, Date.now()))
-    return false
+    return undefined
   const { missing, silentEdges } = await surveyEdges(chain, 'added-domains')
-  if (missing !== undefined || silentEdges.length > 0) return false
-  if (!(await isFreeInParent(chain, request, team, domain))) return false
-  await wallet.send(teamCall(change))
-  return true
+  if (missing !== undefined || silentEdges.length > 0) return undefined
+  if (!(await isFreeInParent(chain, request, team, domain))) return undefined
+  return await wallet.send(teamCall(change))
 }
 
 /** Edges answer for an added domain at once, and no longer with what a zone above it has there. */
@@ -202,7 +203,13 @@ export async function releaseDomain(request: ReleaseRequest): Promise<DomainRele
   const call = existing.isInherited
     ? inheritedClaimCall(chain.addresses, existing.claim)
     : releaseCallOf(chain, wallet, existing.claim)
+  const subdomains = await addedSubdomainsOf(chain, domain)
   const { transaction } = await sendWithConsent(request, wallet, `release ${domain}`, call)
+  if (subdomains.length > 0)
+    request.onWarning?.(
+      `These subdomains stay at the edges, and need NS records at the next provider of ${domain}, ` +
+        `or a release of their own: ${subdomains.join(', ')}`,
+    )
   return { domain, payer: wallet.address, transaction, isOfTeam: existing.isOfTeam }
 }
 

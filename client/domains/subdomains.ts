@@ -2,6 +2,7 @@
 
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { claimsBy } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
 
 /** Returns those directly below the domain, sorted. Faults: chain/*. */
@@ -9,6 +10,19 @@ export async function subdomainsOf({ chain, domain, zone }: DomainSession): Prom
   const { rpc, addresses } = await chain()
   const claims =
     (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(rpc, addresses, zone.log.id.owner))
+  return directlyBelow(domain, claims)
+}
+
+/** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */
+export async function addedSubdomainsOf({ rpc, addresses }: OpenChain, domain: string): Promise<string[]> {
+  const claims = (await readTeam(rpc, addresses))?.claims() ?? []
+  return directlyBelow(
+    domain,
+    claims.filter(({ isAdded }) => isAdded),
+  )
+}
+
+function directlyBelow(domain: string, claims: readonly { readonly name: string }[]): string[] {
   const below = [...new Set(claims.map(({ name }) => name).filter(name => name.endsWith(`.${domain}`)))]
   return below.filter(name => !below.some(other => name.endsWith(`.${other}`))).sort()
 }
