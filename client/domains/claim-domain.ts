@@ -79,9 +79,9 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const planned = await planClaim(chain, wallet, request, domain, label)
   const receipt =
     planned.call && (await sendWithConsent(request, wallet, `claim ${domain} for ${label}`, planned.call))
-  const wasAdded = planned.before?.isAdded === true
-  const addition = wasAdded || request.cname ? undefined : await addToTeam(chain, wallet, request, domain)
-  const isAdded = wasAdded || addition !== undefined
+  // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show every site of the team.
+  const isToAdd = planned.before === undefined && !request.cname
+  const isAdded = isToAdd ? await addToTeam(chain, wallet, request, domain) : planned.before?.isAdded
   const claim: ClaimEntry = { ...planned.claim, ...(isAdded && { isAdded }) }
   if (planned.before?.site === noSite)
     request.onWarning?.(
@@ -98,7 +98,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
     silent: request.cname ? [] : await silentServers(domain, servers, edges),
     records: request.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined,
     isContested: claims.some(other => other.claim.owner !== claim.owner),
-    transaction: (receipt ?? addition)?.transaction,
+    transaction: receipt?.transaction,
   }
 }
 
@@ -147,16 +147,17 @@ export async function planClaim(
   return { claim, before, call }
 }
 
-/** Spares the domain of a private network its token, if the account may and all edges can. Returns the receipt. */
+/** Spares the domain of a private network its token, if the account may and all edges can. Returns whether it did. */
 async function addToTeam(chain: OpenChain, wallet: Wallet, request: SignedRequest, domain: string) {
   const team = wallet.print === undefined ? await readTeam(chain.rpc, chain.addresses) : undefined
   const change = { kind: 'domainsAdded' as const, domains: [domain] }
   if (team === undefined || changeRefusal(team, wallet.address, wallet.address, change, Date.now()))
-    return undefined
+    return false
   const { missing, silentEdges } = await surveyEdges(chain, 'added-domains')
-  if (missing !== undefined || silentEdges.length > 0) return undefined
-  if (!(await isFreeInParent(chain, request, team, domain))) return undefined
-  return await wallet.send(teamCall(change))
+  if (missing !== undefined || silentEdges.length > 0) return false
+  if (!(await isFreeInParent(chain, request, team, domain))) return false
+  await wallet.send(teamCall(change))
+  return true
 }
 
 /** Edges answer for an added domain at once, and no longer with what a zone above it has there. */

@@ -38,7 +38,8 @@ network.
 |---|---|---|---|---|---|
 ${table(verdicts)}
 
-- A member or key with named sites has its rights only for those sites and their domains.
+- A member or key with named sites has its rights only for those sites and their domains. \`inxt domain add\` needs the
+  right for all sites, or for that domain.
 - Content belongs to its site. Such a member or key reads and publishes only the versions of its sites, public versions,
   and files that it has uploaded. A CID gives no right.
   [Hashes and some lists](../operating/private-network.md#content-belongs-to-its-site) stay visible.
