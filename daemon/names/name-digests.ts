@@ -7,12 +7,19 @@ import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { bucketCount } from '../../base/api/witness.ts'
 import { hashFlaw } from '../../registry-contract/names/contenthash.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { claimSpelling } from '../../registry-contract/names/domain-spelling.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { NameRecord } from '../../registry-contract/proofs/storage-layout.ts'
 
 export const digestOf = (parts: readonly (string | number)[]): string =>
   hash('sha256', parts.join(' '), 'base64url').slice(0, 22)
+
+/** Uses the spelling of the contract and its order, so that an edge of release 0.5.0 gets the same digest. */
+export function claimsDigest(claims: readonly Pick<ClaimEntry, 'name' | 'owner' | 'site'>[]): string {
+  return digestOf(claims.map(({ name, owner, site }) => `${claimSpelling(name)} ${owner} ${site}`).sort())
+}
 
 /** Covers more than the sequence, because two forks can give one sequence to different changes. */
 export function recordDigest({ node, sequence, owner, contenthash, zonehash }: NameRecord): string {

@@ -19,7 +19,7 @@ import type { Draws } from '../reputation/read-draw.ts'
 import { withDisputed } from './disputed-sites.ts'
 import { differences, fetchNames } from './fetch-names.ts'
 import { LagWatch, type Standing } from './lag-watch.ts'
-import { digestOf, NameDigests } from './name-digests.ts'
+import { claimsDigest, digestOf, NameDigests } from './name-digests.ts'
 import { createProofs, type Proofs } from './name-proofs.ts'
 import { openMissedEvents } from './open-missed-events.ts'
 import { openPublisher } from './open-publisher.ts'
@@ -79,9 +79,7 @@ export class NameCache {
     const { overlay } = network
     const digests = new NameDigests(registry, addresses.suffixNode)
     events.on('chain', ({ labels }) => digests.changed(labels))
-    const claims = memoize(registry.claims, all =>
-      digestOf(all.flatMap(one => [one.name, one.owner, one.site])),
-    )
+    const claims = memoize(registry.claims, claimsDigest)
     const edges = memoize(registry.edges, all =>
       digestOf(all.flatMap(edge => edgeFields.map(field => `${edge[field]}`))).slice(0, edgesDigestLength),
     )

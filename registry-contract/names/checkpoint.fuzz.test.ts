@@ -4,6 +4,7 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { Claim } from './domain-claims.ts'
 import { createRegistry, type Registry } from './registry.ts'
 import { blockHash, contracts, log, registration } from './testing-events.ts'
 
@@ -164,4 +165,18 @@ describe('a damaged checkpoint', () => {
     assert.throws(() => registry.restore(fromHex('00')!))
     assert.equal(toHex(concatBytes([...registry.checkpoint()])), before)
   })
+})
+
+test('a claim with a slash or an underscore is stored as a host name, and read again', () => {
+  const names = ['0/26.2.0.192.in-addr.arpa', '_acme-challenge.example.org']
+  const claims = names.map(
+    name => new Claim({ name, owner: `0x${'0a'.repeat(20)}`, site: `0x${'0b'.repeat(32)}` }),
+  )
+  for (const claim of claims) assert.match(claim.toJSON().name, /^[a-z0-9.-]+$/)
+  const registry = createRegistry(contracts)
+  registry.restore(withJson(plain => ({ ...plain, claims })))
+  assert.deepEqual(
+    registry.claims().map(({ name }) => name),
+    names,
+  )
 })

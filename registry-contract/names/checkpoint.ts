@@ -14,6 +14,7 @@ import { explain, hex, wholeNumber } from '../../base/schema.ts'
 import { edgeKey } from './apply-event.ts'
 import { hashFlaw } from './contenthash.ts'
 import { Claim, claimKey, domainHash } from './domain-claims.ts'
+import { domainOfSpelling } from './domain-spelling.ts'
 import { rowWords } from './name-entry.ts'
 import type { RowImage } from './name-table.ts'
 import { type Bounds, RegistryState, type Undo } from './registry-state.ts'
@@ -130,6 +131,7 @@ const edge = v.object({
 
 const claim = v.pipe(
   v.object({ name: text(/^[a-z0-9.-]{1,253}$/), owner: address, site: hex(32) }),
+  v.transform(fields => ({ ...fields, name: domainOfSpelling(fields.name) })),
   v.check(({ name }) => domainHash(name) !== undefined),
   v.transform(fields => new Claim(fields)),
 )

@@ -69,10 +69,10 @@ export class Claim implements ClaimEntry {
     return tokenOf(this.domain, this.owner)
   }
 
-  /** Returns the stored fields. All others are computed from them. */
+  /** Returns the stored fields. The name is spelled as on chain, because release 0.5.0 reads only host names. */
   toJSON(): Pick<ClaimEntry, 'name' | 'owner' | 'site'> {
     const { name, owner, site } = this
-    return { name, owner, site }
+    return { name: claimSpelling(name), owner, site }
   }
 
   #hex(from: number, to?: number): string {

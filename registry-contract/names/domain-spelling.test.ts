@@ -9,7 +9,8 @@ test('the name of every zone has a spelling that the contract accepts', () => {
     const spelling = claimSpelling(name)
     assert.ok(spelling.split('.').every(isLabel), spelling)
     assert.equal(domainOfSpelling(spelling), name)
-    assert.equal(domainHash(spelling), domainHash(name))
+    assert.notEqual(domainHash(name), undefined)
+    assert.equal(domainHash(spelling), undefined)
   }
 })
 
@@ -36,6 +37,7 @@ test('other texts are no domains', () => {
     'a b',
     '*.a',
     '../a',
+    '/etc.a',
     'a'.repeat(64),
     `${'a.'.repeat(127)}a`,
   ])

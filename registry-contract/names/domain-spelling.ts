@@ -7,13 +7,17 @@
 import { isLabel } from './label.ts'
 
 const prefix = 'zz--'
-const labelPattern = /^(?!-)[a-z0-9_/-]{1,63}(?<!-)$/
+const labelPattern = /^(?![/-])[a-z0-9_/-]{1,63}(?<!-)$/
 /** A name has at most 255 bytes in wire format (RFC 1035 §2.3.4). */
 const charsMax = 253
 
-/** Whether `name` is the name of a zone, in lower case and without a dot at the end. */
+/**
+ * Whether `name` is the name of a zone, in lower case and without a dot at the end. The spelling of another name is
+ * none, because both would have the same claim and token.
+ */
 export function isDomainName(name: string): boolean {
-  return name.length <= charsMax && name.split('.').every(label => labelPattern.test(label))
+  if (name.length > charsMax || domainOfSpelling(name) !== name) return false
+  return name.split('.').every(label => labelPattern.test(label))
 }
 
 /** The result may be too long for the contract. Host names stay as they are. */
