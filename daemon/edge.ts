@@ -397,6 +397,10 @@ async function openNaming(
     published: ownerZones,
     sockets,
     checks,
+    keys: {
+      hasValidKey: (caller): Promise<boolean> => privacy.keys.hasValidKey(caller),
+      zonesReadableBy: (caller): Promise<(domain: string) => boolean> => privacy.keys.zonesReadableBy(caller),
+    },
     checkZoneFile:
       chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
   })
@@ -614,7 +618,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       ),
       receipts: receiptRoute(context, chain.addresses.chainId, network, content),
       health: core.health.routes(naming.privacy.keys),
-      targets: healthRoutes(core),
+      targets: healthRoutes({ ...core, team: chain.team }),
       queries: queryRoutes({
         store: context.queries,
         collect: dns.collectQueries,

@@ -35,6 +35,7 @@ export async function startZoneEdge(t: TestContext, address: string, domain: str
     suffix: 'cdn.test',
     network: 'test',
     checkZoneFile: undefined,
+    now: Date.now,
   })
   const edge = {
     address,

@@ -24,7 +24,10 @@ const domainState = v.object({
     'The name servers to enter. Only those below the domain need their addresses (glue).',
   ),
   parent: about(v.optional(v.string()), 'The zone at the same edges that delegates the domain by itself.'),
-  sites: about(v.optional(v.array(v.string())), 'The sites that its hosts show, if the edge serves it.'),
+  sites: about(
+    v.optional(v.array(v.string())),
+    'The sites that its hosts show, if the edge serves it and the caller may read its records.',
+  ),
   problem: about(v.optional(v.string()), 'What is wrong, as a phrase that follows the name of the domain.'),
 })
 

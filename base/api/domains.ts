@@ -122,9 +122,11 @@ export const domainApi = defineRoutes({
   delegation: {
     method: 'GET',
     path: '/inxt/domains/<domain>/delegation',
-    summary: 'Looks up a claimed domain or the suffix at its parent zone.',
+    summary:
+      'Looks up a claimed domain or the suffix at its parent zone. ' +
+      'Without a key of a private network, a client gets 20 look-ups and then one a second.',
     caller: 'anybody',
-    rate: { perS: 1, burst: 20 },
+    rate: { perS: 20, burst: 400 },
     response: v.object({
       isClear: about(v.boolean(), 'False if the servers of the parent failed or disagree.'),
       hosts: about(

@@ -147,3 +147,16 @@ test('a process with many keys offers its first and its newest ones', async t =>
   const proofs = (await proofHeaders({ peerKey: holder }))[proofField]!.split(',')
   assert.deepEqual([proofs.length, proofs[0], proofs.at(-1)], [proofsMax, '0', '39'])
 })
+
+test('a key for previews is valid, but may read no zone', async () => {
+  const { ada, change, keys } = setUp()
+  const { account, proof } = newKey()
+  change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes: ['publish-previews'] })
+  const rightsOf = async (caller: Caller) => [
+    await keys.hasValidKey(caller),
+    (await keys.zonesReadableBy(caller))('example.com'),
+  ]
+  assert.deepEqual(await rightsOf(callerWith(ada.proof)), [true, true])
+  assert.deepEqual(await rightsOf(callerWith(proof)), [true, false])
+  assert.deepEqual(await rightsOf(callerWith(newKey().proof)), [false, false])
+})

@@ -103,9 +103,23 @@ export class KeyCheck {
     return valid
   }
 
+  /** Also works if the network requires no keys. Fault net/limited. */
+  async hasValidKey(caller: Caller): Promise<boolean> {
+    return this.#options.roster() !== undefined && (await this.validKeysOf(caller)).length > 0
+  }
+
+  /** Returns a test for the domains whose records the caller may read. Fault net/limited. */
+  async zonesReadableBy(caller: Caller): Promise<(domain: string) => boolean> {
+    if (this.#needsNoKey(caller)) return () => true
+    const roster = this.#options.roster()!
+    const valid = await this.validKeysOf(caller)
+    return domain =>
+      valid.some(key => (typeof key === 'string' ? !isPreviewKey(roster, key) : key.domain === domain))
+  }
+
   /** Returns the caller's valid keys if all of them are keys for previews. Fault net/limited. */
   async onlyPreviewKeysOf(caller: Caller): Promise<string[] | undefined> {
-    if (!this.isOn() || (caller.peer !== undefined && this.#options.isEdge(caller.peer))) return undefined
+    if (this.#needsNoKey(caller)) return undefined
     const roster = this.#options.roster()!
     const isForPreviews = (key: string | DomainKey): key is string =>
       typeof key === 'string' && isPreviewKey(roster, key)
@@ -136,8 +150,12 @@ export class KeyCheck {
     return this.#judge(caller, domain)
   }
 
+  #needsNoKey({ peer }: Caller): boolean {
+    return !this.isOn() || (peer !== undefined && this.#options.isEdge(peer))
+  }
+
   async #judge(caller: Caller, domain?: string): Promise<Refusal | undefined> {
-    if (!this.isOn() || (caller.peer !== undefined && this.#options.isEdge(caller.peer))) return undefined
+    if (this.#needsNoKey(caller)) return undefined
     const refusals: Refusal[] = []
     for (const signer of this.#signersOf(caller)) {
       const refusal =

@@ -5,7 +5,7 @@ import { delay } from '../../base/io/clock.ts'
 import { failsSite } from '../../base/text/target-text.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { type Action, actions } from '../../registry-contract/names/rights.ts'
+import { type Action, actions, may, type Rights } from '../../registry-contract/names/rights.ts'
 import { healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { Problems } from '../health/problems.ts'
 import { checkMember, type MemberCheckOptions } from '../http/check-member.ts'
@@ -16,6 +16,7 @@ interface RouteParts {
   readonly targets: Pick<Targets, 'list' | 'update'>
   readonly access: MemberCheckOptions['access']
   readonly network: Pick<Network, 'may'>
+  readonly team: () => Rights
   readonly health: { readonly problems: Pick<Problems, 'list'> }
 }
 
@@ -28,13 +29,21 @@ const changedBy: Record<TargetKind, Action> = {
   application: 'publish',
 }
 
-export function healthRoutes({ targets, access, network, health }: RouteParts): Routes {
-  const maySee = (
-    caller: string,
-    { kind, site, isPrivate }: Pick<TargetHealth, 'kind' | 'site' | 'isPrivate'>,
-  ): boolean =>
-    site !== undefined &&
-    (network.may(caller, changedBy[kind], site) || (!isPrivate && network.may(caller, 'logs', site)))
+/** The records of a domain without a site belong to the team of a private network. */
+export function maySeeTarget(
+  { network, team }: Pick<RouteParts, 'network' | 'team'>,
+  caller: string,
+  { kind, site, domain, isPrivate }: Pick<TargetHealth, 'kind' | 'site' | 'domain' | 'isPrivate'>,
+): boolean {
+  const isAllowed = (action: Action): boolean =>
+    site === undefined
+      ? domain !== undefined && may(team(), caller, action, { owner: '', domain }, Date.now())
+      : network.may(caller, action, site)
+  return isAllowed(changedBy[kind]) || (!isPrivate && isAllowed('logs'))
+}
+
+export function healthRoutes(parts: RouteParts): Routes {
+  const { targets, access, network, health } = parts
   // A key that may not see the targets of its site must not take the site for healthy.
   const failingSites = (caller: string): string[] => {
     const withErrors = health.problems.list().find(({ kind }) => kind === 'errors')?.subjects ?? []
@@ -46,12 +55,12 @@ export function healthRoutes({ targets, access, network, health }: RouteParts): 
   const members = checkMember({ access, now: Date.now }, healthRoot)
   return {
     ...serve(healthApi.list, members, async ({ caller, query }) => {
-      if (maySee(caller, { kind: 'origin', site: query.site }))
+      if (maySeeTarget(parts, caller, { kind: 'origin', site: query.site }))
         await Promise.race([targets.update(query.site!), delay(updateMs)])
       const isWanted = ({ site, domain }: TargetHealth): boolean =>
         site === (query.site ?? site) && domain === (query.domain ?? domain)
       return {
-        targets: targets.list().filter(target => isWanted(target) && maySee(caller, target)),
+        targets: targets.list().filter(target => isWanted(target) && maySeeTarget(parts, caller, target)),
         failingSites: failingSites(caller),
       }
     }),

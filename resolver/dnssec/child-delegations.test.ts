@@ -128,6 +128,9 @@ const rows: [what: string, name: string, type: number, sets: string[]][] = [
   ['its servers', 'inxt', NS, [`${NS} valid`]],
   ['its keys', 'inxt', DNSKEY, [`${DNSKEY} valid`]],
   ['an edge', 'e-1.ns.inxt', A, [`${A} valid`]],
+  ['a name server of domains', 'A.ns.inxt', A, [`${A} valid`]],
+  ['an address family that it lacks', 'b.ns.inxt', AAAA, [`${SOA} valid`, `${NSEC} valid`]],
+  ['the name server of a token', `${'c'.repeat(32)}.b.ns.inxt`, A, [`${A} valid`]],
   ['the DS of a child zone', 'own.inxt', DS, [`${DS} valid`]],
   ['a name in a child zone', 'www.own.inxt', A, [`${A} valid`]],
   ['a missing DS of an unsigned child zone', 'bare.inxt', DS, [`${SOA} valid`, `${NSEC} valid`]],
@@ -135,6 +138,22 @@ const rows: [what: string, name: string, type: number, sets: string[]][] = [
 ]
 
 describe('an online-signed suffix', () => {
+  test('denies names beside the pair, but none above it', () => {
+    const { RRSIG, NXNAME } = types
+    const token = 'c'.repeat(32)
+    for (const [name, proved] of [
+      ['ns.inxt', [RRSIG, NSEC]],
+      ['a.ns.inxt', [A, RRSIG, NSEC]],
+      [`${token}.a.ns.inxt`, [A, RRSIG, NSEC]],
+      ['x.a.ns.inxt', [RRSIG, NSEC, NXNAME]],
+      [`x.${token}.a.ns.inxt`, [RRSIG, NSEC, NXNAME]],
+    ] as const) {
+      const message = query(name, TXT)
+      assert.deepEqual(verdicts(message), [`${SOA} valid`, `${NSEC} valid`], name)
+      assert.deepEqual(typesProved(message), proved, name)
+    }
+  })
+
   for (const [what, name, type, sets] of rows) {
     test(what, () => {
       const message = query(name, type)

@@ -238,3 +238,12 @@ test('a key for programs changes its domains by a certificate, until it is revok
   const log = await late.logs.addFromEdge(claimant, logs.get(claimant).beyond([]))
   assert.deepEqual(dataAt(log, 'a', 'TXT'), ['"command"', '"update"'])
 })
+
+test('a domain without a site refuses a published zone file', async t => {
+  const { change, propose } = await startTeam(t)
+  const publishing = (draft: Draft) => {
+    draft.extras.published = 'bafybeihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku'
+  }
+  change(wallet, { kind: 'domainsAdded', domains: [claimant.domain] })
+  await assert.rejects(propose(authorOf(admin), publishing), /zone file needs a site/)
+})

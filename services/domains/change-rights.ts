@@ -1,6 +1,6 @@
 // Says who may write to a log on this edge: that of a domain, or that of a key for programs.
 
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import {
   type ClaimedDomain,
   domainRefusal,
@@ -69,6 +69,8 @@ export class ChangeRights {
    */
   refusalOf(log: ChangeLog, change: Change, before = log): string | undefined {
     if (accountOfKeyLog(log.id) !== undefined) return undefined
+    if (change.published && this.#domainOf(log.id).claim.site === noSite)
+      return `a published zone file needs a site, and ${log.id.domain} has none: use \`inxt domain import\``
     if (change.by !== 'owner' && change.certificate === undefined) {
       const refusal = this.refusalOfKey(log, change.by)
       return refusal ?? this.#refusalOfSites(before, change, log.makersOf(change.by, signerOfText))
@@ -112,7 +114,7 @@ export class ChangeRights {
     return undefined
   }
 
-  #domainOf(id: Claimant): ClaimedDomain & { readonly claim: Pick<ClaimEntry, 'isAdded'> } {
+  #domainOf(id: Claimant): ClaimedDomain & { readonly claim: Partial<Pick<ClaimEntry, 'isAdded' | 'site'>> } {
     const { domain: name, owner } = id
     const claim = claimsTo(this.#team().claims(), name).find(one => one.owner === owner) ?? { name, owner }
     return { claim, label: this.#siteOf(id) }

@@ -104,7 +104,8 @@ test("a claim below somebody else's zone needs its token there", async () => {
 
 test("the parent's owner needs no token, but a claim alone hides none of its records", async () => {
   assert.match(await outcome(limited, below('', 'publisher'), inOpen), /^edges/)
-  assert.equal(await outcome(limited, below('x.dev A 192.0.2.9', 'publisher'), inOpen), 'undelegated')
+  for (const record of ['x.dev A 192.0.2.9', '* A 192.0.2.9', '@ DNAME example.org.'])
+    assert.equal(await outcome(limited, below(record, 'publisher'), inOpen), 'undelegated', record)
   assert.equal(await outcome(limited, below('dev NS ns.other.', 'publisher'), inOpen), 'elsewhere')
   const withoutRight = { ...inPrivate, mayChange: () => false }
   assert.equal(await outcome(limited, below('', 'publisher'), withoutRight), 'undelegated')

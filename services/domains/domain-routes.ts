@@ -5,7 +5,9 @@ import type { ResponseOf } from '../../base/api/route.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
+import { networkOf } from '../../base/ip-address.ts'
 import { writeJsonInSteps } from '../../base/json-in-steps.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -14,12 +16,15 @@ import { accountOfChange, type ChangeLog } from '../../resolver/changes/change-l
 import { compactionForClient } from '../../resolver/changes/compaction.ts'
 import { excerptOf, proofOf } from '../../resolver/changes/excerpt.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import type { Domains } from './domains.ts'
 import type { LogExchange } from './log-exchange.ts'
 
 /** Limit on concurrent look-ups for callers. */
 const lookupsMax = 16
+/** Limit on the look-ups for a caller without a key of the team. Each makes the edge query other servers. */
+const strangerRate = { perS: 1, burst: 20, clientsMax: 8192 }
 const hostsMax = 8
 /** Commands of 0.3.0 ask for no pages, and read no larger response. */
 const unpagedBytes = 16 * 1024 * 1024
@@ -32,8 +37,10 @@ interface RouteParts {
   readonly exchange: LogExchange
   readonly suffix: string
   readonly network: string
+  readonly now: () => number
   /** Absent on an open network, where all content is public. */
   readonly checkZoneFile: CheckZoneFile | undefined
+  readonly keys?: CallerKeys | undefined
 }
 
 /** Whoever may change a domain may read its zone file, so that must not be the content of another site. */
@@ -49,13 +56,15 @@ async function checkZoneFiles(
   }
 }
 
-export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile }: RouteParts): Routes {
+export function domainRoutes(parts: RouteParts): Routes {
+  const { domains, exchange, suffix, network, checkZoneFile, keys, now } = parts
   const { logs, resolver } = domains
   const logOf = (claimant: Claimant): ChangeLog => {
     logs.requireIntact(claimant)
     if (logs.find(claimant) === undefined) logs.requireClaim(claimant)
     return logs.get(claimant)
   }
+  const strangers = new RateLimiter(strangerRate)
   let running = 0
   const lookUp = async (domain: string) => {
     const finding = await domains.lookUp(domain)
@@ -119,7 +128,10 @@ export function domainRoutes({ domains, exchange, suffix, network, checkZoneFile
         return { ids: isBrief ? sent.map(idOfSigned).filter(id => log.has(id)) : log.ids() }
       },
     ),
-    ...serve(domainApi.delegation, async ({ params: { domain } }) => {
+    ...serve(domainApi.delegation, async request => {
+      const { domain } = request.params
+      if (!strangers.take(networkOf(request.client, 32), now()) && !(await keys?.hasValidKey(request)))
+        throw new Fault('net/limited', 'this client has asked for too many look-ups')
       if (domain !== suffix && domains.statusOf(domain) === undefined)
         throw new Fault('name/invalid', `${domain} is not claimed`, {
           meaning: 'The edge knows no such claim.',

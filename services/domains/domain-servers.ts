@@ -1,5 +1,6 @@
 // The name servers of claims as this edge sees them: which ones an owner must enter, and where they lead.
 
+import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
 import { isPublicName, isServerOfSuffix, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
@@ -10,12 +11,16 @@ import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { withAddresses } from './claimed-domains.ts'
 import { hostText } from './confirm-claims.ts'
 
+const keptClaimsMax = 10_000
+
 export class DomainServers {
   readonly #host: BaseHost
   readonly #logs: ChangeLogs
   readonly #findOldEdges: (() => Promise<boolean>) | undefined
   readonly #addresses: () => ReadonlySet<string>
   readonly #ring
+  /** Choosing the servers of a claim hashes every edge, and anybody can ask for those of many claims. */
+  readonly #chosen
   #hasOldEdges = false
   #admitted: ReadonlyMap<string, readonly string[]> | undefined
 
@@ -30,6 +35,13 @@ export class DomainServers {
     this.#ring = memoize(
       host.peers.live,
       live => new ServerRing(live.map(edge => ({ ...withAddresses(edge), hasIpv6: edge.ipv6 !== '' }))),
+    )
+    this.#chosen = memoize(
+      () => host.registry.edges(),
+      edges => ({
+        edges: edges.map(withAddresses),
+        byNaming: new LRUCache<string, readonly NameServer[]>({ max: keptClaimsMax }),
+      }),
     )
     logs.onChange(id => {
       if (`${this.#admittedOf(id)}` !== `${this.#admitted?.get(tokenOfLog(id))}`) this.#admitted = undefined
@@ -49,7 +61,7 @@ export class DomainServers {
     return this.#host.isPrivateNetwork && needsNoToken(this.#host.team(), claim)
   }
 
-  /** Await it before `of`. Only a network without old edges can add a domain. */
+  /** Finds out for `of` whether old edges remain. A domain can only be added without them. */
   async prepare(claims: readonly ClaimEntry[]): Promise<void> {
     const mayUsePair = this.#host.isPrivateNetwork || isPublicName(this.#suffix)
     if (mayUsePair && this.#findOldEdges !== undefined && !claims.some(({ isAdded }) => isAdded))
@@ -57,13 +69,17 @@ export class DomainServers {
   }
 
   /** Returns the name servers that the claimant is told to enter. */
-  of(claim: ClaimEntry): NameServer[] {
-    return nameServersOf(claim, this.#host.registry.edges().map(withAddresses), {
+  of(claim: ClaimEntry): readonly NameServer[] {
+    const naming = {
       suffix: this.#suffix,
       isTrusted: this.needsNoToken(claim),
       hasOldEdges: this.#hasOldEdges && !claim.isAdded,
       admitted: this.#admittedOf({ domain: claim.name, owner: claim.owner }),
-    })
+    }
+    const { edges, byNaming } = this.#chosen()
+    const key = JSON.stringify([claim.name, claim.owner, naming])
+    if (!byNaming.has(key)) byNaming.set(key, nameServersOf(claim, edges, naming))
+    return byNaming.get(key)!
   }
 
   /** Returns the addresses of a domain's name servers: those behind the pair now, and the glue of all others. */
@@ -100,14 +116,9 @@ export class DomainServers {
     if (delegation.owner !== undefined && !this.needsNoToken(claim))
       return `is delegated without its token, so a new edge would not serve it: run \`inxt domain add ${claim.name}\``
     const log = this.#logs.find({ domain: claim.name, owner: claim.owner })
-    if (
-      !log?.settings.signing ||
-      this.#ring()
-        .pair()
-        .flat()
-        .every(({ address }) => log.admits(address))
-    )
-      return undefined
+    if (!log?.settings.signing) return undefined
+    const behindPair = this.#ring().pair().flat()
+    if (behindPair.every(({ address }) => log.admits(address))) return undefined
     const own = pairHosts(this.#suffix, claim.token).join(' and ')
     return `is delegated to edges that it does not admit: change its name servers to ${own}`
   }

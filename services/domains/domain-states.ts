@@ -5,23 +5,31 @@ import { runInSlices } from '../../base/io/yield.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { ClaimStatus } from '../../resolver/delegation/claim-monitor.ts'
+import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'
 
-/** The caller names the claims, so the route discloses no domain of another member. */
-export function domainStateRoutes(stateOf: (claimant: Claimant) => DomainState | undefined): Routes {
-  function* statesOf(claims: readonly Claimant[]): Generator<void, DomainState[]> {
+/** The caller names the claims. DNS shows their states to anybody, but only the records name the sites. */
+export function domainStateRoutes(
+  stateOf: (claimant: Claimant) => DomainState | undefined,
+  keys: CallerKeys | undefined,
+): Routes {
+  function* statesOf(
+    claims: readonly Claimant[],
+    mayRead: (domain: string) => boolean,
+  ): Generator<void, DomainState[]> {
     const states: DomainState[] = []
     for (const claim of claims) {
       const state = stateOf(claim)
-      if (state !== undefined) states.push(state)
+      if (state !== undefined) states.push(mayRead(claim.domain) ? state : { ...state, sites: undefined })
       yield
     }
     return states
   }
-  return serve(domainStateApi.states, async ({ body }) => ({
-    states: await runInSlices(statesOf(body.claims)),
-  }))
+  return serve(domainStateApi.states, async request => {
+    const mayRead = keys === undefined ? () => true : await keys.zonesReadableBy(request)
+    return { states: await runInSlices(statesOf(request.body.claims, mayRead)) }
+  })
 }
 
 /** Says where the parent sends resolvers, as the claim of `owner` sees it. */

@@ -9,6 +9,7 @@
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
@@ -22,6 +23,7 @@ import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, Service } from '../host.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
+import type { CallerKeys } from './caller-keys.ts'
 import { type Claimant, logKey } from './change-logs.ts'
 import type { ChildZone } from './child-zones.ts'
 import { withAddresses } from './claimed-domains.ts'
@@ -42,6 +44,7 @@ export interface DomainZonesOptions {
   readonly sockets: DomainSockets
   readonly checks: HealthChecks
   readonly checkZoneFile?: CheckZoneFile | undefined
+  readonly keys?: CallerKeys | undefined
 }
 
 const roundIntervalMs = 1000
@@ -112,9 +115,11 @@ export class DomainZones implements Service {
         exchange,
         suffix: host.settings['edge.suffix'],
         network: host.networkId,
+        now: () => host.clock.now(),
         checkZoneFile: options.checkZoneFile,
+        keys: options.keys,
       }),
-      ...domainStateRoutes(domains.stateOf),
+      ...domainStateRoutes(domains.stateOf, options.keys),
       ...this.protocols.routes(),
     }
   }
@@ -128,9 +133,11 @@ export class DomainZones implements Service {
     zones.#updateAll()
     domains.logs.onChange(({ domain }) => {
       zones.#invalidate()
-      zones.#update(domain)
-      const parent = domains.parentOf(domain)
-      if (parent !== undefined) zones.#update(parent)
+      zones.#updateWithParent(domain)
+    })
+    domains.onDelegationChange(domain => {
+      if (domains.generatedZoneOf(domain) !== undefined) zones.#invalidate()
+      zones.#updateWithParent(domain)
     })
     domains.onChange(() => zones.#updateAll())
     host.peers.onChange(() => zones.#postpone())
@@ -151,11 +158,13 @@ export class DomainZones implements Service {
 
   problems(): EdgeStatus['domains']['problems'] {
     const { domains } = this.#options
-    return domains.confirmed().flatMap(({ claim: { name: domain, owner } }) => {
+    return domains.confirmed().flatMap(({ claim: { name: domain, owner, site } }) => {
       const unchecked = (this.#built.get(domain)?.checked ?? [])
         .filter(({ address }) => !this.#permits(address))
         .map(({ address }) => `has the server ${address}, which is not checked: see origin.privateNetworks`)
       const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
+      if (site === noSite && domains.logs.find({ domain, owner })?.settings.published)
+        problems.push('has a zone file, which needs a site: see `inxt domain claim` or `inxt domain import`')
       if (domains.logs.isDamaged({ domain, owner }))
         problems.push('has damaged records: see `inxt edge repair`')
       else if (domains.logs.isUnstored({ domain, owner }))
@@ -226,6 +235,8 @@ export class DomainZones implements Service {
     const isAwaited =
       hasFile && (host.sites.ownerOf(label) === undefined || published.awaits(label, parseName(domain)))
     if (isAwaited) return 'unavailable'
+    // An added domain gets its records at once, so an edge that was not heard yet probably has them.
+    if (claim.site === noSite && this.exchange.unheard().length > 0) return 'unavailable'
     if (this.exchange.hasCaughtUp) return undefined
     // The site stays online over a restart. A log may have begun since, so nothing is denied or left unsigned.
     const isAsBefore = domains.isRestored(claimant) && delegation.ds?.length === 0
@@ -242,12 +253,11 @@ export class DomainZones implements Service {
   }
 
   #updateAll(): void {
-    const { domains } = this.#options
+    const { host, domains } = this.#options
     this.#invalidate()
     // Names expire, and serials count hours.
-    this.#updateAt = this.#options.host.clock.now() + 60_000
+    this.#updateAt = host.clock.now() + 60_000
     // Anybody can claim any number of names on an open network, so only the served ones are followed there.
-    const { host } = this.#options
     const claims = host.isPrivateNetwork
       ? host.registry.claims()
       : domains.confirmed().map(({ claim }) => claim)
@@ -260,6 +270,12 @@ export class DomainZones implements Service {
     for (const { log } of this.#built.all())
       if (!domains.confirmedOf(log.id.domain)) this.#update(log.id.domain)
     for (const { claim } of domains.confirmed()) this.#update(claim.name)
+  }
+
+  #updateWithParent(domain: string): void {
+    this.#update(domain)
+    const parent = this.#options.domains.parentOf(domain)
+    if (parent !== undefined) this.#update(parent)
   }
 
   /** Owners write what zones are built from, so one zone must stop neither the others nor the start of the edge. */
@@ -317,13 +333,12 @@ export class DomainZones implements Service {
     })
     const suffix = host.settings['edge.suffix']
     if (!host.isPrivateNetwork || domains.parentOf(suffix) !== domain) return children
-    const hosts = host.peers
-      .live()
-      .slice(0, suffixServersMax)
-      .map(edge => ({
-        name: parseName(serverHost(edge.peerKey, suffix)),
-        addresses: withAddresses(edge).addresses,
-      }))
+    // Without NS records, the parent would deny the suffix, and with it the name servers of all domains.
+    const live = host.peers.live()
+    const hosts = (live.length > 0 ? live : host.peers.registered()).slice(0, suffixServersMax).map(edge => ({
+      name: parseName(serverHost(edge.peerKey, suffix)),
+      addresses: withAddresses(edge).addresses,
+    }))
     return hosts.length === 0 ? children : [...children, { domain: suffix, hosts, ttlS: suffixTtlS }]
   }
 

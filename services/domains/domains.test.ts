@@ -35,14 +35,19 @@ const kept = (one: ClaimEntry, ds: Uint8Array[] = []): ConfirmedClaim => ({
   clearAt: 4e12,
 })
 
-async function open(folder: string) {
+async function open(folder: string, suffix = 'inxt') {
   const stack = new AsyncDisposableStack()
   const names = new Map([['0xshop', 'shop']])
   const registry = { claims: () => claims, edges: () => [], labelOf: (node: string) => names.get(node) }
   const network = new TestNetwork()
   const host = hostOnDisk(stack, folder, registry, network)
   const sites = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
-  const domains = await openDomains({ ...host, clock: realClock }, sites, openDomainSockets(host.settings))
+  const settings = { ...host.settings, 'edge.suffix': suffix }
+  const domains = await openDomains(
+    { ...host, settings, clock: realClock },
+    sites,
+    openDomainSockets(host.settings),
+  )
   return {
     domains,
     meter: host.meter,
@@ -68,6 +73,14 @@ test('each host shows the site that the zone names for it or for a wildcard abov
   const hosts = ['api', '*.apps', 'a.b.apps', 'other'].map(host => `${host}.shop.example`)
   assert.deepEqual(hosts.map(domains.labelOf), ['api', 'app', 'app', 'shop'])
   assert.deepEqual(hosts.map(domains.announces), [true, true, false, false])
+})
+
+test('a domain above the suffix gives no site to the names of the suffix', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-domains-'))
+  await writeFile(join(folder, 'domains.json'), confirmedText([kept(claims[2]!)]))
+  const { domains, close } = await open(folder, 'cdn.shop.example')
+  t.after(() => close().then(() => rm(folder, { recursive: true })))
+  assert.deepEqual(['blog.shop.example', 'blog.cdn.shop.example'].map(domains.labelOf), ['shop', undefined])
 })
 
 test('saved domains are served at once and saved again', async t => {

@@ -207,6 +207,7 @@ export async function openDomains(
   log.info({ claims: registry.claims().length, served: served.count() }, 'watching custom domains')
   return {
     ...served,
+    labelOf: name => (isOfSuffix(name) ? undefined : served.labelOf(name)),
     logs,
     resolver,
     isRestored: claimant => restored.has(logKey(claimant)),

@@ -71,6 +71,7 @@ export class LogExchange {
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
 
+  /** `onCaughtUp` is called when `hasCaughtUp` or `unheard` changes after a comparison. */
   constructor(host: BaseHost, logs: ChangeLogs, onCaughtUp: () => void) {
     this.#host = host
     this.#logs = logs
@@ -194,7 +195,10 @@ export class LogExchange {
           else this.#host.meter.count('domains.unstored')
         })
       }
-      if (isWhole) this.#heard.add(peer)
+      if (isWhole && !this.#heard.has(peer)) {
+        this.#heard.add(peer)
+        this.#onCaughtUp()
+      }
       return isWhole
     } catch (error) {
       if (!isFault(error)) throw error

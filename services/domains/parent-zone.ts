@@ -10,7 +10,8 @@ import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets, type RecordData } from '../../resolver/wire/rdata.ts'
-import type { Zone } from '../../resolver/zone/zone.ts'
+import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
+import { encloserOf, type Zone } from '../../resolver/zone/zone.ts'
 
 export interface ParentZone {
   /** Undefined while the zone is not loaded. */
@@ -25,7 +26,7 @@ export interface ParentRecords {
   readonly ds: readonly Uint8Array[]
   /** The TXT records at the child's `confirmationHost`. */
   readonly texts: readonly string[]
-  /** Whether the parent has records at the child's name or below it. */
+  /** Whether the parent has records at the child's name or below it, or a wildcard or DNAME that covers it. */
   readonly isInUse: boolean
 }
 
@@ -61,8 +62,14 @@ export function readParentZone({ zone, log }: ParentZone, domain: string): Paren
     finding: hosts.length === 0 ? { kind: 'undelegated' } : { kind: 'delegated', hosts, ttlS, ds },
     ds,
     texts: texts.map(textOf),
-    isInUse: zone.node(child, apex) !== undefined,
+    isInUse: hasAnswersAt(zone, child),
   }
+}
+
+function hasAnswersAt(zone: Zone, name: Name): boolean {
+  if (zone.node(name, zone.apex) !== undefined) return true
+  const encloser = encloserOf(zone, name, zone.apex)
+  return (zone.node(wildcardOf(encloser.name), zone.apex) ?? encloser.node.rrset(types.DNAME)) !== undefined
 }
 
 export const textOf = (data: RecordData): string =>

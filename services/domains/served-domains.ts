@@ -51,6 +51,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   const served = new Map<string, Served>()
   const actions = new Set<() => void>()
   const labelActions = new Set<() => void>()
+  const delegationActions = new Set<(domain: string) => void>()
   const sites = new Map<string, { given: ReadonlyMap<Name, string>; byHost: ReadonlyMap<string, string> }>()
   /** By domain, the hosts whose implied records the owner has removed. */
   const unimplied = new Map<string, readonly string[]>()
@@ -69,7 +70,20 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     all = undefined
     for (const action of [...actions, ...labelActions]) action()
   }
-  const domainOf = (host: string): string | undefined => closestDomain(served, host)
+  const parentOf = (name: string): string | undefined =>
+    name.includes('.') ? closestDomain(served, name.slice(name.indexOf('.') + 1)) : undefined
+  const awaitsZone = (domain: string): boolean =>
+    !sites.has(domain) && served.get(domain)!.confirmed.claim.site === noSite
+  /** The hosts of an added domain stay with its parent until it has a zone, as they do in DNS. */
+  const domainOf = (host: string): string | undefined => {
+    let domain = closestDomain(served, host)
+    while (domain !== undefined && awaitsZone(domain)) domain = parentOf(domain)
+    return domain
+  }
+  const keepsSite = ({ domain, before, after }: Change<ClaimEntry>): boolean =>
+    after !== undefined &&
+    after.claim === before?.claim &&
+    registry.labelOf(after.claim.site) === served.get(domain)?.label
   const zones = (ownZones: readonly Zone[]): readonly Zone[] => {
     if (all !== undefined && ownZones === own) return all
     if (ownZones !== own) ownByApex = new Map(ownZones.map(zone => [zone.apex, zone]))
@@ -85,11 +99,19 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   })
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
+      const isOnlyDelegations = changes.every(keepsSite)
       for (const { domain, after } of changes) {
         if (after !== undefined) put(domain, after)
         else for (const map of [served, sites, unimplied]) map.delete(domain)
       }
-      changed()
+      if (!isOnlyDelegations) {
+        changed()
+        return
+      }
+      for (const { domain } of changes) {
+        if (served.get(domain)!.zone !== undefined) all = undefined
+        for (const action of delegationActions) action(domain)
+      }
     },
     /** Call it after names were registered, because a claim may precede the registration of its site. */
     relabel(): void {
@@ -104,7 +126,10 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       const domain = domainOf(host)
       return domain === undefined ? undefined : siteInDomain(host, domain, sitesOf(domain))
     },
-    sitesByDomain: () => new Map(Array.from(served.keys(), domain => [domain, sitesOf(domain)])),
+    sitesByDomain(): Map<string, DomainSites> {
+      const withZone = [...served.keys()].filter(domain => !awaitsZone(domain))
+      return new Map(withZone.map(domain => [domain, sitesOf(domain)]))
+    },
     /** Returns the sites that the hosts of a served domain show. */
     shownSites(domain: string): string[] {
       const { label, byHost } = sitesOf(domain)
@@ -129,9 +154,10 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       if (sites.get(domain)?.given === given) return
       const hosts = [...(given ?? [])].map(([name, label]) => [nameText(name).slice(0, -1), label] as const)
       const isSame = JSON.stringify(hosts) === JSON.stringify([...(sites.get(domain)?.byHost ?? [])])
+      const hadZone = sites.has(domain)
       if (given === undefined) sites.delete(domain)
       else sites.set(domain, { given, byHost: new Map(hosts) })
-      if (!isSame) for (const action of labelActions) action()
+      if (!isSame || hadZone !== sites.has(domain)) for (const action of labelActions) action()
     },
     /** Sets the hosts whose implied records the owner has removed. */
     setUnimplied(domain: string, hosts: readonly string[]): void {
@@ -141,8 +167,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       for (const action of labelActions) action()
     },
     /** Returns the closest served domain above `name`. */
-    parentOf: (name: string) =>
-      name.includes('.') ? domainOf(name.slice(name.indexOf('.') + 1)) : undefined,
+    parentOf,
     /** Returns the zone that answers for a served domain, given the current zones of owners. */
     zoneOf(domain: string, ownZones: readonly Zone[]): Zone | undefined {
       zones(ownZones)
@@ -157,7 +182,9 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     /** Adds a generated zone for each served domain without one. The array is the same until either changes. */
     zones,
     withSite: (zone: Zone, site: string) => withSiteAndServices(zone, site, names, ttls),
-    /** Calls `action` after each change of the served domains. */
+    /** Calls `action` when only what the parent says of a domain has changed. It must not visit all domains. */
+    onDelegationChange: (action: (domain: string) => void) => void delegationActions.add(action),
+    /** Calls `action` when a domain comes or goes, or gets another claim or site. */
     onChange: (action: () => void) => void actions.add(action),
     confirmed: () => Array.from(served.values(), ({ confirmed }) => confirmed),
     count: () => served.size,

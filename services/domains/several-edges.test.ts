@@ -6,12 +6,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
+import { domainStateApi } from '../../base/api/domain-states.ts'
 import { domainApi } from '../../base/api/domains.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import type { TextAnswer } from '../../edge/dependencies.ts'
 import type { Field } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { secretPurpose } from '../../resolver/changes/change.ts'
 import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
@@ -21,8 +23,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { HealthChecks } from '../health/health-checks.ts'
 import { TestNetwork } from '../testing-host.ts'
-import type { CheckZoneFile } from './domain-routes.ts'
-import { DomainZones } from './domain-zones.ts'
+import { DomainZones, type DomainZonesOptions } from './domain-zones.ts'
 import { openDomains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 
@@ -53,12 +54,16 @@ async function createNetwork(t: TestContext) {
   t.after(folder.remove)
   const network = new TestNetwork()
   network.claims = [{ domain: '0x1', name: claimant.domain, owner: claimant.owner, site: '0x2', token }]
-  const start = async (number: number, more = {}, checkZoneFile?: CheckZoneFile) => {
+  const start = async (
+    number: number,
+    more = {},
+    guards: Pick<DomainZonesOptions, 'checkZoneFile' | 'keys'> = {},
+  ) => {
     const settings = { 'edge.address': `192.0.2.${number}`, ...more }
     const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
     const domains = await openDomains(host, names, sockets)
     const checks = await HealthChecks.open(host)
-    const zones = await DomainZones.open({ host, names, domains, published, sockets, checks, checkZoneFile })
+    const zones = await DomainZones.open({ host, names, domains, published, sockets, checks, ...guards })
     return {
       log: () => domains.logs.get(claimant),
       async add(line: string, edit = (_: Draft) => {}): Promise<void> {
@@ -219,9 +224,10 @@ test('a router sets its addresses by dyndns2, within the scope of its key', asyn
 
 test('a change names a zone file only if its signer may use that content', async t => {
   const { start } = await createNetwork(t)
-  const one = await start(1, {}, async (account, root) => {
+  const checkZoneFile = async (account: string, root: string) => {
     throw new Fault('access/denied', `${account} lacks ${root}`)
-  })
+  }
+  const one = await start(1, {}, { checkZoneFile })
   const draft = new Draft(one.log())
   draft.extras.published = 'foreign'
   const { signed } = (await draft.sign({ author, note: 'test', date: one.host.date() }))!
@@ -232,4 +238,44 @@ test('a change names a zone file only if its signer may use that content', async
     })
   }
   assert.equal(one.log().settings.published, undefined)
+})
+
+test('an edge that lacks the log of an added subdomain denies nothing until it has heard the others', async t => {
+  const { network, start, passUntil } = await createNetwork(t)
+  const child = { ...network.claims[0]!, name: 'dev.example.com', site: noSite, isAdded: true } as const
+  network.claims = [child, ...network.claims]
+  await start(1)
+  await network.stop(1)
+  const alone = await start(2)
+  await passUntil('the edge relies on its own files', alone.hasCaughtUp)
+  await alone.add('old A 192.0.2.10')
+  assert.deepEqual([alone.answer('old'), alone.answer('www.dev')], ['answer', 'error'])
+  await start(1)
+  await passUntil('the parent answers', () => alone.answer('www.dev') === 'nxdomain')
+})
+
+test('only a key of the team gets many look-ups, and only a reader of the zone its sites', async t => {
+  const { start, passUntil } = await createNetwork(t)
+  const member = '192.0.2.77'
+  const keys: DomainZonesOptions['keys'] = {
+    hasValidKey: async ({ client }) => client === member,
+    zonesReadableBy:
+      async ({ client }) =>
+      () =>
+        client === member,
+  }
+  const edge = await start(1, {}, { keys })
+  await edge.add('old A 192.0.2.10')
+  await passUntil('the domain is served', () => edge.answer('old') === 'answer')
+  const outcomeFor = async (client: string) => {
+    let lookups = 0
+    const request = { client, params: { domain: claimant.domain } }
+    while (lookups < 200 && (await callRoute(edge.routes, domainApi.delegation, request).catch(withoutFault)))
+      lookups++
+    const body = JSON.stringify({ claims: [claimant] })
+    const answer = await callRoute(edge.routes, domainStateApi.states, { client, body })
+    return [lookups, JSON.stringify(answer).includes('"sites"')]
+  }
+  assert.deepEqual(await outcomeFor(member), [200, true])
+  assert.deepEqual(await outcomeFor('192.0.2.78'), [20, false])
 })
