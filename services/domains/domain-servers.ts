@@ -113,14 +113,14 @@ export class DomainServers {
     const shared = pairHosts(this.#suffix)
     if (delegation.pending || !delegation.hosts.some(host => shared.includes(hostText(host))))
       return undefined
+    const advice = `change its name servers to ${pairHosts(this.#suffix, claim.token).join(' and ')}`
     if (delegation.owner !== undefined && !this.needsNoToken(claim))
-      return `is delegated without its token, so a new edge would not serve it: run \`inxt domain add ${claim.name}\``
+      return `is delegated without its token, so a new edge would not serve it: ${advice}`
     const log = this.#logs.find({ domain: claim.name, owner: claim.owner })
     if (!log?.settings.signing) return undefined
     const behindPair = this.#ring().pair().flat()
     if (behindPair.every(({ address }) => log.admits(address))) return undefined
-    const own = pairHosts(this.#suffix, claim.token).join(' and ')
-    return `is delegated to edges that it does not admit: change its name servers to ${own}`
+    return `is delegated to edges that it does not admit: ${advice}`
   }
 
   get #suffix(): string {
