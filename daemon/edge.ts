@@ -61,7 +61,6 @@ import { openDns } from './dns/dns.ts'
 import { createPendingCheck, labelBelow } from './dns/edge-authorization.ts'
 import { createNames } from './dns/site-names.ts'
 import { noteEarlierRelease } from './earlier-releases/note-data-folder.ts'
-import { createOldEdgeCheck } from './earlier-releases/old-name-servers.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from './edge-context.ts'
 import { createEvents, type EdgeEvents } from './edge-events.ts'
 import { refuseTwin } from './health/find-twin.ts'
@@ -388,7 +387,7 @@ async function openNaming(
     hasStartPage: suffix.includes('.'),
   })
   const sockets = openDomainSockets(context.settings)
-  const domains: Domains = await openDomains(host, names, sockets, createOldEdgeCheck(host))
+  const domains: Domains = await openDomains(host, names, sockets, host.hasOldEdges)
   const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
   const domainZones = await DomainZones.open({
     host,

@@ -83,6 +83,8 @@ export interface BaseHost {
    * work with effects outside the edge must wait until then.
    */
   mayBeTrial(): boolean
+  /** Whether a live edge runs release 0.5.0 or earlier. The first call in a minute asks the edges. */
+  readonly hasOldEdges: () => Promise<boolean>
   readonly random: Random
   /** Unwound when the edge stops. */
   readonly stack: AsyncDisposableStack

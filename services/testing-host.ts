@@ -135,6 +135,7 @@ export class TestNetwork {
       date: clock.now,
       isClockRight: () => true,
       mayBeTrial: () => false,
+      hasOldEdges: async () => false,
       random: seededRandom(number),
       registry: only<Host['registry']>({
         claims: () => this.claims,

@@ -70,7 +70,10 @@ export interface PreparedSigning {
   commit(): Promise<void>
 }
 
-/** Makes keys on first use. `withdraws` asks the parent to remove its DS records. Faults: dns/bogus, config/*, net/unreachable. */
+/**
+ * Makes keys on first use. `withdraws` asks the parent to remove its DS records. Faults: dns/bogus, config/*,
+ * net/unreachable.
+ */
 export async function prepareSigning(
   session: DomainSession,
   parent: Parent,

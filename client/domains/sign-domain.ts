@@ -13,6 +13,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import {
+  type PreparedSigning,
   prepareSigning,
   type SigningChoices,
   type SigningRecords,
@@ -68,13 +69,8 @@ export async function unsignDomain(
   try {
     requireStillValid(domain, parent, { served: await servedKeys(session), entryKeys: [], zoneKeys: [] })
   } catch (error) {
-    if (!isFault(error, 'dns/bogus') || !(await withdraw(session, parent, request))) throw error
-    throw new Fault('dns/bogus', error.message, {
-      meaning: 'The zone is still signed. Its CDS records now ask the parent to remove the DS record.',
-      hint:
-        'If the parent does not do that, remove the record at the registrar. Repeat this command when it has left ' +
-        `the caches. \`inxt domain dns sign ${domain}\` takes the request back.`,
-    })
+    if (!isFault(error, 'dns/bogus') || !parent.isClear) throw error
+    throw stillSigned(domain, await withdraw(session, parent, request))
   }
   await requireDsExpired(session)
   return await changeZone(session, 'unsign', draft => {
@@ -82,28 +78,59 @@ export async function unsignDomain(
   })
 }
 
+/** `obstacle` says why the zone cannot ask its parent to remove the DS record. */
+function stillSigned(domain: string, obstacle: string | undefined): Fault {
+  const what = `${domain} stays signed, because its parent has a DS record for it`
+  const repeat = 'Repeat this command when the record has left the caches.'
+  if (obstacle !== undefined)
+    return new Fault('dns/bogus', what, {
+      meaning: `Nothing was changed. The zone cannot ask the parent to remove the record: ${obstacle}.`,
+      hint: `Remove the record at the registrar. ${repeat}`,
+    })
+  return new Fault('dns/bogus', what, {
+    meaning: 'The CDS records of the zone now ask the parent to remove that record.',
+    hint:
+      'A parent at the same edges does so at once, and some registries within days. Otherwise remove it at the ' +
+      `registrar. ${repeat} \`inxt domain dns sign ${domain}\` takes the request back.`,
+  })
+}
+
 const isWithdrawn = ({ forParent }: Signing): boolean => forParent?.ds[0] === deleteForm.ds
 
-/** Publishes the delete form of CDS and CDNSKEY (RFC 8078 §4). Returns false where that is not possible. */
-async function withdraw(session: DomainSession, parent: Parent, choices: SigningChoices): Promise<boolean> {
+/** Publishes the delete form of CDS and CDNSKEY (RFC 8078 §4). Returns why that is not possible, or undefined. */
+async function withdraw(
+  session: DomainSession,
+  parent: Parent,
+  choices: SigningChoices,
+): Promise<string | undefined> {
   const { log } = session.zone
   const { signing, edges } = log.settings
-  if (!signing || edges === undefined || !log.hasZone || isPresigned(log) || !parent.isClear) return false
-  if (isWithdrawn(signing)) return true
-  const prepared = await prepareSigning(session, parent, edges, choices, true).catch(withoutFault)
-  if (!prepared?.signing.forParent?.signatures.length) return false
+  if (!signing || edges === undefined || !log.hasZone || isPresigned(log)) return 'the edges do not sign it'
+  if (isWithdrawn(signing)) return undefined
+  let prepared: PreparedSigning
+  try {
+    prepared = await prepareSigning(session, parent, edges, choices, true)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return error.message
+  }
+  if (!prepared.signing.forParent?.signatures.length)
+    return 'it still publishes the keys of another provider or of a lost key folder'
   await changeZone(session, 'ask the parent to remove the DS record', draft => {
     draft.extras.signing = prepared.signing
   })
   await prepared.commit()
-  return true
+  return undefined
 }
 
-/** A parent at the same edges drops the DS record at once, while resolvers still have it. */
+/** The serial of a parent with secondaries follows its generated records only with the next hour. */
+const secondaryLagS = 3600
+
+/** A parent at the same edges drops the DS record at once, while resolvers and secondaries still have it. */
 async function requireDsExpired(session: DomainSession): Promise<void> {
   const { signing } = session.zone.log.settings
   if (!signing || !isWithdrawn(signing)) return
-  const dueAtS = signing.forParent!.fromS + signing.ttlS
+  const dueAtS = signing.forParent!.fromS + secondaryLagS + signing.ttlS
   if (Date.now() / 1000 >= dueAtS || !(await hasParentAtEdges(session))) return
   throw new Fault('dns/bogus', `resolvers may still have the DS record of ${session.domain}`, {
     hint: `Repeat the command from ${timeText(60 * Math.ceil(dueAtS / 60))} on.`,

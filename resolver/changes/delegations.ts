@@ -102,7 +102,7 @@ export function otherServers(entries: readonly Entry[], hosts: readonly NameServ
   })
 }
 
-/** Whether validators accept the child with these DS records. Of unknown keys, the parent's owner knows best. */
+/** Whether validators accept the child with these DS records. If its keys are unknown, the records are trusted. */
 export function validates({ apex, keys }: Pick<Child, 'apex' | 'keys'>, ds: readonly RecordData[]): boolean {
   if (keys === undefined) return true
   const octets = keys.map(data => dataOctets(dataOfEntry('DNSKEY', { ttlS: 0, data })))

@@ -13,7 +13,7 @@ type Records = Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>
 
 export const impliedNames: readonly string[] = ['@', 'www']
 
-const removal: Override = { kind: 'implied', type: 'A' }
+export const impliedRemoval: Override = { kind: 'implied', type: 'A' }
 /** For listings only, because edges choose the TTL of a site's addresses. */
 const listedTtlS = 300
 
@@ -22,7 +22,7 @@ export function hasAddresses(zone: Pick<Records, 'entriesOf'>, name: string): bo
 }
 
 export function isImpliedRecordRemoved(zone: Pick<Records, 'entriesOf'>, name: string): boolean {
-  return findOverride(zone, name, removal) !== undefined
+  return findOverride(zone, name, impliedRemoval) !== undefined
 }
 
 /** Whether `name` shows the site of the claim, provided that the claim has one. */
@@ -42,17 +42,17 @@ export function impliedRecords(zone: Records, site: string | undefined): RecordS
     .map(name => ({ name, type: 'SITE', entries: [{ ttlS: listedTtlS, data: site }] }))
 }
 
-/** Returns false, and changes nothing, if `name` has no implied record. The removal outlasts later records and imports. */
+/** Returns false if `name` has no implied record. The removal outlasts later records and imports. */
 export function removeImpliedRecord(draft: Draft, name: string): boolean {
   if (!showsClaimedSite(draft, name)) return false
-  addOverride(draft, name, removal)
+  addOverride(draft, name, impliedRemoval)
   return true
 }
 
 /** From now on, a host of the zone shows a site only through a SITE record. */
 export function removeAllImpliedRecords(draft: Draft): void {
   const names = draft.apex.length + 4 <= nameBytesMax ? impliedNames : ['@']
-  for (const name of names) addOverride(draft, name, removal)
+  for (const name of names) addOverride(draft, name, impliedRemoval)
 }
 
 export function restoreImpliedRecords(draft: Draft): void {

@@ -2,7 +2,7 @@
 
 import { matchesParts } from '../../base/text/wildcard.ts'
 import { type Change, type Grant, settingNames, type Write } from './change.ts'
-import { isOverrideSet, overrideOf } from './overrides.ts'
+import { hostTypes, isOverrideSet, overrideOf } from './overrides.ts'
 import { setKey } from './record-sets.ts'
 
 export type Authored = Pick<Change, 'by' | 'id' | 'writes'> & Partial<Change>
@@ -45,19 +45,24 @@ export class KeyRights {
     for (const write of change.writes) {
       const isAllowed = (type: string): boolean => isIn(names, write.name) && isIn(types, type)
       if (isAllowed(write.type)) continue
-      const overridden = overriddenTypes(write)
-      if (overridden === undefined) return `the key ${name} may not change ${setKey(write)}`
-      // A key that may give a host an address can already displace its site.
-      const mayOverride = isAllowed('SITE') || isAllowed('A')
-      if (!mayOverride || !overridden.filter(type => ['NS', 'DS', 'SOA'].includes(type)).every(isAllowed))
+      const { type, before = [], after } = write
+      if (!isOverrideSet({ type, entries: [...before, ...after] }))
+        return `the key ${name} may not change ${setKey(write)}`
+      if (!mayOverride(write, isAllowed))
         return `the key ${name} may not change the generated records of ${write.name}`
     }
     return undefined
   }
 }
 
-/** Returns undefined for a write of records. */
-function overriddenTypes({ type, before = [], after }: Write): string[] | undefined {
-  const entries = [...before, ...after]
-  return isOverrideSet({ type, entries }) ? entries.map(entry => overrideOf(entry)!.type) : undefined
+/** A key for addresses can displace an implied site anyway, but must not take records from a SITE record's host. */
+function mayOverride({ before = [], after }: Write, isAllowed: (type: string) => boolean): boolean {
+  const ownTypes = [...before, ...after]
+    .map(entry => overrideOf(entry)!.type)
+    .filter(type => !hostTypes.includes(type))
+  if (!ownTypes.every(isAllowed)) return false
+  const removesFromHost = after
+    .map(entry => overrideOf(entry)!)
+    .some(({ kind, type }) => kind === 'removed' && hostTypes.includes(type))
+  return isAllowed('SITE') || (isAllowed('A') && !removesFromHost)
 }

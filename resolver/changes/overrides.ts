@@ -48,10 +48,14 @@ export function isRemoved(zone: Entries, name: string, type: string): boolean {
   return findOverride(zone, name, { kind: 'removed', type }) !== undefined
 }
 
-export function addOverride(draft: Editable, name: string, override: Override, ttlS = 0): void {
+/** Returns the entries that `name` would have with one more override. */
+export function overridesWith(zone: Entries, name: string, override: Override, ttlS = 0): Entry[] {
   const data = dataOf(override)
-  const others = draft.entriesOf(name, overrideType).filter(entry => entry.data !== data)
-  draft.edit({ name, type: overrideType, entries: [...others, { ttlS, data }] })
+  return [...zone.entriesOf(name, overrideType).filter(entry => entry.data !== data), { ttlS, data }]
+}
+
+export function addOverride(draft: Editable, name: string, override: Override, ttlS = 0): void {
+  draft.edit({ name, type: overrideType, entries: overridesWith(draft, name, override, ttlS) })
 }
 
 export function dropOverrides(draft: Editable, name: string, isMeant: (override: Override) => boolean): void {

@@ -14,7 +14,7 @@ export interface Surroundings {
   /** Name servers listed in the parent zone. */
   readonly hosts: readonly NameServerHost[]
   readonly hostsTtlS: number
-  /** Those of `hosts` that lead to a live edge. The SOA record names the first. */
+  /** Names of the `hosts` that lead to a live edge. The SOA record names the first. */
   readonly liveHosts?: readonly Name[]
   /** Whether the parent is known to have no DS record. */
   readonly lacksDs?: boolean

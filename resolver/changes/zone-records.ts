@@ -70,7 +70,7 @@ export class ZoneRecords {
     this.generated = hosts?.generated ?? this.#findGenerated()
   }
 
-  /** Returns another version, whose `sites` and `generated` are not brought up to date. It costs the same in any zone. */
+  /** Returns another version without updating `sites` and `generated`, so that it costs the same in any zone. */
   preview(log: LogContent): ZoneRecords {
     return new ZoneRecords(log, this.around, this.isSigned, { sites: this.sites, generated: this.generated })
   }

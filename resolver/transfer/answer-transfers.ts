@@ -26,7 +26,7 @@ import { messageBytesMax } from '../wire/writer.ts'
 import { isLaterSerial } from '../zone/serial.ts'
 import type { Zone } from '../zone/zone.ts'
 import { messagesOf, recordsOf, serialOf, soaOf } from './axfr-messages.ts'
-import { changesOf, type Journal } from './ixfr-journal.ts'
+import { changesOf, type Difference } from './ixfr-journal.ts'
 import {
   errorResponse,
   readSigned,
@@ -43,7 +43,11 @@ export interface TransferHandlerOptions {
   readonly peers?: ReadonlyMap<Name, readonly string[]>
   readonly zones: (transport: Transport) => readonly Zone[]
   /** Without a journal, every transfer sends the complete zone. */
-  readonly journal?: Pick<Journal, 'since'>
+  readonly journal?: {
+    since(zone: Zone, serial: number, client: ClientAddress): readonly Difference[] | undefined
+  }
+  /** Called before the last message of a zone or of its changes, after which the client may hang up. */
+  readonly onSent?: (zone: Zone, client: ClientAddress) => void
   /** Answers all other queries. */
   readonly respond: Respond
   /** Returns milliseconds since 1970. */
@@ -203,10 +207,14 @@ function answerSigned(
     state.meter.count('dns.transfer.busy')
     return sendSigned(reply(query, rcodes.REFUSED))
   }
-  const changes = known === undefined ? undefined : state.journal?.since(zone, known)
+  const changes = known === undefined ? undefined : state.journal?.since(zone, known, client)
   state.meter.count(changes === undefined ? 'dns.transfer.whole' : 'dns.transfer.changes')
   const records = changes === undefined ? recordsOf(zone) : changesOf(changes)
-  return transferOf(query, records, { ...state, key, mac: tsig.mac, transferId })
+  const reported = function* (): Generator<ResourceRecord, void> {
+    yield* records
+    state.onSent?.(zone, client)
+  }
+  return transferOf(query, reported(), { ...state, key, mac: tsig.mac, transferId })
 }
 
 /** Returns the zone that `client` may transfer, or the rcode of the refusal. */

@@ -18,8 +18,9 @@ import {
 import { validateZone } from '../dnssec/validate-zone.ts'
 import { signMessage } from '../transfer/tsig.ts'
 import { classes, opcodes, parseType, rcodeText, types } from '../wire/codes.ts'
+import { ednsOf, optRecord } from '../wire/edns.ts'
 import { opcodeBits } from '../wire/header.ts'
-import { encodeMessage } from '../wire/message.ts'
+import { decodeMessage, encodeMessage } from '../wire/message.ts'
 import { parseName } from '../wire/name.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
@@ -67,6 +68,9 @@ class Server {
   log: ChangeLog
   around: Surroundings
   why = ''
+  hasOldEdges = false
+  additionals: ResourceRecord[] = []
+  response: Uint8Array = new Uint8Array()
   #hasTransferred = false
 
   constructor(log: ChangeLog, around: Surroundings) {
@@ -99,14 +103,15 @@ class Server {
       questions: [{ name: apex, type: types.SOA, class: classes.IN }],
       answers: lines.filter(line => !isUpdate(line)).map(recordOf),
       authorities: lines.filter(isUpdate).map(recordOf),
-      additionals: [],
+      additionals: this.additionals,
     })
-    const answer = await answerUpdate(signMessage(message, key, { timeS: nowS }).packet, {
+    this.response = await answerUpdate(signMessage(message, key, { timeS: nowS }).packet, {
       apex,
       keys: [key],
       date: () => date,
       recordsOf: log => builtOf(log, this.around).content!,
       hasTransferred: () => this.#hasTransferred,
+      hasOldEdges: async () => this.hasOldEdges,
       history: {
         isOfEdge: address => /^(192\.0\.2\.|2001:db8::)5\d$/.test(address),
         wasOfTarget: (_, address) => address.startsWith('203.0.113.'),
@@ -121,7 +126,7 @@ class Server {
         this.why = why
       },
     })
-    return rcodeText(answer[3]! & 0xf)
+    return rcodeText(this.response[3]! & 0xf)
   }
 }
 
@@ -339,4 +344,61 @@ test('a record keeps its health check and its backup through an update that repe
   server.log = await edited(server.log, draft => draft.replace({ name: 'app', type: 'A', entries }))
   await server.send('delete app A', 'add app 60 A 198.51.100.1')
   assert.deepEqual(server.log.entriesOf('app', 'A'), entries)
+})
+
+test('a key for addresses cannot take the addresses from a SITE record', async () => {
+  const server = await Server.with(withSites, {}, ['A', 'AAAA'])
+  const { log } = server
+  for (const line of ['delete blog A', 'delete blog AAAA', 'delete blog HTTPS'])
+    assert.equal(await server.send(line), 'REFUSED', line)
+  assert.equal(server.log, log)
+})
+
+test('a limited key that has transferred the zone still changes its own names', async () => {
+  const server = await Server.with(withSites, {}, ['A', 'AAAA', 'TXT'])
+  server.log = await signedLog(server.log)
+  server.transfer()
+  assert.equal(await server.send('delete www A', 'delete www AAAA', 'add www 60 A 198.51.100.1'), 'NOERROR')
+  assert.deepEqual(server.shown('www'), ['www 60 A 198.51.100.1'])
+  assert.equal(await server.send('delete _acme-challenge.apps TXT'), 'NOERROR', server.why)
+})
+
+test('an update is refused if an edge of release 0.5.0 would not follow it', async () => {
+  const server = await Server.with([...withSites, '@ A 198.51.100.1'])
+  server.hasOldEdges = true
+  const { log } = server
+  for (const line of ['delete www', 'delete blog HTTPS', 'delete lb AAAA', 'add @ 60 NS ns.other.example.']) {
+    assert.equal(await server.send('add new 60 TXT "a"', line), 'REFUSED', line)
+    assert.match(server.why, /upgrade all edges/)
+  }
+  assert.equal(server.log, log)
+  assert.equal(await server.send('delete @ A', 'delete blog'), 'NOERROR', server.why)
+  assert.ok(server.shown('@').includes('@ 5 A 192.0.2.53'), 'all edges show the implied site again')
+})
+
+test('a deletion reaches records that transfers do not show', async () => {
+  const server = await Server.with(['dev NS ns.old.example.', 'new ALIAS unknown.example.', 'new TXT a'], {
+    children,
+  })
+  assert.equal(await server.send('delete dev NS ns.old.example.', 'delete new'), 'NOERROR', server.why)
+  assert.deepEqual(
+    server.log.recordSets().map(({ type }) => type),
+    ['SOA'],
+  )
+})
+
+test('a sender with EDNS is told the reason of a refusal', async () => {
+  const server = await Server.with(withSites)
+  const optionsOf = async () => {
+    assert.equal(await server.send('delete blog A 192.0.2.53'), 'REFUSED')
+    const edns = ednsOf(decodeMessage(server.response).additionals)
+    return typeof edns === 'object'
+      ? edns.options.map(({ code, bytes }) => [code, Buffer.from(bytes).toString()])
+      : edns
+  }
+  assert.equal(await optionsOf(), undefined)
+  server.additionals = [
+    optRecord({ udpBytesMax: 512, version: 0, dnssecOk: false, rcodeHigh: 0, options: [] }),
+  ]
+  assert.deepEqual(await optionsOf(), [[15, `\0\0${server.why}`]])
 })

@@ -1,19 +1,20 @@
 // Dynamic updates (RFC 2136) with TSIG: each one acts on the zone that transfers show, and becomes a change that the
 // key of its TSIG signs.
 //
-// The RFC lets a server ignore some updates silently, such as a CNAME beside other records. They are refused here,
+// The RFC lets a server silently ignore a CNAME beside other records, and the reverse. Such an update is refused here,
 // because the tool would report success for a record that does not exist.
 
 import { isFault } from '../../base/fault.ts'
 import { bareReply } from '../authoritative/check-header.ts'
+import type { Entry } from '../changes/change.ts'
 import { keyAuthor } from '../changes/change-key.ts'
 import type { ChangeLog } from '../changes/change-log.ts'
 import type { Draft } from '../changes/draft.ts'
 import { removeImpliedRecord, showsClaimedSite } from '../changes/implied-records.ts'
-import { overrideType } from '../changes/overrides.ts'
+import { overridesWith, overrideType } from '../changes/overrides.ts'
 import { relativeName } from '../changes/record-sets.ts'
 import type { ZoneRecords } from '../changes/zone-records.ts'
-import { answerSigned } from '../transfer/answer-signed.ts'
+import { answerSigned, type Outcome } from '../transfer/answer-signed.ts'
 import type { TsigKey } from '../transfer/tsig.ts'
 import { classes, rcodes, types, typeText } from '../wire/codes.ts'
 import { readHeader } from '../wire/header.ts'
@@ -22,9 +23,10 @@ import { dataText } from '../wire/presentation.ts'
 import { readQuestion } from '../wire/question.ts'
 import { readData } from '../wire/rdata.ts'
 import { Reader } from '../wire/reader.ts'
+import { nameNeedingNewEdges } from './needs-new-edges.ts'
 import { storeUpdate } from './store-update.ts'
 import type { Sender } from './update-generated.ts'
-import { removeSource } from './update-hosts.ts'
+import { hasSource, isAddress, removeSource } from './update-hosts.ts'
 import { soaBeforeCompaction } from './update-soa.ts'
 import { hasSameData, type Operation, refusal, WantedZone } from './wanted-zone.ts'
 
@@ -40,10 +42,12 @@ export interface UpdatedZone {
   recordsOf(log: ChangeLog): ZoneRecords
   /** Whether the key has been used for a transfer lately. */
   hasTransferred(key: TsigKey): boolean
+  /** Whether an edge runs release 0.5.0 or earlier. It may take seconds. */
+  hasOldEdges(): Promise<boolean>
   readonly history: Pick<Sender, 'isOfEdge' | 'wasOfTarget'>
   /** Runs `edit` on a draft, perhaps several times, and resolves when the edges have the change. Throws Faults. */
   change(key: TsigKey, edit: (draft: Draft) => void): Promise<unknown>
-  /** Receives the reason of a refusal, for which the response has no room. */
+  /** Receives the reason of a refusal, which only senders with EDNS get. */
   onRefused(why: string): void
 }
 
@@ -71,6 +75,9 @@ class Refusal extends Error {
   }
 }
 
+/** Ends an attempt whose change has an effect only at edges after release 0.5.0. */
+class NeedsNewEdges extends Error {}
+
 /** Returns the response to a packet with the opcode UPDATE. */
 export async function answerUpdate(packet: Uint8Array, zone: UpdatedZone): Promise<Uint8Array> {
   try {
@@ -81,17 +88,39 @@ export async function answerUpdate(packet: Uint8Array, zone: UpdatedZone): Promi
   }
 }
 
-async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise<number> {
+async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise<Outcome> {
   try {
-    const message = readUpdate(body, zone.apex)
-    await zone.change(key, draft => update(draft, message, key, zone))
-    return rcodes.NOERROR
+    await store(readUpdate(body, zone.apex), key, zone)
+    return { rcode: rcodes.NOERROR }
   } catch (error) {
-    if (error instanceof Refusal) return error.rcode
+    if (error instanceof Refusal) return { rcode: error.rcode }
     if (!isFault(error)) throw error
     zone.onRefused(error.message)
-    if (error.code === 'bytes/malformed') return rcodes.FORMERR
-    return error.code === 'access/denied' || error.code === 'input/invalid' ? rcodes.REFUSED : rcodes.SERVFAIL
+    if (error.code === 'bytes/malformed') return { rcode: rcodes.FORMERR }
+    const isRefused = error.code === 'access/denied' || error.code === 'input/invalid'
+    return isRefused ? { rcode: rcodes.REFUSED, why: error.message } : { rcode: rcodes.SERVFAIL }
+  }
+}
+
+/** Few updates depend on the releases of the edges, so only those wait until they are known. */
+async function store(message: Message, key: TsigKey, zone: UpdatedZone): Promise<void> {
+  try {
+    await zone.change(key, draft => {
+      update(draft, message, key, zone, false)
+      if (nameNeedingNewEdges(draft) !== undefined) throw new NeedsNewEdges()
+    })
+  } catch (error) {
+    if (!(error instanceof NeedsNewEdges)) throw error
+    const hasOldEdges = await zone.hasOldEdges()
+    await zone.change(key, draft => {
+      update(draft, message, key, zone, hasOldEdges)
+      const name = hasOldEdges ? nameNeedingNewEdges(draft) : undefined
+      if (name === undefined) return
+      throw refusal(
+        `an edge of release 0.5.0 or earlier would go on answering with the generated records of ${name}: ` +
+          'upgrade all edges first',
+      )
+    })
   }
 }
 
@@ -131,19 +160,35 @@ function update(
   { prerequisites, updates }: Message,
   key: UpdatingKey,
   zone: UpdatedZone,
+  hasOldEdges: boolean,
 ): void {
   const wanted = new WantedZone(zone.recordsOf(draft.log))
   requirePrerequisites(prerequisites, wanted, draft)
   for (const record of updates) wanted.apply(record.name, record.type, operationOf(record))
-  const mayOverride = (name: string): boolean => {
+  const mayWrite = (name: string, type: string, after: readonly Entry[] = []): boolean => {
     const { by, certificate } = keyAuthor(key.secret, key.certificate)
-    const writes = [{ name, type: overrideType, after: draft.entriesOf(name, overrideType), seen: [] }]
-    return draft.log.refusalOf({ by, certificate, id: '', writes }) === undefined
+    return (
+      draft.log.refusalOf({ by, certificate, id: '', writes: [{ name, type, after, seen: [] }] }) ===
+      undefined
+    )
   }
   const dependsOnSoa = prerequisites.some(({ type, data }) => type === 'SOA' && data !== undefined)
-  const hasReadZone = dependsOnSoa || zone.hasTransferred(key)
-  storeUpdate({ draft, zone: wanted, sender: { ...zone.history, hasReadZone, mayOverride } })
+  const sender: Sender = {
+    ...zone.history,
+    hasReadZone: dependsOnSoa || zone.hasTransferred(key),
+    mayChange: mayWrite,
+    mayOverride: (name, override) =>
+      !hasOldEdges && mayWrite(name, overrideType, overridesWith(draft, name, override)),
+  }
+  for (const { name, type } of updates) if (type === undefined) removeIdleSource(draft, wanted, name)
+  storeUpdate({ draft, zone: wanted, sender })
   if (wanted.before.around.hidesHosts) for (const record of updates) requireVisible(record, wanted, draft)
+}
+
+/** A SITE or ALIAS record without addresses is in no transfer, but must go when its name is deleted. */
+function removeIdleSource(draft: Draft, zone: WantedZone, name: string): void {
+  const hasAddress = zone.setsAt(name).some(set => isAddress(set) && set.shown.length > 0)
+  if (!hasAddress && hasSource(draft, name)) removeSource(draft, name)
 }
 
 /** RFC 2136 §3.2. */
@@ -187,7 +232,7 @@ function requireVisible(
 ): void {
   if (classCode === classes.IN || (type !== undefined && !['A', 'AAAA', 'HTTPS'].includes(type))) return
   const isImplied = zone.before.around.site !== undefined && showsClaimedSite(draft, name)
-  if (!isImplied && !['SITE', 'ALIAS'].some(source => draft.entriesOf(name, source).length > 0)) return
+  if (!isImplied && !hasSource(draft, name)) return
   if (type === undefined) {
     removeSource(draft, name)
     removeImpliedRecord(draft, name)

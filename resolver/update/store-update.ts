@@ -4,7 +4,12 @@
 import type { LogContent } from '../changes/change-log.ts'
 import type { Draft } from '../changes/draft.ts'
 import type { GeneratedSet } from '../changes/generated-set.ts'
-import { impliedNames, removeImpliedRecord, showsClaimedSite } from '../changes/implied-records.ts'
+import {
+  impliedNames,
+  impliedRemoval,
+  removeImpliedRecord,
+  showsClaimedSite,
+} from '../changes/implied-records.ts'
 import { isMadeByEdges } from '../changes/record-sets.ts'
 import { linkLabel } from '../changes/site-records.ts'
 import {
@@ -44,6 +49,7 @@ export function storeUpdate(update: Update): void {
     withoutSite.add(name)
     if (update.sender.hasReadZone) for (const set of setsBesideSite(update, name)) pending.add(set)
   }
+  // Both the edits so far and the pending ones can remove the last address of a host.
   keepImpliedAway(update, withoutSite)
   if (pending.size > 0) storePending(update, pending)
   keepImpliedAway(update, withoutSite)
@@ -56,10 +62,11 @@ function storeOrdinary(draft: Draft, set: WantedSet): void {
   else if (isOfChain || isChanged(set)) throw refusal(`the edges generate ${set.name} ${set.type} themselves`)
 }
 
-function setsBesideSite({ zone }: Update, name: string): WantedSet[] {
+/** Returns the other sets of a site that the sender could keep as its own. */
+function setsBesideSite({ zone, sender }: Update, name: string): WantedSet[] {
   const sets = [zone.set(name, 'HTTPS')]
   if (zone.before.hasLink(name)) sets.push(zone.set(name === '@' ? linkLabel : `${linkLabel}.${name}`, 'TXT'))
-  return sets
+  return sets.filter(set => sender.mayChange(set.name, set.type))
 }
 
 /** A deletion must not uncover the site of the claim. */
@@ -67,7 +74,7 @@ function keepImpliedAway({ draft, zone, sender }: Update, withoutSite: ReadonlyS
   if (zone.before.around.site === undefined) return
   for (const name of impliedNames) {
     if (!showsClaimedSite(draft, name)) continue
-    const isUncovered = !showsClaimedSite(draft.log, name) && sender.mayOverride(name)
+    const isUncovered = !showsClaimedSite(draft.log, name) && sender.mayOverride(name, impliedRemoval)
     if (withoutSite.has(name) || isUncovered) removeImpliedRecord(draft, name)
   }
 }

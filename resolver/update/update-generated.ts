@@ -5,7 +5,7 @@ import type { Entry } from '../changes/change.ts'
 import { validates } from '../changes/delegations.ts'
 import type { Draft } from '../changes/draft.ts'
 import type { GeneratedSet } from '../changes/generated-set.ts'
-import { addOverride, dropOverrides, isRemoved } from '../changes/overrides.ts'
+import { addOverride, dropOverrides, isRemoved, type Override } from '../changes/overrides.ts'
 import { dataOfEntry } from '../changes/record-sets.ts'
 import { dataText } from '../wire/presentation.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
@@ -26,8 +26,9 @@ export interface Sender {
    * that it does not delete. Others do not know the generated ones.
    */
   readonly hasReadZone: boolean
-  /** Whether its key may change the overrides of a name. */
-  mayOverride(name: string): boolean
+  mayChange(name: string, type: string): boolean
+  /** Whether its key may add the override, and all edges would obey it. */
+  mayOverride(name: string, override: Override): boolean
   /** Whether an edge has or had this address. */
   isOfEdge(address: string): boolean
   /** Whether the target of an ALIAS has or had this address. */
@@ -64,7 +65,7 @@ function follow({ draft, sender }: Update, generated: GeneratedSet, set: WantedS
   const { name, type } = set
   draft.replace({ name, type, entries: [] })
   // A key that may delete only these records, such as that of an ACME client, uncovers the generated ones.
-  if (generated.isDisplaced && !sender.mayOverride(generated.host)) return
+  if (generated.isDisplaced && !sender.mayOverride(generated.host, { kind: 'removed', type })) return
   setOverrides(draft, generated, set)
 }
 
@@ -73,7 +74,9 @@ export function updateSiteSet(update: Update, generated: GeneratedSet, set: Want
   const { draft, sender } = update
   if (!isChanged(set)) return
   const isLink = ({ data }: Entry): boolean => data.startsWith('"dnslink=')
-  if (generated.source === 'challenge' && !sender.hasReadZone)
+  const keepsWholeZone =
+    sender.hasReadZone && sender.mayOverride(generated.host, { kind: 'removed', type: set.type })
+  if (generated.source === 'challenge' && !keepsWholeZone)
     storeOperations(draft, set, entriesOfSet(generated))
   else if (fitsOverrides(generated, set)) follow(update, generated, set)
   else if (!sender.hasReadZone) storeOperations(draft, set)
@@ -109,7 +112,12 @@ export function updateApexServers(update: Update, generated: GeneratedSet, set: 
 export function updateChild({ draft, zone }: Update, name: string, generated: readonly GeneratedSet[]): void {
   const [servers, signers] = ['NS', 'DS'].map(type => generated.find(set => set.type === type)!)
   const [ns, ds] = [zone.set(name, 'NS'), zone.set(name, 'DS')]
-  if (!isChanged(ns) && !isChanged(ds)) return
+  if (!isChanged(ns) && !isChanged(ds)) {
+    // The update may delete the records of an earlier provider, which the generated ones hide.
+    storeOperations(draft, ns, entriesOfSet(servers!))
+    storeOperations(draft, ds, entriesOfSet(signers!))
+    return
+  }
   if (isChanged(ns)) {
     const fits = fitsOverrides(servers!, ns)
     draft.replace({ name, type: 'NS', entries: fits ? [] : ns.wanted })

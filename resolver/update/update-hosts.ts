@@ -11,6 +11,7 @@ import { entriesOfSet, fitsOverrides, setOverrides, type Update } from './update
 import { isChanged, refusal, storeOperations, storeWanted, type WantedSet, without } from './wanted-zone.ts'
 
 const addressTypes = ['A', 'AAAA']
+const sourceTypes = ['SITE', 'ALIAS']
 
 export const isAddress = ({ type }: Pick<WantedSet, 'type'>): boolean => addressTypes.includes(type)
 
@@ -35,7 +36,7 @@ export function updateSiteHost(update: Update, name: string, generated: readonly
 }
 
 function requireReplacement({ draft, sender }: Update, name: string, sets: readonly WantedSet[]): void {
-  const isImplied = !['SITE', 'ALIAS'].some(type => draft.entriesOf(name, type).length > 0)
+  const isImplied = !hasSource(draft, name)
   const addsOwn = sets.some(({ type, shown, wanted }) => without(type, wanted, shown).length > 0)
   // Any address of its own displaces an implied site.
   if (isImplied && addsOwn && !sender.hasReadZone) return
@@ -96,7 +97,12 @@ function limitAliases(draft: Draft, name: string, family: 4 | 6): void {
   draft.replace({ name, type: 'ALIAS', entries })
 }
 
+/** Whether a host has a SITE or ALIAS record, which is the source of its addresses. */
+export function hasSource(draft: Draft, name: string): boolean {
+  return sourceTypes.some(type => draft.entriesOf(name, type).length > 0)
+}
+
 export function removeSource(draft: Draft, name: string): void {
-  for (const type of ['SITE', 'ALIAS']) draft.replace({ name, type, entries: [] })
+  for (const type of sourceTypes) draft.replace({ name, type, entries: [] })
   dropOverrides(draft, name, ({ kind, type }) => kind !== 'implied' && hostTypes.includes(type))
 }

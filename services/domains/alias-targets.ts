@@ -1,5 +1,5 @@
-// The addresses of ALIAS targets, looked up again before their TTL ends. The last known addresses stay while the servers
-// of a target fail, also over a restart.
+// The addresses of ALIAS targets, looked up again before their TTL ends. The last known addresses stay while the
+// servers of a target fail, also over a restart.
 
 import * as v from 'valibot'
 import type { StateFile } from '../../base/io/state-file.ts'

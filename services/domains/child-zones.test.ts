@@ -14,6 +14,7 @@ import {
 } from '../../resolver/changes/testing-surroundings.ts'
 import { validateZone } from '../../resolver/dnssec/validate-zone.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import { childOfParent } from './child-zones.ts'
 
 const apex = parseName('dev.example.com')
@@ -78,4 +79,12 @@ test('the suffix gets its name servers with glue', async () => {
     lines.filter(line => line.includes('cdn')),
     ['cdn 60 NS e-1.ns.cdn.example.com.', 'e-1.ns.cdn 60 A 192.0.2.53'],
   )
+})
+
+test('the parent keeps its own DS record while the zone file of the child is not loaded', async () => {
+  const parent = await logWith(`dev DS ${ds}`)
+  const hosts = [{ name: parseName('a.ns.cdn.example'), addresses: [] }]
+  const zone = createUnavailableZone(apex)
+  const child = childOfParent(parent, { domain: 'dev.example.com', hosts, ttlS: 60, zone }, nowS)
+  assert.ok(linesIn(builtOf(parent, { ...surroundings, children: [child] }).zone).includes(`dev 60 DS ${ds}`))
 })

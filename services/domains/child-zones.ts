@@ -19,10 +19,10 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ChildZone {
   /** In lower case, without a dot at the end. */
   readonly domain: string
-  /** Its name servers. The addresses of those within the parent become glue. */
+  /** The addresses of name servers within the parent become glue. */
   readonly hosts: Delegation['hosts']
   readonly ttlS: number
-  /** Its log, if the edges build the zone from that. The DS records then follow from the log. */
+  /** If the edges build the zone from its log, the DS records follow from that. */
   readonly log?: ChangeLog | undefined
   /** Any other zone, such as a zone file or the suffix. The DS records follow its CDS or DNSKEY records. */
   readonly zone?: Zone | undefined
@@ -34,6 +34,8 @@ interface Keys extends Pick<Child, 'ds' | 'keys'> {
 }
 
 const unsigned: Keys = { ds: [], keys: [] }
+/** The parent's own DS records stay, so that a zone file that is not loaded yet does not lose its protection. */
+const unknown: Keys = { ds: [], keys: undefined }
 
 export function childOfParent(parent: ChangeLog, child: ChildZone, nowS: number): Child {
   const apex = parseName(child.domain)
@@ -63,12 +65,16 @@ function mayBeElsewhere(parent: ChangeLog, name: string, { hosts }: ChildZone, n
 }
 
 function keysOf(apex: Name, { log, zone }: ChildZone, nowS: number): Keys {
-  if (!log?.hasZone) return zone === undefined || zone.isUnavailable ? unsigned : keysOfZone(zone)
+  if (!log?.hasZone) {
+    if (zone === undefined) return log?.settings.published ? unknown : unsigned
+    return zone.isUnavailable ? unknown : keysOfZone(zone)
+  }
   if (isPresigned(log)) return keysOfZone(presignedView(log))
   const { signing } = log.settings
   if (!signing) return unsigned
   const isDue = nowS >= (signing.forParent?.fromS ?? 0)
   const ds = isDue ? wantedDs(apex, signing).map(data => ({ ttlS: signing.ttlS, data })) : []
+  // Invalid data must throw here, and not while the parent is built.
   for (const entry of ds) dataOfEntry('DS', entry)
   for (const data of signing.keys) dataOfEntry('DNSKEY', { ttlS: 0, data })
   return { ds, keys: signing.keys, isShared: signing.otherKeys.length > 0 }

@@ -27,16 +27,23 @@ test('the next owner of a domain gets no record of the one before, whatever its 
   } as unknown as SecondariesOptions)
   const transferOf = async (built: Built) => {
     await secondaries.prepare(domain, () => built)
-    return secondaries.zoneOf(built, true)
+    const zone = secondaries.zoneOf(built, true)
+    secondaries.noteSent(domain, zone, '192.0.2.53')
+    return zone
   }
   await transferOf(builtBy('ann', 1))
   const same = await transferOf(builtBy('bob', 1))
   assert.equal(same.node(parseName('ann.example.com'), apex), undefined)
   assert.ok(same.node(parseName('bob.example.com'), apex))
   const own = await transferOf(builtBy('bob', 2))
-  assert.equal(secondaries.journalOf(domain)!.since(own, 1)?.length, 1)
+  assert.equal(secondaries.changesSince(domain, own, 1, '192.0.2.53')?.length, 1)
+  assert.equal(
+    secondaries.changesSince(domain, own, 1, '192.0.2.54'),
+    undefined,
+    'it has the copy of another edge',
+  )
   const later = await transferOf(builtBy('eve', 3))
-  assert.equal(secondaries.journalOf(domain)!.since(later, 2), undefined)
+  assert.equal(secondaries.changesSince(domain, later, 2, '192.0.2.53'), undefined)
 })
 
 test('a test restore sends NOTIFY only after it has replaced its original', async () => {

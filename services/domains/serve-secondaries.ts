@@ -1,14 +1,17 @@
 // What the secondaries of a domain get from this edge: fixed versions of the zone, their differences, and NOTIFY.
 //
 // A version is made in slices when a secondary first asks for its serial. So a domain without secondaries costs
-// nothing. Generated records can change without the serial. The version is then made again, because updates act on the
-// present records, and no difference leads on from it, because secondaries may have either one.
+// nothing.
+//
+// Generated records can change without the serial, and differ between edges. A version is then made again, because
+// updates act on the present records. A difference goes only to a secondary that got its serial from this edge, and
+// only if that serial had a single version.
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { serialOf, soaOf } from '../../resolver/transfer/axfr-messages.ts'
-import { createJournal, type Journal } from '../../resolver/transfer/ixfr-journal.ts'
+import { createJournal, type Difference, type Journal } from '../../resolver/transfer/ixfr-journal.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 import type { Rrset } from '../../resolver/zone/rrset.ts'
 import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
@@ -29,6 +32,8 @@ interface Version {
   readonly owner: string
   readonly zone: Zone
   readonly journal: Journal
+  /** The latest transfers of the journal's versions, as address and serial. */
+  readonly sent: Set<string>
   readonly madeAt: number
   /** Summary of the surroundings, which generated records depend on. */
   readonly around: string
@@ -40,6 +45,7 @@ interface Version {
 const versionMsMax = 86_400_000
 /** A transfer waits this long for the addresses of a new ALIAS, because they do not change the serial. */
 const lookUpMs = 3000
+const sentMax = 256
 
 export class Secondaries {
   readonly #options: SecondariesOptions
@@ -62,8 +68,22 @@ export class Secondaries {
     return zone !== undefined && !built.zone.isUnavailable ? zone : createUnavailableZone(built.log.apex)
   }
 
-  journalOf(domain: string): Journal | undefined {
-    return this.#versions.get(domain)?.journal
+  /** Returns undefined if the secondary at `address` needs the whole zone. */
+  changesSince(
+    domain: string,
+    zone: Zone,
+    serial: number,
+    address: string,
+  ): readonly Difference[] | undefined {
+    const version = this.#versions.get(domain)
+    return version?.sent.has(`${address} ${serial}`) ? version.journal.since(zone, serial) : undefined
+  }
+
+  noteSent(domain: string, zone: Zone, address: string): void {
+    const sent = this.#versions.get(domain)?.sent
+    if (sent === undefined) return
+    sent.add(`${address} ${serialOf(soaOf(zone))}`)
+    if (sent.size > sentMax) sent.delete(sent.values().next().value!)
   }
 
   /** Makes a version of the present zone, unless it has one. Throws a Fault for invalid records. */
@@ -82,10 +102,11 @@ export class Secondaries {
       const zone = await runInSlices(fixedCopy(built.transferred?.() ?? built.zone))
       const continues = last !== undefined && !last.isRemade && !isRemade
       const journal = continues ? last.journal : createJournal()
+      const sent = continues ? last.sent : new Set<string>()
       if (continues) await runInSlices(journal.record(last.zone, zone))
       const { owner } = built.log.id
       if (present()?.log.id.owner === owner)
-        this.#versions.set(domain, { owner, zone, journal, madeAt: date(), around, isRemade })
+        this.#versions.set(domain, { owner, zone, journal, sent, madeAt: date(), around, isRemade })
     })
   }
 

@@ -120,8 +120,7 @@ export class ZoneProtocols {
     client: ClientAddress,
   ): Generator<Uint8Array | Promise<void>, void> {
     const { built, host } = this.#options
-    const times = this.#transferredAt.get(domain) ?? new Map<Name, number>()
-    this.#transferredAt.set(domain, times.set(foldCase(readSigned(packet)!.tsig.keyName), host.clock.now()))
+    this.#noteTransfer(domain, readSigned(packet)!.tsig.keyName, client)
     yield this.#secondaries
       .prepare(domain, () => built.get(domain))
       .catch(err => {
@@ -137,6 +136,16 @@ export class ZoneProtocols {
     } finally {
       messages?.return?.()
     }
+  }
+
+  /** A secondary transfers each hour, which says nothing about an ACME client that shares its key. */
+  #noteTransfer(domain: string, keyName: Name, client: ClientAddress): void {
+    const log = this.#logOfDomain(domain)
+    const secondary = log?.settings.secondaries?.find(({ address }) => address === client.address)
+    const ownKey = secondary && this.#keysOf(log!).get(secondary.key)
+    if (ownKey !== undefined && foldCase(ownKey.name) === keyName) return
+    const times = this.#transferredAt.get(domain) ?? new Map<Name, number>()
+    this.#transferredAt.set(domain, times.set(keyName, this.#options.host.clock.now()))
   }
 
   zoneChanged(domain: string): void {
@@ -195,7 +204,10 @@ export class ZoneProtocols {
         const found = built.get(domain)
         return found === undefined ? [] : [this.#secondaries.zoneOf(found, transport === 'tcp')]
       },
-      journal: { since: (zone, serial) => this.#secondaries.journalOf(domain)?.since(zone, serial) },
+      journal: {
+        since: (zone, serial, { address }) => this.#secondaries.changesSince(domain, zone, serial, address),
+      },
+      onSent: (zone, { address }) => this.#secondaries.noteSent(domain, zone, address),
       get keys() {
         return keys()
       },
@@ -266,9 +278,9 @@ export class ZoneProtocols {
       if (opcode === opcodes.NOTIFY) {
         const { primary } = zone.settings
         return await answerSigned(packet, known, async (_, key) => {
-          if (!primary || keys.get(primary.key) !== key) return rcodes.REFUSED
+          if (!primary || keys.get(primary.key) !== key) return { rcode: rcodes.REFUSED }
           this.#follower.notified(domain)
-          return rcodes.NOERROR
+          return { rcode: rcodes.NOERROR }
         })
       }
       meter.count('dns.updates')
@@ -283,6 +295,7 @@ export class ZoneProtocols {
           const at = this.#transferredAt.get(domain)?.get(foldCase(name))
           return at !== undefined && host.clock.now() - at < transferCountsMs
         },
+        hasOldEdges: host.hasOldEdges,
         history: {
           isOfEdge: address => edgeAddresses?.has(address) ?? false,
           wasOfTarget: (target, address) => built.wasOfTarget(target, address),

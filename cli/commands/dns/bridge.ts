@@ -9,6 +9,7 @@ import { nameServersFor } from '../../../client/domains/admit-edges.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
 import { recordChangeOf } from '../../../client/domains/change-zone.ts'
 import { createBridge } from '../../../client/domains/update-bridge.ts'
+import { missingFeature, readFeatures } from '../../../client/edge-features.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { serveTcp } from '../../../resolver/io/tcp.ts'
 import { serveUdp } from '../../../resolver/io/udp.ts'
@@ -36,6 +37,8 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     site: (await session.claim()).label,
     nameServers: servers.map(({ host }) => host),
     meter,
+    hasOldEdges: async () =>
+      missingFeature(await readFeatures(session.network.edges), 'removable-implied-records') !== undefined,
     onChange: result => printResult(recordChangeOf(session.domain, result), options),
     onRefused: why => printWarning(`An update was refused: ${why}`),
   })

@@ -46,7 +46,8 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
     print('Add this DS record at the registrar, alongside the existing ones:', 'DS', ds)
   else
     print(
-      'The domain works, but resolvers do not validate it yet. As the next step, enter this DS record\n  at the registrar once only edges are name servers:',
+      'The domain works, but resolvers do not validate it yet. As the next step, enter this DS record\n' +
+        '  at the registrar once only edges are name servers:',
       'DS',
       ds,
     )
