@@ -14,7 +14,7 @@ import type { Team } from '../names/team.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
 import type { ChainRules, MessageCall } from './evm.ts'
 import { roles } from './invitation.ts'
-import { invitationIn, isClaimChange, teamEdgeMark } from './team-calls.ts'
+import { addedDomainsMark, invitationIn, isClaimChange, teamEdgeMark } from './team-calls.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
@@ -38,6 +38,8 @@ export function admitCall(admission: Admission, call: MessageCall): string | und
 
 const roleHint =
   'An administrator gives rights to a site with `inxt network role`, and `inxt key new` creates keys.'
+
+const installHint = 'Install the version of the other edges on this server, and run the command again.'
 
 function denied(what: string, { hint = roleHint } = {}): Fault {
   return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
@@ -110,12 +112,16 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
   const isEdge = numberAt(values, 0) === roles.indexOf('edge')
   if (isEdge && !call.data.endsWith(teamEdgeMark))
     throw denied('this network has roles and keys, which an edge of release 0.3.0 cannot verify', {
-      hint: 'Install the version of the other edges on this server, and run the command again.',
+      hint: installHint,
     })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
   // The contract refuses a stranger, who must not learn which names exist.
   if (invitation === undefined) return undefined
   if (!invitation.isEnded) {
+    if (isEdge && !call.data.includes(addedDomainsMark) && admission.team.claims().some(one => one.isAdded))
+      throw denied('this network has domains that an edge of release 0.5.0 or earlier would deny', {
+        hint: installHint,
+      })
     const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)
     // A reinstalled server joins before its former edge is removed, and release 0.4.0 repeats host names.
     if (!isEdge && isTaken(textAt(values, 1), others)) throw nameTaken(textAt(values, 1))

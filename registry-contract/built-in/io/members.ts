@@ -15,7 +15,7 @@ import { childNode } from '../../names/label.ts'
 import { addressOfKey } from '../../signed/account-address.ts'
 import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { ghostMark, inheritanceMark, teamEdgeMark } from '../team-calls.ts'
+import { addedDomainsMark, ghostMark, inheritanceMark, teamEdgeMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -113,7 +113,8 @@ export class Members {
     const signature = signHash(invitationKey(invitation), keccak_256(fromHex(encoded)!))
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
-    const marks = (ghost === undefined ? '' : ghostMark + ghost.slice(2)) + teamEdgeMark
+    const replaced = ghost === undefined ? '' : ghostMark + ghost.slice(2)
+    const marks = addedDomainsMark + replaced + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }
 
