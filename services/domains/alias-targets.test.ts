@@ -36,13 +36,15 @@ async function followTarget(ttlS: number) {
   return { aliases, target, pass }
 }
 
-for (const ttlS of [5, 20, 300]) {
-  test(`a new address is known before the target's TTL of ${ttlS} s ends, with one look-up`, async () => {
+for (const ttlS of [6, 21, 300]) {
+  test(`no answer lets an old address outlive the target's TTL of ${ttlS} s, with one look-up`, async () => {
     const { aliases, target, pass } = await followTarget(ttlS)
     target.addresses = ['192.0.2.2']
-    await pass(ttlS - 1)
+    const servedS = aliases.get(host).ttlS!
+    assert.equal(servedS, Math.floor(ttlS / 2))
+    // The zone gets the address in the round after that.
+    await pass(ttlS - servedS - 1)
     assert.deepEqual(aliases.get(host).addresses, ['192.0.2.2'])
-    assert.equal(aliases.get(host).ttlS, ttlS)
     assert.equal(target.lookUps, 2)
     assert.ok(aliases.hasHad(host, '192.0.2.1'))
   })

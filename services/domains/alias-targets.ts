@@ -1,5 +1,5 @@
-// The addresses of ALIAS targets, looked up again before their TTL ends. The last known addresses stay while the
-// servers of a target fail, also over a restart.
+// The addresses of ALIAS targets. An edge keeps them for one part of their TTL, and leaves the rest to resolvers, so
+// that no address outlives it. The last known addresses stay while the servers of a target fail, also over a restart.
 
 import * as v from 'valibot'
 import type { StateFile } from '../../base/io/state-file.ts'
@@ -23,6 +23,7 @@ interface Target {
   readonly host: string
   /** Undefined until a look-up succeeds. */
   addresses: readonly string[] | undefined
+  /** The part of its TTL that answers may carry. */
   ttlS?: number | undefined
   /** Addresses that it had before, the latest first. */
   former: readonly string[]
@@ -30,7 +31,7 @@ interface Target {
   isTried: boolean
 }
 
-/** A look-up begins `lead` before the TTL ends, because rounds are a second apart. */
+/** A look-up begins `lead` early, because it waits for one round, and its result for another. */
 const intervalS = { min: 1, max: 3600, lead: 2, afterFailure: 10 }
 const runningMax = 32
 const addressesMax = 32
@@ -114,11 +115,12 @@ export class AliasTargets {
   async #resolve(target: Target): Promise<void> {
     const found = await this.#resolver.addresses(parseName(target.host))
     const addresses = found?.addresses.slice(0, addressesMax) ?? target.addresses
-    const ttlS = found?.addresses.length ? found.ttlS : target.ttlS
+    const keptS = Math.min(intervalS.max, Math.ceil((found?.ttlS ?? 0) / 2))
+    const ttlS = found?.addresses.length ? found.ttlS - keptS : target.ttlS
     const isChanged =
       !target.isTried || addresses?.join() !== target.addresses?.join() || ttlS !== target.ttlS
     const restS = found?.addresses.length
-      ? Math.min(intervalS.max, Math.max(intervalS.min, found.ttlS - intervalS.lead))
+      ? Math.max(intervalS.min, keptS - intervalS.lead)
       : intervalS.afterFailure
     const known = new Set([...(target.addresses ?? []), ...target.former])
     const former = [...known.difference(new Set(addresses))].slice(0, formerMax)

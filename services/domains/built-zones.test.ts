@@ -41,6 +41,8 @@ test('changes are answered while a new ALIAS is looked up, and its host keeps it
   assert.deepEqual(answersOf(aliased), ['192.0.2.1', 'nxdomain'])
   const later = await edited(aliased, adding('new A 192.0.2.2'))
   assert.deepEqual(answersOf(later), ['192.0.2.1', '192.0.2.2'])
+  const affected = ['slow.example.', 'other.example.'].map(host => zones.domainsWithTarget(new Set([host])))
+  assert.deepEqual(affected, [['example.com'], []])
   target.isTried = true
   assert.deepEqual(answersOf(later), ['error', '192.0.2.2'])
   target.addresses = ['192.0.2.3']

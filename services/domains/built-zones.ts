@@ -92,6 +92,13 @@ export class BuiltZones {
     return new Set(this.all().flatMap(({ targets }) => targets))
   }
 
+  /** Returns the domains that have an ALIAS to one of `hosts`. */
+  domainsWithTarget(hosts: ReadonlySet<string>): string[] {
+    return this.all()
+      .filter(({ targets }) => targets.some(host => hosts.has(host)))
+      .map(({ log }) => log.id.domain)
+  }
+
   /** Whether the target of an ALIAS has or had this address. */
   wasOfTarget(target: string, address: string): boolean {
     return this.#options.aliases.hasHad(target, address)
