@@ -44,6 +44,7 @@ import { zoneWarnings } from '../domains/zone-warnings.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { listClaims, listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { otherClaimWarnings } from './other-claims.ts'
 
 export interface TargetSite {
   readonly name: string
@@ -78,7 +79,7 @@ export class PublicationTarget {
     this.#domain = nameText(apex).slice(0, -1)
   }
 
-  /** Faults: chain/*, net/unreachable. */
+  /** Faults: input/invalid, chain/*, net/unreachable. */
   static async open(site: TargetSite, apex: Name): Promise<PublicationTarget> {
     const target = new PublicationTarget(site, apex)
     await target.#read()
@@ -136,11 +137,14 @@ export class PublicationTarget {
   async #claimOf(domain: string): Promise<Claimed | undefined> {
     const { chain, live, name } = this.#site
     if (this.#isOfSuffix(domain) || domainHash(domain) === undefined) return undefined
-    const claims = (await listClaims(chain, domain))
-      .filter(({ label }) => label === name)
-      .map(({ claim }) => claim)
+    const all = await listClaims(chain, domain)
+    const claims = all.filter(({ label }) => label === name).map(({ claim }) => claim)
     const { owner } = await readName(chain.reader, chain.addresses, name)
     const claim = claims.find(one => holderOf(one) === owner) ?? claims[0]
+    if (claim === undefined && domain === this.#domain) {
+      const others = all.map(one => one.claim)
+      for (const text of otherClaimWarnings(others, { name, owner })) this.#site.onWarning(text)
+    }
     if (claim === undefined) return undefined
     const zone = await openZone(chain, claim, live, { claimMs: 30_000 }).catch(error => {
       if (!isFault(error, 'edge/failed')) throw error
