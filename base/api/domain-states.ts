@@ -18,6 +18,10 @@ const domainState = v.object({
     v.picklist(['unsigned', 'secure', 'island', 'bogus', 'unclear']),
     'An `island` is signed without a DS record. In a `bogus` zone, no DS record matches a key at the edges.',
   ),
+  isSigned: about(
+    v.optional(v.boolean()),
+    'Whether the served zone has keys, even if `dnssec` is `unclear`.',
+  ),
   hosts: about(v.array(v.string()), 'The name servers in the parent zone, if the edge has kept them.'),
   servers: about(
     v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),

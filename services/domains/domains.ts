@@ -46,7 +46,7 @@ import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
 export interface Domains
-  extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf' | 'zoneOf'> {
+  extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf' | 'isSigned' | 'zoneOf'> {
   readonly logs: ChangeLogs
   readonly resolver: RecordResolver
   /** Whether the previous run served the domain for this owner. */
@@ -245,7 +245,7 @@ export async function openDomains(
         ...state,
         dnssec: state.isServed ? served.securityOf(claimStatus, ds) : 'unclear',
         servers: servers.of(claim),
-        ...(state.isServed && { sites: served.shownSites(domain) }),
+        ...(state.isServed && { isSigned: served.isSigned(domain), sites: served.shownSites(domain) }),
         ...(parent !== undefined && { parent: parent.claim.name }),
         ...(problem !== undefined && { problem }),
       }

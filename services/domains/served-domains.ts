@@ -97,6 +97,10 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     label: unimplied.get(domain)?.length === impliedNames.length ? undefined : served.get(domain)!.label,
     byHost: sites.get(domain)?.byHost,
   })
+  const keysOf = (apex: Name): Uint8Array[] => {
+    const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)
+    return keys !== undefined && 'data' in keys ? keys.data.map(dataOctets) : []
+  }
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
       const isOnlyDelegations = changes.every(keepsSite)
@@ -191,9 +195,8 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     securityOf({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security {
       if (confirmed === undefined) return 'unclear'
       const apex = parseName(domain)
-      const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)
-      const rdata = keys !== undefined && 'data' in keys ? keys.data.map(dataOctets) : []
-      return securityOf(apex, ds, rdata)
+      return securityOf(apex, ds, keysOf(apex))
     },
+    isSigned: (domain: string) => keysOf(parseName(domain)).length > 0,
   }
 }

@@ -34,8 +34,14 @@ export async function domainList(options: AccountOptions & { json: boolean }): P
   line()
 }
 
-function rowOf({ domain, delegation, parent, dnssec, sites }: ListedDomain): string[] {
+function dnssecText({ dnssec, isSigned }: ListedDomain): string {
+  if (dnssec !== 'unclear' || isSigned === undefined) return dnssecTexts[dnssec]
+  return `${isSigned ? 'signed' : 'not signed'}, DS record unknown`
+}
+
+function rowOf(listed: ListedDomain): string[] {
+  const { domain, delegation, parent, sites } = listed
   const more = sites.length > sitesShownMax ? ` and ${sites.length - sitesShownMax} more` : ''
   const servers = parent === undefined ? delegationTexts[delegation] : `as for ${parent}`
-  return [domain, servers, dnssecTexts[dnssec], sites.slice(0, sitesShownMax).join(', ') + more]
+  return [domain, servers, dnssecText(listed), sites.slice(0, sitesShownMax).join(', ') + more]
 }

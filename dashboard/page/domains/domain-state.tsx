@@ -32,10 +32,12 @@ export function DelegationBadge({ delegation, parent }: ListedDomain) {
   return <Badge tone={tone}>{text}</Badge>
 }
 
-export function DnssecBadge({ dnssec, delegation }: ListedDomain) {
+export function DnssecBadge({ dnssec, delegation, isSigned }: ListedDomain) {
   // No resolver minds the DS record of the old provider until the name servers change.
   if (dnssec === 'bogus' && delegation === 'elsewhere')
     return <Badge tone="warning">Prepare before the move</Badge>
+  if (dnssec === 'unclear' && isSigned !== undefined)
+    return <Badge>{isSigned ? 'Signed' : 'Not signed'}, DS record unknown</Badge>
   const [tone, text] = securities[dnssec]
   return <Badge tone={tone}>{text}</Badge>
 }

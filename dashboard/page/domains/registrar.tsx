@@ -77,8 +77,8 @@ function Delegation(props: ListedDomain & Pick<Entries, 'confirmation'>) {
   )
 }
 
-function Unsigned({ domain, dnssec }: ListedDomain) {
-  if (dnssec === 'secure' || dnssec === 'island')
+function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
+  if (isSigned && dnssec !== 'bogus')
     return (
       <>
         <p>The zone is signed. This command shows more.</p>
