@@ -5,7 +5,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
+import { isOfSameTeam, siteRecordRefusal } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
@@ -16,6 +16,7 @@ import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
+import { signerAddress } from '../signed-request.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { changeToUndo, removeRecords, setRecords, undoChange } from './edit-records.ts'
@@ -68,7 +69,7 @@ export async function addRecord(
   const set = typedSet(request)
   const { name, type, entries } = set
   await using session = await openFor(request, set)
-  await requireServable(session, set)
+  await requireServable(session, set, request)
   const begin = await zoneOpener(session)
   const { insteadOf } = request
   const change = await carryOut(session, 'add', request, draft => {
@@ -85,7 +86,7 @@ export async function addRecord(
 export async function setRecord(request: RecordRequest): Promise<RecordChange> {
   const set = typedSet(request)
   await using session = await openFor(request, set)
-  await requireServable(session, set)
+  await requireServable(session, set, request)
   const begin = await zoneOpener(session)
   const change = await carryOut(session, 'set', request, draft => {
     begin(draft)
@@ -201,10 +202,32 @@ function familyOf(type: string, { family }: RecordRequest): Pick<Entry, 'family'
   return { family }
 }
 
-async function requireServable(session: DomainSession, { type, entries }: RecordSet): Promise<void> {
-  const { data, family } = entries[0]!
-  if (type === 'SITE') await requireOwnSite(session, data)
+async function requireServable(
+  session: DomainSession,
+  set: RecordSet,
+  request: ChangeRequest,
+): Promise<void> {
+  const { data, family } = set.entries[0]!
+  if (set.type === 'SITE') await requireOwnSite(session, data)
+  if (set.type === 'SITE' && request.dryRun) await requireRightToSite(session, set, request)
   if (family !== undefined) await requireOfEdges(session, 'single-family-aliases')
+}
+
+/** Makes the check of the edges for a dry run, if a wallet tells who would sign. Fault access/denied. */
+async function requireRightToSite(
+  session: DomainSession,
+  set: RecordSet,
+  request: ChangeRequest,
+): Promise<void> {
+  const site = set.entries[0]!.data
+  const isShown = session.zone.log.entriesOf(set.name, 'SITE').some(({ data }) => data === site)
+  const [chain, domain] = [await session.chain(), await session.claim()]
+  if (isShown || session.key !== undefined || !domain.claim.isAdded) return
+  const account = await signerAddress(request, chain).catch(withoutFault)
+  if (account === undefined) return
+  const team = await teamOf(chain, domain.claim.owner)
+  const refusal = siteRecordRefusal(team, account.toLowerCase(), domain, site, Date.now())
+  if (refusal !== undefined) throw new Fault('access/denied', refusal)
 }
 
 /** Returns the one spelling of a check, which for a record names its port. Fault input/invalid. */

@@ -5,7 +5,7 @@ import { hasEverActed, may, refusalOf } from './rights.ts'
 import { holderOf, holdersOf, type Team } from './team.ts'
 
 export interface ClaimedDomain {
-  readonly claim: Pick<ClaimEntry, 'name' | 'owner' | 'holders'>
+  readonly claim: Pick<ClaimEntry, 'name' | 'owner' | 'holders' | 'isAdded'>
   /** The claim's site. */
   readonly label?: string | undefined
 }
@@ -15,6 +15,22 @@ const targetOf = ({ claim, label }: ClaimedDomain) => ({ owner: holderOf(claim),
 /** Returns why an account may not change a domain now, or undefined. */
 export function domainRefusal(team: Team, account: string | undefined, domain: ClaimedDomain, now: number) {
   return refusalOf(team, account, 'dns', targetOf(domain), now)
+}
+
+/**
+ * Returns why an account may not show `site` at a further host of a domain, or undefined. Domains that were only
+ * claimed keep the rule of release 0.5.0, and may show every site of the team.
+ */
+export function siteRecordRefusal(
+  team: Team,
+  account: string | undefined,
+  { claim, label }: ClaimedDomain,
+  site: string,
+  now: number,
+): string | undefined {
+  if (!claim.isAdded || site === label) return undefined
+  const refusal = refusalOf(team, account, 'dns', { owner: holderOf(claim), label: site }, now)
+  return refusal && `a SITE record needs a right to its site, and ${refusal}`
 }
 
 /** The site plays no part: a domain can move, and outside a team the owner of its site has no right to it. */

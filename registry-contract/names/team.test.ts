@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { changeRefusal } from './change-refusal.ts'
 import { domainHash, noSite } from './domain-claims.ts'
+import { siteRecordRefusal } from './domain-rights.ts'
 import { Team } from './team.ts'
 import type { TeamChange } from './team-change.ts'
 
@@ -60,4 +61,14 @@ test('a publisher of named sites adds only the domains that were granted', () =>
   assert.equal(refusal(ada, 'b.example'), undefined)
   assert.equal(refusal(bob, 'a.example'), undefined)
   assert.match(refusal(bob, 'a.example', 'b.example')!, /has no right to b\.example/)
+})
+
+test('a SITE record in an added domain needs a right to its site', () => {
+  const team = foundTeam()
+  change(team, ada, { kind: 'domainsAdded', domains: ['a.example'] })
+  claim(team, 'b.example', ada)
+  const [added, claimed] = team.claims().map(claim => ({ claim }))
+  assert.equal(siteRecordRefusal(team, bob, added!, 'shop', 0), undefined)
+  assert.match(siteRecordRefusal(team, bob, added!, 'blog', 0)!, /has no right to blog/)
+  assert.equal(siteRecordRefusal(team, bob, claimed!, 'blog', 0), undefined)
 })

@@ -6,9 +6,10 @@ import {
   domainRefusal,
   hasEverHeld,
   hasValidMaker,
+  siteRecordRefusal,
 } from '../../registry-contract/names/domain-rights.ts'
-import { refusalOf, stateOf } from '../../registry-contract/names/rights.ts'
-import { holderOf, type Team } from '../../registry-contract/names/team.ts'
+import { stateOf } from '../../registry-contract/names/rights.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Change, LogId } from '../../resolver/changes/change.ts'
 import type { ChangeLog, IsOwner } from '../../resolver/changes/change-log.ts'
@@ -97,24 +98,19 @@ export class ChangeRights {
 
   /** One of `accounts` needs a right to each site that the change newly shows at a host. */
   #refusalOfSites(log: ChangeLog, change: Change, accounts: readonly (string | undefined)[]) {
-    const { claim, label } = this.#domainOf(log.id)
-    // Domains that were only claimed keep the rule of release 0.5.0, and may show every site of the team.
-    if (!claim.isAdded) return undefined
-    const owner = holderOf(claim)
+    const domain = this.#domainOf(log.id)
     for (const { name, type, after } of change.writes) {
       if (type !== 'SITE') continue
       for (const { data: site } of after) {
-        if (site === label || log.entriesOf(name, type).some(({ data }) => data === site)) continue
-        const target = { owner, label: site }
-        const refusals = accounts.map(one => refusalOf(this.#team(), one, 'dns', target, this.#date()))
-        if (refusals.includes(undefined)) continue
-        return `a SITE record needs a right to its site, and ${refusals.at(-1)}`
+        if (log.entriesOf(name, type).some(({ data }) => data === site)) continue
+        const refusals = accounts.map(one => siteRecordRefusal(this.#team(), one, domain, site, this.#date()))
+        if (!refusals.includes(undefined)) return refusals.at(-1)
       }
     }
     return undefined
   }
 
-  #domainOf(id: Claimant): ClaimedDomain & { readonly claim: Partial<Pick<ClaimEntry, 'isAdded' | 'site'>> } {
+  #domainOf(id: Claimant): ClaimedDomain & { readonly claim: Partial<Pick<ClaimEntry, 'site'>> } {
     const { domain: name, owner } = id
     const claim = claimsTo(this.#team().claims(), name).find(one => one.owner === owner) ?? { name, owner }
     return { claim, label: this.#siteOf(id) }
