@@ -18,7 +18,7 @@ import { type ClaimAdder, openClaimAdder } from './add-claims.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { requireForeign } from './domain-lookup.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type ExportFile, exportsIn, exportsMax, readExportFile } from './export-files.ts'
+import { exportsIn, exportsMax } from './export-files.ts'
 import { nameInFileName } from './export-name.ts'
 import { hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
 import {
@@ -42,10 +42,9 @@ import {
 } from './own-domains.ts'
 import { requireImportable } from './plan-import.ts'
 import { type ImportedZone, importRecords, isUsualNote } from './read-export.ts'
-import { readUpload } from './read-upload.ts'
+import { readExportOf } from './read-upload.ts'
 import { inParallel } from './scan-zone.ts'
 import { recordsOf } from './served-records.ts'
-import { unsignedWarnings } from './unsigned-warnings.ts'
 import { zoneOf } from './zone-keys.ts'
 
 /** Without `domain`, the file tells the name of its zone. Without `file` and `from`, the zone is empty. */
@@ -57,7 +56,7 @@ export interface DomainSource {
 }
 
 export interface AddDomainsRequest
-  extends Omit<ImportRequest, 'domain' | 'file' | 'keyFile' | 'sites' | 'onPlan'> {
+  extends Omit<ImportRequest, 'domain' | 'file' | 'content' | 'keyFile' | 'sites' | 'onPlan'> {
   readonly domains?: readonly DomainSource[] | undefined
   /** A folder with one export for each zone. */
   readonly folder?: string | undefined
@@ -149,11 +148,6 @@ async function readSources(request: AddDomainsRequest): Promise<{ jobs: Job[]; u
 function outcomeOf({ domain, file }: DomainSource): Outcome {
   const nothing = { parent: undefined, steps: undefined, error: undefined, changed: [], warnings: [] }
   return { domain, file, status: 'ready', recordCount: 0, ...nothing }
-}
-
-function readExportOf({ file, content }: DomainSource, domain: string | undefined): ExportFile | undefined {
-  if (content !== undefined) return readUpload({ file: file ?? 'the upload', content }, domain)
-  return file === undefined ? undefined : readExportFile(file, domain)
 }
 
 /** Adds the files that the export includes to `included`. */
@@ -334,7 +328,6 @@ class Addition {
     }
     const review = await reviewImport(session, imported, request, true)
     const { stored } = await storeImport(session, parent, review, request)
-    if (request.unsigned) later.push(...unsignedWarnings(log, parent))
     outcome.changed = review.plan.changed.filter(text => !isUsualNote(text))
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored

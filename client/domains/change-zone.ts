@@ -2,6 +2,7 @@
 
 import type { TargetHealth } from '../../base/api/health.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { entriesBeyond } from '../../resolver/changes/record-sets.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
@@ -24,13 +25,16 @@ export interface RecordChange {
 
 /** Returns the mistakes that a draft introduces. */
 async function newMistakes({ domain, network }: DomainSession, draft: Draft): Promise<string[]> {
-  const [before, after] = [new Draft(draft.log).recordSets(), draft.recordSets()]
+  const mistakesIn = (zone: Draft): Set<string> => {
+    const implied = impliedNames.filter(name => showsClaimedSite(zone, name))
+    return new Set(zoneWarnings(domain, zone.recordSets(), implied))
+  }
   const written = draft.writes().map(({ name, type, after, before = after }) => ({
     name,
     type,
     entries: entriesBeyond(after, before),
   }))
-  const fresh = new Set(zoneWarnings(domain, after)).difference(new Set(zoneWarnings(domain, before)))
+  const fresh = mistakesIn(draft).difference(mistakesIn(new Draft(draft.log)))
   return [
     ...fresh,
     ...siteAliasWarnings(domain, written, network.suffix),

@@ -82,11 +82,12 @@ export async function checkSession(
       ({ name, isAdded }) => name.endsWith(`.${domain}`) && (isAdded || delegates({ domain, sets }, name)),
     )
     .map(({ name }) => name)
+  const implied = file === undefined ? impliedRecords(zone.log, label).map(({ name }) => name) : undefined
   const report = await checkMove({
     domain: session.domain,
     parent,
     sets,
-    implied: file === undefined ? impliedRecords(zone.log, label).map(({ name }) => name) : [],
+    implied: implied ?? [],
     subzones,
     ownKeys: await servedKeys(session),
     oldServers: from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)],
@@ -103,7 +104,7 @@ export async function checkSession(
   // A domain that leaves may be going to the provider of these services.
   const isLeaving = parent.isDelegated && from !== undefined
   const hasMoved = parent.isDelegated && parent.otherServers.length === 0 && !isLeaving
-  const review = await reviewZone(session.domain, sets)
+  const review = await reviewZone(session.domain, sets, implied)
   const bound = Object.groupBy(review.bound, ({ loss }) =>
     (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
   )

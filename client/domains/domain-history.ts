@@ -1,8 +1,10 @@
 // Who changed what in a domain, as far as its log still holds it.
 
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
+import { withoutImpliedLines } from '../../resolver/changes/overrides.ts'
 
 export interface DnsChange {
   readonly domain: string
@@ -17,7 +19,11 @@ export interface DnsChange {
 }
 
 /** Returns the changes, newest first. */
-export function dnsChangesOf(log: ChangeLog, countMax = Number.POSITIVE_INFINITY): DnsChange[] {
+export function dnsChangesOf(
+  log: ChangeLog,
+  claim: Pick<ClaimEntry, 'site'> | undefined,
+  countMax = Number.POSITIVE_INFINITY,
+): DnsChange[] {
   return log.changes
     .toReversed()
     .slice(0, countMax)
@@ -26,6 +32,8 @@ export function dnsChangesOf(log: ChangeLog, countMax = Number.POSITIVE_INFINITY
       const granting = change.certificate
         ? undefined
         : log.changes.find(({ grant }) => grant?.id === change.by)
+      const lines = differenceLines(writes)
+      const impliesNothing = claim?.site === noSite || change.primary !== undefined
       return {
         domain: log.id.domain,
         id,
@@ -33,7 +41,7 @@ export function dnsChangesOf(log: ChangeLog, countMax = Number.POSITIVE_INFINITY
         by: log.accountOf(granting ?? change, signerOfText)!,
         ...(granting && { keyName: granting.grant!.name }),
         note,
-        difference: differenceLines(writes),
+        difference: impliesNothing ? withoutImpliedLines(lines) : lines,
       }
     })
 }

@@ -2,6 +2,7 @@
 
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { namesWithoutImplied } from '../../resolver/changes/implied-records.ts'
 import {
   choiceText,
   entryLine,
@@ -46,7 +47,10 @@ export function zoneFileOf(
   ])
   if (hosts.length > 0)
     hosts.unshift('; At another provider, replace the following records by its NS records.')
-  return [`$ORIGIN ${log.id.domain}.`, ...lines, ...impliedLines(implied), ...hosts, ''].join('\n')
+  const removals = namesWithoutImplied(log).map(name => `; inxt: ${name} has no implied record`)
+  return [`$ORIGIN ${log.id.domain}.`, ...lines, ...removals, ...impliedLines(implied), ...hosts, ''].join(
+    '\n',
+  )
 }
 
 /** An import skips these lines, because a claim of another site implies other records. */

@@ -9,6 +9,8 @@ import { confirmationHost, type NameServer } from '../../registry-contract/names
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Signing } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { impliedRecords } from '../../resolver/changes/implied-records.ts'
+import { withoutImpliedLines } from '../../resolver/changes/overrides.ts'
 import { type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
 import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
 import { parseName } from '../../resolver/wire/name.ts'
@@ -24,7 +26,6 @@ import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change
 import { certificatesBeforeMove } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
-import { readExportFile } from './export-files.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import { describeLostRules } from './moved-hosts.ts'
@@ -44,6 +45,7 @@ import {
   type SiteOwners,
 } from './publish-origin-sites.ts'
 import { type ImportedZone, importRecords } from './read-export.ts'
+import { readExportOf } from './read-upload.ts'
 import { reviewZone, type ZoneReview } from './review-zone.ts'
 import { scanZone } from './scan-zone.ts'
 import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
@@ -51,6 +53,8 @@ import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
 export interface ImportRequest extends DomainRequest, SigningChoices {
   /** A zone file, or an export of a provider. Without it, name servers are asked. */
   readonly file?: string | undefined
+  /** The content of an uploaded export. With it, `file` is only a name, and nothing is read from the disk. */
+  readonly content?: Uint8Array | undefined
   /** The name server to ask. The default is those at the parent. */
   readonly from?: string | undefined
   /** The file of a TSIG key for a zone transfer. */
@@ -108,18 +112,21 @@ const keepRulesHint =
   'To keep the rules, leave the old address in the export, and run `inxt proxy SITE --url URL` for the new server. ' +
   'Or accept the loss with --weaken-protection.'
 
+const unsignedWarning = (domain: string): string =>
+  `${domain} has a DS record, so validating resolvers will reject its unsigned zone. ` +
+  `Before you change the name servers, run \`inxt domain dns sign ${domain}\`.`
+
 /** Imports the records of a claimed domain. Faults: input/invalid, dns/*, config/*, and those of `addRecord`. */
 export async function importDomain(request: ImportRequest): Promise<DomainImport> {
-  const { file } = request
   requireImportOptions(request)
   await using session = await openDomain(request)
   const { zone, domain } = session
-  if (!request.dryRun) await session.author()
+  // An upload makes another machine work, so even its dry run needs the right.
+  if (!request.dryRun || request.content !== undefined) await session.author()
   const parent = await askParent(zone.answering, zone.log.id)
   const imported =
-    file === undefined
-      ? await askForZone(domain, serversToAsk(domain, parent, request), request)
-      : readExportFile(file, domain).zone
+    readExportOf(request, domain)?.zone ??
+    (await askForZone(domain, serversToAsk(domain, parent, request), request))
   const review = await reviewImport(session, imported, request)
   request.onPlan?.(review.plan)
   return await storeImport(session, parent, review, request)
@@ -155,11 +162,13 @@ export async function reviewImport(
   planned.edit(draft)
   draft.requireValid()
   zone.requireRoom(draft)
-  const difference = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
   const { label } = await session.claim()
+  const lines = differenceLines(draft.writes().filter(({ type }) => type !== 'SOA'))
+  const difference = label === undefined ? withoutImpliedLines(lines) : lines
   const changed = [...planned.changed, ...addedRecords(domain, draft, label)]
   const sets = draft.recordSets()
-  const { bound, warnings: mistakes } = await reviewZone(domain, sets)
+  const implied = impliedRecords(draft, label).map(({ name }) => name)
+  const { bound, warnings: mistakes } = await reviewZone(domain, sets, implied)
   const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
   const { edit, origins } = planned
   return { plan: { domain, difference, changed, warnings }, edit, origins, sets, bound }
@@ -189,6 +198,8 @@ export async function storeImport(
     !zone.log.settings.signing || !zone.log.hasZone
       ? await wantsSigning(session, parent, edges !== undefined, request)
       : false
+  const staysSigned = zone.log.hasZone && zone.log.settings.signing
+  if (request.unsigned && parent.ds.length > 0 && !staysSigned) warn(unsignedWarning(domain))
   const lostRules = await describeLostRules(session, sets)
   if (author !== undefined) await confirmWeakening(request, lostRules, keepRulesHint)
   else if (lostRules.length > 0) warn(lostRules.join('\n'))

@@ -36,7 +36,9 @@ export async function listDnsChanges(
   claims: readonly ClaimEntry[],
   countMax?: number,
 ): Promise<{ changes: DnsChange[]; unread: string[] }> {
-  const { found, unread } = await fromLogs(chain, claims, async log => dnsChangesOf(log, countMax))
+  const { found, unread } = await fromLogs(chain, claims, async (log, claim) =>
+    dnsChangesOf(log, claim, countMax),
+  )
   return { changes: found.sort((a, b) => b.at - a.at), unread }
 }
 

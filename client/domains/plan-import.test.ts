@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { removeImpliedRecord } from '../../resolver/changes/implied-records.ts'
 import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
 import { addedRecords } from './added-records.ts'
+import { zoneFileOf } from './export-zone.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
 import { placeOriginSite, requireShowable, type SiteOwners } from './publish-origin-sites.ts'
 import { readExport } from './read-export.ts'
@@ -64,6 +66,15 @@ test('an exact import keeps the SOA record, and implies no site then or after a 
   const { edit } = await plan('@ TXT x')
   assert.deepEqual(addedRecords('example.com', await edited(log, edit), 'home'), [])
   assert.equal(addedRecords('example.com', await edited(await logWith(), edit), 'home').length, 2)
+})
+
+test('an export carries the removal of an implied record into an empty zone', async () => {
+  const log = await edited(await logWith('@ TXT x'), draft => removeImpliedRecord(draft, 'www'))
+  const sets = log.recordSets().filter(({ type }) => type === 'TXT')
+  const { edit } = await plan(zoneFileOf(log, sets, []))
+  const restored = await edited(await logWith(), edit)
+  assert.equal(addedRecords('example.com', restored, 'home').length, 1)
+  assert.deepEqual(addedRecords('example.com', restored, 'home'), addedRecords('example.com', log, 'home'))
 })
 
 test('a stranger who has the label of a site neither gets its hosts nor stops the import', async () => {

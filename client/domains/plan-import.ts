@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
-import { removeAllImpliedRecords } from '../../resolver/changes/implied-records.ts'
+import { impliedNames, removeImpliedRecords } from '../../resolver/changes/implied-records.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { isChallengeAlias, siteHosts } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
@@ -97,7 +97,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
     const soa = isExact && imported.soa ? [imported.soa] : draft.entriesOf('@', 'SOA')
     draft.replaceAll([...sets, { name: '@', type: 'SOA', entries: soa }])
     beginZone(draft, imported.serial)
-    if (isExact) removeAllImpliedRecords(draft)
+    removeImpliedRecords(draft, isExact ? impliedNames : imported.withoutImplied)
     for (const [name, data] of sites)
       setRecords(draft, { name, type: 'SITE', entries: [{ ttlS: siteTtlS, data }] })
     if (draft.log.settings.published) draft.extras.published = null

@@ -84,6 +84,18 @@ test('a second mail policy at one name gets a warning', () => {
   assert.match(warnings('_dmarc TXT "v=DMARC1; p=none"\n_dmarc TXT "v=DMARC1; p=reject"\n'), /several DMARC/)
 })
 
+test('an alias to the domain or its www gets a warning unless a site is implied there', () => {
+  const { sets } = read('@ MX 0 .\na CNAME www\nb CNAME @\n')
+  assert.deepEqual(zoneWarnings('example.com', sets), [])
+  assert.match(
+    zoneWarnings('example.com', sets, ['@']).join('\n'),
+    /^[^\n]*www\.example\.com, which does not exist[^\n]*$/,
+  )
+  assert.deepEqual(zoneWarnings('example.com', sets, ['www']), [
+    'the CNAME of b.example.com points to example.com, which has no address',
+  ])
+})
+
 test('an export names the hosts that another provider would answer differently', () => {
   const { sets } = read('app A 192.0.2.1\napp A 192.0.2.2 ; inxt backup\nlb ALIAS lb.example.net.\n')
   assert.match(exportWarnings(sets, ['www']).join(), /addresses of www, lb\..*servers of app\./)

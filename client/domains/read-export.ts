@@ -35,6 +35,8 @@ export interface ImportedZone {
   readonly sets: readonly RecordSet[]
   readonly serial: number | undefined
   readonly soa?: Entry | undefined
+  /** Names whose implied records the owner had removed, if the export is one of `inxt`. */
+  readonly withoutImplied: readonly string[]
   /** Names that the provider resolves to its own proxy. */
   readonly proxied: readonly string[]
   /** One line per change made. */
@@ -78,6 +80,7 @@ const commentedLine = /^;[ \t]*(\S+\.[ \t]+\d+[ \t]+IN[ \t]+(ALIAS|URL|POOL)[ \t
 const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|net|org|io)\.\s/im
 /** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
+const removalLine = /^; inxt: (@|www) has no implied record\s*$/
 
 /** Whether a line of `changed` only says that the edges replace the provider, as in every import. */
 export const isUsualNote = (text: string): boolean =>
@@ -144,7 +147,12 @@ export function readExport(
     imported.warnings.add(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
-  return { ...imported.result(), warnings: [...notes.map(textOf), ...skipped, ...imported.warnings] }
+  const withoutImplied = lines.get(file)!.flatMap(line => removalLine.exec(line)?.[1] ?? [])
+  return {
+    ...imported.result(),
+    withoutImplied,
+    warnings: [...notes.map(textOf), ...skipped, ...imported.warnings],
+  }
 }
 
 export function withoutOldFlaws(text: string): string {
@@ -257,7 +265,7 @@ class Import {
   result(): ImportedZone {
     const sets = this.#sets.map(set => this.#withOneTtl(set))
     const [proxied, changed, warnings] = [[...this.#proxied], [...this.#changed], [...this.warnings]]
-    return { sets, serial: this.#serial, soa: this.#soa, proxied, changed, warnings }
+    return { sets, serial: this.#serial, soa: this.#soa, withoutImplied: [], proxied, changed, warnings }
   }
 
   #convert(set: RecordSet, comment: string, isCloudflare: boolean): RoutedRecord[] {

@@ -135,5 +135,7 @@ export async function listRecordChanges(
     const by = keyName === undefined ? (roster ? nameOf(roster, account) : 'owner') : `key ${keyName}`
     return { id, at, by, account, note, difference }
   }
-  return { domain: session.domain, changes: dnsChangesOf(log, request.count ?? 20).map(describe) }
+  const claimed = team && (await session.claim().catch(withoutFault))
+  const changes = dnsChangesOf(log, claimed?.claim, request.count ?? 20)
+  return { domain: session.domain, changes: changes.map(describe) }
 }

@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { decodeZoneText } from '../../resolver/zone/zone-file-encoding.ts'
-import type { ExportFile } from './export-files.ts'
+import { type ExportFile, readExportFile } from './export-files.ts'
 import { zoneNameOf } from './export-name.ts'
 import { readExport } from './read-export.ts'
 
@@ -26,4 +26,13 @@ export function readUpload({ file, content }: Upload, domain?: string): ExportFi
     })
   const name = domain ?? zoneNameOf(source)
   return { domain: name, zone: readExport(source, parseName(name)), included: [] }
+}
+
+/** Reads an upload if there is one, and otherwise the file. Faults: config/*, bytes/too-large. */
+export function readExportOf(
+  { file, content }: { readonly file?: string | undefined; readonly content?: Uint8Array | undefined },
+  domain: string | undefined,
+): ExportFile | undefined {
+  if (content !== undefined) return readUpload({ file: file ?? 'the upload', content }, domain)
+  return file === undefined ? undefined : readExportFile(file, domain)
 }

@@ -12,11 +12,16 @@ export interface ZoneReview {
   readonly warnings: readonly string[]
 }
 
-export async function reviewZone(domain: string, sets: readonly RecordSet[]): Promise<ZoneReview> {
+/** `implied` as for `zoneWarnings`. */
+export async function reviewZone(
+  domain: string,
+  sets: readonly RecordSet[],
+  implied?: readonly string[],
+): Promise<ZoneReview> {
   return {
     bound: providerRecords(domain, sets),
     warnings: [
-      ...zoneWarnings(domain, sets),
+      ...zoneWarnings(domain, sets, implied),
       ...backupWarnings(sets),
       ...certificateWarnings(domain, sets),
       ...(await aliasWarnings(domain, sets)),

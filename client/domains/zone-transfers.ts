@@ -3,9 +3,16 @@
 import { Fault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { Grant } from '../../resolver/changes/change.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import {
+  impliedNames,
+  removalsBeforeTransfer,
+  removeImpliedRecords,
+} from '../../resolver/changes/implied-records.ts'
+import { withoutImpliedLines } from '../../resolver/changes/overrides.ts'
 import { isMadeByEdges, type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
 import { requestTransfer } from '../../resolver/transfer/io/request-transfer.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
@@ -121,7 +128,7 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
   const sets = setsOfRecords(await requestTransfer(server, { apex, key }), apex)
   const parent = await requireValidWith(session, sets)
   if (!request.dropMx) await requireMailInZone(session.domain, await recordsOf(session), parent, sets)
-  return await changeZone(session, `follow the primary ${server.address}`, draft => {
+  const change = await changeZone(session, `follow the primary ${server.address}`, draft => {
     if (added !== undefined) {
       requireNew(draft.log, added.grant)
       admit(draft, added.edges)
@@ -131,6 +138,7 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
     if (draft.log.settings.published) draft.extras.published = null
     runToEnd(draft.transfer(sets))
   })
+  return { ...change, difference: withoutImpliedLines(change.difference) }
 }
 
 async function importKey(session: DomainSession, key: TsigKey, file: string) {
@@ -149,10 +157,13 @@ export async function removePrimary(request: DomainRequest): Promise<RecordChang
   await session.author()
   if (!session.zone.log.settings.primary) throw new Fault('input/invalid', `${session.domain} has no primary`)
   await requireValidWith(session, [])
-  return await changeZone(session, 'follow no primary', draft => {
+  const { claim } = await session.claim()
+  const change = await changeZone(session, 'follow no primary', draft => {
     draft.extras.primary = null
     draft.replaceAll(draft.recordSets().filter(set => !isMadeByEdges(set)))
+    removeImpliedRecords(draft, claim.site === noSite ? impliedNames : removalsBeforeTransfer(draft.log))
   })
+  return { ...change, difference: withoutImpliedLines(change.difference) }
 }
 
 /** A zone with `sets` is signed by the keys in them, or else by the edges if the owner has set that up. */

@@ -2,7 +2,8 @@
 
 import { Resolver } from 'node:dns/promises'
 import type { Entry } from '../../resolver/changes/change.ts'
-import { dataOfEntry, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
+import { dataOfEntry, type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
@@ -11,9 +12,10 @@ import { hostOf } from './guard-domain.ts'
 
 const aliasesMax = 8
 
-export function zoneWarnings(domain: string, sets: readonly RecordSet[]): string[] {
+/** The names in `implied` show a site without a record. */
+export function zoneWarnings(domain: string, sets: readonly RecordSet[], implied = impliedNames): string[] {
   return [
-    ...new Set(targetWarnings(domain, sets)),
+    ...new Set(targetWarnings(domain, sets, implied)),
     ...sets.flatMap(set => (set.type === 'TXT' ? policyWarnings(domain, set) : [])),
     ...sets.flatMap(set => (set.type === 'CAA' ? caaWarnings(domain, set) : [])),
   ]
@@ -57,7 +59,11 @@ function targetOf(type: string, entry: Entry): Name {
   return foldCase((dataOfEntry(type, entry) as { host: Name }).host)
 }
 
-function* targetWarnings(domain: string, sets: readonly RecordSet[]): Generator<string> {
+function* targetWarnings(
+  domain: string,
+  sets: readonly RecordSet[],
+  implied: readonly string[],
+): Generator<string> {
   const apex = parseName(domain)
   const byName = Map.groupBy(sets, ({ name }) => absoluteName(name, apex))
   for (const { name, type, entries } of sets) {
@@ -78,12 +84,12 @@ function* targetWarnings(domain: string, sets: readonly RecordSet[]): Generator<
         yield `the mail server ${host} ${isSite ? 'shows a site, and edges accept no mail' : 'has no address record'}`
         continue
       }
-      // The domain and its `www` show the site of the claim without any record.
-      if (isSite || end.host === apex || end.host === `\x03www${apex}`) continue
-      if (type === 'CNAME' && end.types.length > 0) continue
-      const lack = type === 'CNAME' ? 'does not exist' : 'has no address'
+      if (isSite || implied.includes(relativeName(end.host, apex))) continue
+      const what = `the ${type} of ${hostOf(name, domain)} points to ${host}`
       const hint = 'a host of another zone needs a trailing dot'
-      yield `the ${type} of ${hostOf(name, domain)} points to ${host}, which ${lack}; ${hint}`
+      if (end.host === apex) yield `${what}, which has no address`
+      else if (type === 'ALIAS') yield `${what}, which has no address; ${hint}`
+      else if (end.types.length === 0) yield `${what}, which does not exist; ${hint}`
     }
   }
 }

@@ -4,9 +4,10 @@
 // Edges without the feature `removable-implied-records` store a removal, but go on answering with the site.
 
 import { nameBytesMax } from '../wire/name.ts'
+import type { Entry } from './change.ts'
 import type { ChangeLog } from './change-log.ts'
 import type { Draft } from './draft.ts'
-import { addOverride, dropOverrides, findOverride, type Override } from './overrides.ts'
+import { addOverride, findOverride, type Override, overrideOf, overrideType } from './overrides.ts'
 import { addressKinds, type RecordSet } from './record-sets.ts'
 
 type Records = Pick<ChangeLog, 'entriesOf' | 'settings' | 'apex'>
@@ -49,12 +50,33 @@ export function removeImpliedRecord(draft: Draft, name: string): boolean {
   return true
 }
 
-/** From now on, a host of the zone shows a site only through a SITE record. */
-export function removeAllImpliedRecords(draft: Draft): void {
-  const names = draft.apex.length + 4 <= nameBytesMax ? impliedNames : ['@']
-  for (const name of names) addOverride(draft, name, impliedRemoval)
+/** From now on, these hosts show a site only through a SITE record, also if they have addresses today. */
+export function removeImpliedRecords(draft: Draft, names = impliedNames): void {
+  for (const name of names)
+    if (name === '@' || draft.apex.length + 4 <= nameBytesMax) addOverride(draft, name, impliedRemoval)
 }
 
-export function restoreImpliedRecords(draft: Draft): void {
-  for (const name of impliedNames) dropOverrides(draft, name, ({ kind }) => kind === 'implied')
+export function namesWithoutImplied(zone: Pick<Records, 'entriesOf'>): string[] {
+  return impliedNames.filter(name => isImpliedRecordRemoved(zone, name))
+}
+
+/**
+ * Returns the names whose removal a transfer has dropped, because a primary may need their NSEC sets. Apart from a
+ * transfer, only an undo drops one.
+ */
+export function removalsBeforeTransfer({ changes }: ChangeLog): string[] {
+  const hasRemoval = (entries: readonly Entry[] = []): boolean =>
+    entries.some(entry => overrideOf(entry)?.kind === 'implied')
+  return impliedNames.filter(name => {
+    const last = changes.findLast(({ writes }) =>
+      writes.some(
+        write =>
+          write.name === name &&
+          write.type === overrideType &&
+          hasRemoval(write.before) &&
+          !hasRemoval(write.after),
+      ),
+    )
+    return last !== undefined && last.undoes === undefined
+  })
 }

@@ -67,9 +67,16 @@ export function dropOverrides(draft: Editable, name: string, isMeant: (override:
   if (entries.length < before.length) draft.edit({ name, type: overrideType, entries })
 }
 
+const impliedText = 'SITE ; implied'
+
+/** For a zone that implies no records anyway, because it has no site or follows a primary. */
+export function withoutImpliedLines(difference: readonly string[]): string[] {
+  return difference.filter(line => !line.endsWith(` ${impliedText}`))
+}
+
 /** Returns the line of a difference for an override that is added or dropped. */
 export function overrideLine(name: string, entry: Entry, isAdded: boolean): string {
   const { kind, type } = overrideOf(entry)!
   if (kind === 'ttl') return `${isAdded ? '+' : '-'} ${name} ${entry.ttlS} ${type} ; TTL of generated records`
-  return `${isAdded ? '-' : '+'} ${name} ${kind === 'implied' ? 'SITE ; implied' : `${type} ; generated`}`
+  return `${isAdded ? '-' : '+'} ${name} ${kind === 'implied' ? impliedText : `${type} ; generated`}`
 }

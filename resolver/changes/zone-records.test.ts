@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { runToEnd } from '../../base/work-in-steps.ts'
 import { classes, types } from '../wire/codes.ts'
 import { nameText, parseName } from '../wire/name.ts'
 import { createZoneLookup } from '../zone/look-up-name.ts'
@@ -8,7 +9,12 @@ import type { Entry } from './change.ts'
 import { keyAuthor } from './change-key.ts'
 import { ChangeLog } from './change-log.ts'
 import { differenceLines } from './draft.ts'
-import { impliedRecords, removeAllImpliedRecords, removeImpliedRecord } from './implied-records.ts'
+import {
+  impliedRecords,
+  removalsBeforeTransfer,
+  removeImpliedRecord,
+  removeImpliedRecords,
+} from './implied-records.ts'
 import type { Surroundings } from './surroundings.ts'
 import { adding, changeOf, edited, logWith, withChanges } from './testing-changes.ts'
 import { builtOf, linesIn, surroundings } from './testing-surroundings.ts'
@@ -37,10 +43,24 @@ test('a removed implied record stays away through a partition, an import and a c
 })
 
 test('a zone without implied records gets none when its own are removed', async () => {
-  const own = await edited(await logWith('www CNAME a.example.'), removeAllImpliedRecords)
+  const own = await edited(await logWith('www CNAME a.example.'), removeImpliedRecords)
   assert.equal(kindOf(own, 'www', types.CNAME), 'answer')
   const bare = await edited(own, draft => draft.remove('www', 'CNAME', 'a.example.'))
   assert.equal(builtOf(bare).sites.size, 0)
+})
+
+test('a removal that a transfer has dropped is found again, but not one that was undone', async () => {
+  const removed = await edited(await logWith(), draft => removeImpliedRecord(draft, 'www'))
+  const soa = removed.recordSets().filter(({ type }) => type === 'SOA')
+  const copied = await edited(removed, draft => runToEnd(draft.transfer(soa)))
+  assert.deepEqual([implied(copied), removalsBeforeTransfer(copied)], [['@', 'www'], ['www']])
+  const again = await edited(copied, draft => removeImpliedRecords(draft, removalsBeforeTransfer(copied)))
+  assert.deepEqual(implied(again), ['@'])
+  const undone = await edited(again, draft => {
+    draft.replace({ name: 'www', type: 'NSEC', entries: [] })
+    draft.extras.undoes = again.changes.at(-1)!.id
+  })
+  assert.deepEqual(removalsBeforeTransfer(undone), [])
 })
 
 test('a key removes an implied record only where it may set an address or a site', async () => {

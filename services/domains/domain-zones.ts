@@ -10,7 +10,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
-import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
+import { namesWithoutImplied } from '../../resolver/changes/implied-records.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
@@ -70,6 +70,8 @@ export class DomainZones implements Service {
   #subdomains = new Map<string | undefined, string[]>()
   /** What the subdomains of a domain last read their delegations from. */
   readonly #lastRead = new Map<string, readonly unknown[]>()
+  /** Targets of ALIAS records with new addresses. A zone with many of them is still built only once a round. */
+  readonly #changedTargets = new Set<string>()
   #isStale = true
   #updateAt = 0
 
@@ -127,7 +129,9 @@ export class DomainZones implements Service {
   /** Fault config/unreadable. */
   static async open(options: DomainZonesOptions): Promise<DomainZones> {
     const { host, domains, published } = options
-    const aliases = await AliasTargets.open(host, domains.resolver, () => zones.#postpone())
+    const aliases = await AliasTargets.open(host, domains.resolver, target =>
+      zones.#changedTargets.add(target),
+    )
     const zones: DomainZones = new DomainZones(options, await ZoneSecrets.open(host, domains.logs), aliases)
     domains.readParentsFrom(() => zones.zones())
     zones.#updateAll()
@@ -310,7 +314,7 @@ export class DomainZones implements Service {
     const file = ownFile ?? (label === undefined ? undefined : published.zoneOf(label))
     const isOfDomain = file !== undefined && nameText(file.apex) === `${domain}.`
     domains.setSites(domain, this.#built.get(domain)?.sites ?? (isOfDomain ? siteHostsOf(file) : undefined))
-    const removed = log?.hasZone ? impliedNames.filter(name => isImpliedRecordRemoved(log, name)) : []
+    const removed = log?.hasZone ? namesWithoutImplied(log) : []
     domains.setUnimplied(
       domain,
       removed.map(name => (name === '@' ? domain : `${name}.${domain}`)),
@@ -361,6 +365,8 @@ export class DomainZones implements Service {
 
   #round(): void {
     if (this.#options.host.clock.now() >= this.#updateAt) this.#updateAll()
+    for (const domain of this.#built.domainsWithTarget(this.#changedTargets)) this.#update(domain)
+    this.#changedTargets.clear()
     this.#aliases.round(this.#built.wantedTargets())
     const { domains, host } = this.#options
     this.#health.round(

@@ -99,7 +99,8 @@ function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: st
   line(
     `\n  The edges sign ${counted(signed.length, 'zone')}. Back up the keys in ${keys ?? keyFoldersRoot()}.`,
   )
-  if (signed.some(({ security }) => security === 'island'))
+  // The edges keep the DS record of a subdomain in its parent.
+  if (done.some(({ parent, signing }) => parent === undefined && signing?.security === 'island'))
     line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')
   if (signed.some(({ hasOtherProvider }) => hasOtherProvider))
     line('  Two days after the move, remove the old DS records, and run `inxt domain dns sign --alone`.')

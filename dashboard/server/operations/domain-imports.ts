@@ -6,7 +6,7 @@
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { type AddDomainsRequest, addDomains } from '../../../client/domains/add-domains.ts'
-import { importUpload } from '../../../client/domains/import-upload.ts'
+import { importDomain } from '../../../client/domains/import-domain.ts'
 import { isUsualNote } from '../../../client/domains/read-export.ts'
 import type { Upload } from '../../../client/domains/read-upload.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
@@ -71,7 +71,7 @@ export const domainImportOperations = {
   'domain.import': operation({
     input: { domain, file, ...choices, shown: v.optional(shown) },
     async run({ file, shown, ...input }, { request }) {
-      const { difference, changed, warnings } = await importUpload({
+      const { difference, changed, warnings } = await importDomain({
         ...input,
         ...request,
         ...uploadOf(file),
