@@ -14,31 +14,27 @@ import {
   startPrivateEdge,
   untuned,
 } from '../harness/launcher.ts'
-import { inxtPath, outputOf, projectRoot, type Ran, type Started, until } from '../harness/processes.ts'
+import { projectRoot, type Started } from '../harness/processes.ts'
+import { DnsLab, ttlS } from './dns-lab.ts'
+
+export { ttlS }
 
 export const providerAddress = '50.1.1.1'
 export const resolverAddress = '10.0.0.1'
 /** Edges ask servers at private addresses, such as each other, only if they know a root server with one. */
 export const privateRoot = '10.0.0.9'
 const [parentAddress] = labAddresses
-/** Short, so that the steps of a move need not wait for hours. */
-export const ttlS = 2
 
 const soa = (serial: number): string =>
   `$TTL ${ttlS}\n@ SOA ns.nic.com. hostmaster.nic.com. ${serial} 3600 600 1209600 ${ttlS}\n`
 const parentServer = `ns.nic.com. A ${parentAddress}\n`
 export const oldDelegation = 'example NS ns.provider.com.\n'
 
-export class DomainLab {
-  readonly namespace: Namespace
+export class DomainLab extends DnsLab {
   network!: Network
-  readonly #keys = new Map<string, string>()
+  readonly #served = new Set<string>()
   readonly #edges = new Map<number, EdgeProcess>()
   #serial = 1
-
-  private constructor(namespace: Namespace) {
-    this.namespace = namespace
-  }
 
   /** `records` are those of `example.com` at its provider. The namespace also gets the addresses `more`. */
   static async open(
@@ -70,7 +66,7 @@ export class DomainLab {
     const roots = [...rootAddresses, privateRoot]
     const addresses = [...roots, parentAddress, providerAddress, resolverAddress, ...more]
     const namespace = await openNamespace(addresses, resolverAddress, stack)
-    const lab = new DomainLab(namespace)
+    const lab = new DomainLab(namespace, 'com')
     const suffix = 'inxt NS first.ns.inxt.\nfirst.ns.inxt. A 127.0.1.1\n'
     const root = `${soa(1)}@ NS a.\na. A ${rootAddresses[0]}\ncom NS ns.nic.com.\n${parentServer}${suffix}`
     await startNsd(namespace, 'root', roots, new Map([['.', await namespace.file('root', root)]]))
@@ -81,39 +77,10 @@ export class DomainLab {
     return lab
   }
 
-  /** Runs a line of the shell. `machine` names the settings folder of `inxt`. */
-  try(line: string, machine = 'first'): Promise<Ran> {
-    const inxt = `inxt() { ${process.execPath} ${inxtPath} "$@"; }`
-    return this.namespace.run(
-      'sh',
-      ['-c', `${inxt}\nexport XDG_CONFIG_HOME=$PWD/${machine}\n${line}`],
-      120_000,
-    )
-  }
-
-  async type(line: string, machine?: string): Promise<string> {
-    return outputOf(await this.try(line, machine), line)
-  }
-
-  async dig(server: string, ...words: string[]): Promise<string> {
-    return (await this.namespace.run('dig', [`@${server}`, '+tries=1', '+time=2', ...words])).stdout
-  }
-
-  async answered(server: string, question: string, wanted: RegExp, timeoutMs = 60_000): Promise<void> {
-    await until(`${question} at ${server} matches ${wanted}`, timeoutMs, async () =>
-      wanted.test(await this.dig(server, ...question.split(' '))) ? true : undefined,
-    )
-  }
-
   async atEdges(question: string, wanted: RegExp, timeoutMs?: number): Promise<void> {
     await Promise.all(
       this.network.edges.map(({ address }) => this.answered(address, question, wanted, timeoutMs)),
     )
-  }
-
-  /** Returns the DS record of the key with which the lab signs a zone. */
-  dsOf(zone: string): Promise<string> {
-    return this.type(`dnssec-dsfromkey -2 ${this.#keys.get(zone)}.key`)
   }
 
   setProvider(records: string): Promise<void> {
@@ -130,41 +97,13 @@ export class DomainLab {
   }
 
   async #serve(zone: string, address: string, records: string): Promise<void> {
-    const isNew = !this.#keys.has(zone)
-    if (isNew)
-      this.#keys.set(zone, (await this.type(`dnssec-keygen -q -a 13 -f KSK -L ${ttlS} ${zone}`)).trim())
-    const key = this.#keys.get(zone)!
+    const isNew = !this.#served.has(zone)
+    this.#served.add(zone)
     const serial = ++this.#serial
-    await this.namespace.file(`${zone}.zone`, `${soa(serial)}$INCLUDE ${key}.key\n${records}`)
-    await this.type(`dnssec-signzone -q -z -P -e +31536000 -o ${zone} ${zone}.zone ${key}`)
-    const file = join(this.namespace.folder, `${zone}.zone.signed`)
+    const file = await this.sign(zone, soa(serial) + records)
     if (isNew) await startNsd(this.namespace, zone, [address], new Map([[zone, file]]))
     else await this.type(`kill -HUP $(cat ${zone}.pid)`)
     await this.answered(address, `+short ${zone} SOA`, new RegExp(` ${serial} 3600 `))
-  }
-
-  /** Starts Unbound, which trusts the key of `com`, with its clock `aheadMs` ahead. */
-  async startResolver(address: string, aheadMs = 0): Promise<void> {
-    const date = new Date(Date.now() + aheadMs).toISOString().replace(/\D/g, '').slice(0, 14)
-    const lines = [
-      `interface: ${address}`,
-      'access-control: 0.0.0.0/0 allow',
-      ...['username', 'chroot', 'pidfile'].map(name => `${name}: ""`),
-      `directory: "${this.namespace.folder}"`,
-      `trust-anchor-file: "${this.#keys.get('com')}.key"`,
-      ...['use-syslog', 'do-not-query-localhost', 'do-ip6'].map(name => `${name}: no`),
-      'val-log-level: 2',
-      'log-servfail: yes',
-      `cache-max-ttl: ${ttlS}`,
-      ...(aheadMs === 0 ? [] : [`val-override-date: ${date}`]),
-    ]
-    const text = `server:\n${lines.join('\n')}\nremote-control:\ncontrol-enable: no\n`
-    await this.namespace.start(address, 'unbound', [
-      '-d',
-      '-c',
-      await this.namespace.file(`${address}.conf`, text),
-    ])
-    await answers(this.namespace, address, address, 'com')
   }
 
   /** Sets up an edge of a private network in the folder `e<index>`. It may reach origins in `originNetworks`. */

@@ -9,6 +9,7 @@ import { until } from '../harness/processes.ts'
 import { type DomainLab, privateRoot, providerAddress } from './domain-lab.ts'
 
 export const authorityAddress = '50.1.1.2'
+export const authorityUrl = `https://${authorityAddress}:14000/dir`
 /** The CA's own resolver. The readers' resolver may deny a new name from cached NSEC records (RFC 8198). */
 export const authorityResolver = '10.0.0.3'
 export const webHost = 'shop.example.com'
@@ -40,7 +41,7 @@ export async function startHttps(namespace: Namespace): Promise<Launch> {
   )
   return {
     env: { NODE_EXTRA_CA_CERTS: join(namespace.folder, 'own.pem') },
-    set: [`certificates.authority=https://${authorityAddress}:14000/dir`, `domains.roots=${privateRoot}`],
+    set: [`certificates.authority=${authorityUrl}`, `domains.roots=${privateRoot}`],
   }
 }
 

@@ -5,12 +5,12 @@ import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { delay } from '../../base/io/clock.ts'
 import type { ListedDomain } from '../../client/domains/domain-overview.ts'
 import type { CheckedCertificate } from '../../client/domains/early-certificates.ts'
 import { labMissing } from '../conformance/tools.ts'
 import { projectRoot, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
+import { AnswerWatcher } from './answer-watcher.ts'
 import {
   DomainLab,
   delegationIn,
@@ -50,68 +50,12 @@ const questions = [
   'any.apps.example.com AAAA',
 ].map(question => question.replace('@.', ''))
 
-/** Asks all questions each second, and keeps every answer that differs from the first or is not validated. */
-class Watcher {
-  readonly wrong: string[] = []
-  rounds = 0
-  readonly #lab: DomainLab
-  #first: readonly string[] | undefined
-  #stop = new AbortController()
-  #running: Promise<void> | undefined
-
-  constructor(lab: DomainLab) {
-    this.#lab = lab
-  }
-
-  start(resolver: string): void {
-    this.#stop = new AbortController()
-    this.#running = this.#watch(resolver, this.#stop.signal)
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
-
-  /** Resolves when the caches have been filled anew, and all answers so far were right. */
-  async passed(): Promise<void> {
-    const wanted = this.rounds + ttlS + 2
-    await until('further answers', 120_000, async () => this.rounds >= wanted || undefined)
-    const failures = (await this.#lab.try('grep -h -m5 -E "SERVFAIL|failure" 10.0.0.*.log')).stdout
-    assert.deepEqual(this.wrong.splice(0).slice(0, 5), [], failures)
-  }
-
-  async #watch(resolver: string, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const second = delay(1000, signal)
-      // Like any client, dig asks again after two seconds: a resolver needs that long to notice a stopped edge.
-      const shown = ['+noall', '+comments', '+question', '+answer', '+nottlid', '+noedns', '+tries=5']
-      const text = await this.#lab.dig(resolver, ...shown, '-f', 'questions')
-      const answers = text.split(';; Got answer:').slice(1).map(normalized)
-      this.#first ??= answers
-      if (answers.length !== questions.length) this.wrong.push(`${answers.length} answers`)
-      this.wrong.push(...answers.filter((answer, i) => answer !== this.#first![i] || !/ ad;/.test(answer)))
-      this.rounds++
-      await second
-    }
-  }
-}
-
-function normalized(answer: string): string {
-  return answer
-    .replace(/id: \d+|AUTHORITY: .*|;; communications error .*/g, '')
-    .split('\n')
-    .filter(Boolean)
-    .sort()
-    .join('\n')
-}
-
 const skip = labMissing() || toolsMissing('curl', 'pebble', 'openssl')
 
 describe('moving a signed domain to the edges', { skip }, () => {
   const stack = new AsyncDisposableStack()
   let lab: DomainLab
-  let watcher: Watcher
+  let watcher: AnswerWatcher
   let guide: string
   /** Records in the parent zone after the move. */
   let [delegation, ds] = ['', '']
@@ -143,10 +87,9 @@ describe('moving a signed domain to the edges', { skip }, () => {
       startHttps,
     )
     await lab.setParent(`${oldDelegation}${await lab.dsOf('example.com')}`)
-    await lab.namespace.file('questions', `${questions.join('\n')}\n`)
     await lab.startResolver(resolverAddress)
     await lab.startResolver(authorityResolver)
-    watcher = new Watcher(lab)
+    watcher = new AnswerWatcher(lab, questions, () => true)
     stack.defer(() => watcher.stop())
     watcher.start(resolverAddress)
   })

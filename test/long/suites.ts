@@ -198,6 +198,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: archive,
     debian: ['qemu-user', 'g++-aarch64-linux-gnu'],
   },
+  'company-move': {
+    summary:
+      '20 zones move with five commands, and a server is replaced, while Unbound validates all answers',
+    command: 'test/company-move/main.ts',
+    covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
+  },
   'domain-moves': {
     summary: 'Zonemaster before a delegation, and 60 proxied hosts',
     command: 'test/domain-moves.ts',
