@@ -13,6 +13,7 @@ import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
 
+const suffix = 'cdn.provider.com'
 const edges = ['46.1.1.1', '47.1.1.1'] as const
 const servers = Array.from({ length: 12 }, (_, i) => `60.1.1.${i + 1}`)
 const hosts = Array.from(
@@ -29,14 +30,14 @@ describe('domains in a private network', () => {
   const stack = new AsyncDisposableStack()
   let lab: DomainLab
   let claimed: string
+  let suffixRecords: string
   const inxt = (words: string): Promise<string> => lab.type(`inxt ${words} --data e0`)
   const environment = () => ({ XDG_CONFIG_HOME: join(lab.namespace.folder, 'first') })
   const startEdge = async (index: number, command: string): Promise<Started> =>
     stack.use(await lab.setUpEdge(command, index, edges[index]!, '60.1.1.0/24', environment()))
 
   async function passesZonemaster(more = ''): Promise<void> {
-    const glue = [...delegationIn(claimed).matchAll(/^(\S+)\. A (\S+)$/gm)]
-    const given = glue.map(([, host, address]) => `--ns ${host}/${address}`).join(' ')
+    const given = `--ns a.ns.${suffix} --ns b.ns.${suffix}`
     const report = await lab.type(
       `zonemaster-cli --no-ipv6 --no-progress --level INFO ${given} ${more} example.com`,
     )
@@ -49,17 +50,19 @@ describe('domains in a private network', () => {
     lab = await DomainLab.withoutEdges(stack, '', [...edges, ...servers])
     await lab.setParent('')
     await lab.startResolver(resolverAddress)
-    const founder = await startEdge(0, 'network create --domain cdn.example.org --authority none')
+    const founder = await startEdge(0, `network create --domain ${suffix} --authority none`)
     await startEdge(1, `edge join ${await invitationFor('edge', founder)}`)
+    suffixRecords = (await inxt('network delegation')).match(/\S+\. .*\b(NS|A) +\S+\n/g)!.join('')
+    await lab.setParent(suffixRecords)
     await lab.type('mkdir mysite && echo home >mysite/index.html')
     await inxt('publish mysite mysite --yes')
-    for (const edge of edges) await lab.answered(edge, '+short mysite.cdn.example.org A', /^4[67]\./m)
+    for (const edge of edges) await lab.answered(edge, `+short mysite.${suffix} A`, /^4[67]\./m)
     claimed = await inxt('domain claim example.com mysite --yes')
   })
   after(() => stack.disposeAsync())
 
   test('Zonemaster finds no error in a newly claimed domain', async () => {
-    for (const edge of edges) await lab.answered(edge, '+short example.com NS', /(ns\d.*){2}/s)
+    for (const edge of edges) await lab.answered(edge, '+short example.com NS', /(^[ab]\.ns\..*){2}/ms)
     await passesZonemaster()
   })
 
@@ -93,7 +96,7 @@ describe('domains in a private network', () => {
     assert.equal(await newSites(), 0)
     assert.match(await inxt(command), /No change was necessary/)
 
-    await lab.setParent(delegationIn(claimed))
+    await lab.setParent(suffixRecords + delegationIn(claimed))
     for (const edge of edges) {
       await lab.answered(edge, '+short h59.example.com A', /^4[67]\./m)
       const urls = hosts.map(([host]) => `http://${host}/`).join(' ')
@@ -106,11 +109,14 @@ describe('domains in a private network', () => {
     assert.match(await inxt('domain check example.com'), /need 62 certificates.*No problem/s)
   })
 
-  test('a claim gets no answer for a domain that the parent has given to the edges for another claim', async () => {
-    await lab.setParent(`${delegationIn(claimed)}left NS ns.left\nns.left A ${edges[0]}\n`)
+  test('a limited publisher gets no answer for a domain that the parent has given to the edges for another claim', async () => {
+    await lab.setParent(`${suffixRecords}${delegationIn(claimed)}left NS ns.left\nns.left A ${edges[0]}\n`)
+    // The domains of other members are added to the team, and served at once.
+    const { invitation } = JSON.parse(await inxt('network invite publisher --site mysite --json'))
+    await lab.type(`inxt network join ${invitation} --as limited`, 'limited')
     const domains = ['left.com', 'shop.left.com', 'new.com']
-    for (const domain of domains) await inxt(`domain claim ${domain} mysite --yes`)
-    await lab.answered(edges[0], '+short new.com NS', /^ns1/m)
+    for (const domain of domains) await lab.type(`inxt domain claim ${domain} mysite --yes`, 'limited')
+    await lab.answered(edges[0], '+short new.com NS', /^\w{32}\.a\.ns\./m)
     for (const domain of domains.slice(0, 2)) {
       // An edge refuses every domain until its own look-up has ended, which takes no longer than this one.
       await lab.try(`inxt domain show ${domain} --roots ${privateRoot} --data e0`)
