@@ -9,13 +9,14 @@ import { absent } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
 import type { Actor } from './people.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
-import { type Domain, hostOf, readVersion, type Site, writeVersion } from './team.ts'
+import { type Domain, hostOf, readVersion, type Site, writeVersion, type Zone } from './team.ts'
 import { privateKeyOf } from './team-actions.ts'
 
 /** The default of two minutes would leave little time for anything else. */
 const patience = '--timeout 25'
 const [largeSitesMax, domainsMax] = [8, 3]
 const pagesAtOnce = 10
+export const recordLabels = ['a', 'b', 'c']
 
 export const actions: Steps = {
   'publish a new site': {
@@ -109,13 +110,7 @@ export const actions: Steps = {
     weight: 6,
     async run(soak) {
       const domain = soak.pick(soak.team.domains)
-      if (domain === undefined) return impossible
-      const label = soak.pick(['a', 'b', 'c'])!
-      const fact = soak.team.record(domain, label)
-      const value = isSet(fact.value) && soak.chance(0.3) ? absent : soak.unique('text')
-      const words = `${domain.name} ${label} TXT`
-      const line = value === absent ? `dns remove ${words}` : `dns set ${words} ${value}`
-      return fact.change(value, () => soak.as(soak.actorFor(domain.site), line))
+      return domain === undefined ? impossible : changeRecord(soak, domain, soak.actorFor(domain.site))
     },
   },
   'put an origin behind the edges': {
@@ -230,6 +225,15 @@ function changeState(
   return fact.change(input, () => soak.as(soak.actorFor(site), set, { input }))
 }
 
+export function changeRecord(soak: Soak, domain: Domain | Zone, by: Actor): Promise<Outcome> {
+  const label = soak.pick(recordLabels)!
+  const fact = soak.team.record(domain, label)
+  const value = isSet(fact.value) && soak.chance(0.3) ? absent : soak.unique('text')
+  const words = `${domain.name} ${label} TXT`
+  const line = value === absent ? `dns remove ${words}` : `dns set ${words} ${value}`
+  return fact.change(value, () => soak.as(by, line))
+}
+
 /** Writes a row as a separate fact, so that none may be lost. Its padding needs overflow pages. */
 export function writeRow(soak: Soak, site: Site, name: string): Promise<Outcome> {
   const value = soak.unique('text')
@@ -286,8 +290,8 @@ export async function publishPages(soak: Soak, added: number, changed: number): 
   })
 }
 
-/** Claiming again changes nothing, and prints the present name servers. */
-export async function delegateDomain(soak: Soak, { name, site }: Domain): Promise<Outcome> {
+/** Claiming again changes nothing, and prints the same name servers. */
+async function delegateDomain(soak: Soak, { name, site }: Domain): Promise<Outcome> {
   const outcome = await soak.as<{ servers: NameServer[] }>(
     soak.memberFor(site),
     `domain claim ${name} ${site.name} --yes`,

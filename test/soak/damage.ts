@@ -49,7 +49,7 @@ type Harm = (soak: Soak, server: Host, data: string) => Promise<boolean>
 async function harmFiles(soak: Soak, harm: Harm): Promise<void> {
   const server = soak.pick(soak.network.edges)!
   const isOnly = soak.network.edges.length === 1
-  for (const change of ['change a secret', 'change a value', 'change a record', 'preview'])
+  for (const change of ['change a secret', 'change a value', 'change a record', 'change a zone', 'preview'])
     await soak.act(change)
   const end = soak.troubles.begin({ codes: [...absence, 'state/broken'], hosts: [server] })
   await server.stopEdge('SIGTERM')

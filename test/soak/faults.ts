@@ -170,7 +170,7 @@ async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => P
       end()
     }
   }
-  const changes = ['publish', 'change a secret', 'change a value', 'change a record']
+  const changes = ['publish', 'change a secret', 'change a value', 'change a record', 'change a zone']
   const startLagging = await stop(witness === undefined ? [] : others.filter(other => other !== witness))
   if (others.length > 0) for (const change of [...changes, 'revoke a key']) await soak.act(change)
   const startWitness = await stop(witness === undefined ? [] : [witness])

@@ -9,6 +9,7 @@ import { chainApi } from '../../base/api/chain.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { needsGlue } from '../../registry-contract/names/name-servers.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { installPackage } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
@@ -152,15 +153,10 @@ export class Network {
   async delegate(zone: string, servers: readonly NameServer[]): Promise<void> {
     const records = servers.flatMap(({ host, addresses }) => [
       `${zone}. ${ttlS} NS ${host}.`,
-      ...addresses.map(address => `${host}. ${ttlS} A ${address}`),
+      ...(needsGlue(zone, { host }) ? addresses : []).map(address => `${host}. ${ttlS} A ${address}`),
     ])
     this.#delegations.set(zone, records)
     await this.world.setRecords([...this.#delegations.values()].flat())
-  }
-
-  /** A domain has four name servers at most, so not every edge is one. */
-  hasGlue(zone: string, address: string): boolean {
-    return (this.#delegations.get(zone) ?? []).some(record => record.endsWith(` A ${address}`))
   }
 }
 

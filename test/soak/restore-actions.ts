@@ -5,12 +5,14 @@ import { backUp, publish, writeRow } from './actions.ts'
 import { undoMigration } from './database-actions.ts'
 import { absent, type Fact, Violation } from './model.ts'
 import { objectFact } from './object-actions.ts'
+import type { Member } from './people.ts'
 import { requireServed } from './served.ts'
 import { impossible, type Soak, type Step, type Steps } from './soak.ts'
-import type { Site } from './team.ts'
+import type { Domain, Site, Zone } from './team.ts'
 
 interface Accident {
-  readonly site: Site
+  /** The member who restores the item. */
+  readonly by: Member
   /** Kind and name for `inxt edge extract`. */
   readonly item: string
   readonly fact: Fact
@@ -26,42 +28,61 @@ export const restoreActions: Steps = {
     const fact = soak.team.state(site, 'row', 'a')
     const drop = () =>
       soak.as(soak.memberFor(site), `db query 'DROP TABLE notes' ${site.name} --database main`)
-    return { site, item: `database ${site.name}/main`, fact, happen: () => fact.change(absent, drop) }
+    return {
+      by: soak.memberFor(site),
+      item: `database ${site.name}/main`,
+      fact,
+      happen: () => fact.change(absent, drop),
+    }
   }),
   'undo a migration': undoMigration,
   'restore a bucket': restoring(async (soak, site) => {
     const [fact, input, by] = [objectFact(soak, site, 'a'), soak.unique('object'), soak.memberFor(site)]
     await fact.change(input, () => soak.as(by, `bucket put files/a - ${site.name}`, { input }))
     const remove = () => soak.as(by, `bucket delete files/a ${site.name}`)
-    return { site, item: `bucket ${site.name}/files`, fact, happen: () => fact.change(absent, remove) }
+    return { by, item: `bucket ${site.name}/files`, fact, happen: () => fact.change(absent, remove) }
   }),
-  'restore a zone': restoring(async soak => {
+  'restore a zone': restoring(soak => {
     const domain = soak.pick(soak.team.domains)!
-    const [fact, text, by] = [soak.team.record(domain, 'a'), soak.unique('text'), soak.memberFor(domain.site)]
-    await fact.change(text, () => soak.as(by, `dns set ${domain.name} a TXT ${text}`))
-    const remove = () => soak.as(by, `dns remove ${domain.name} a TXT`)
-    return { site: domain.site, item: `zone ${domain.name}`, fact, happen: () => fact.change(absent, remove) }
+    return loseRecord(soak, domain, soak.memberFor(domain.site))
+  }),
+  'restore a zone without a site': restoring(async soak => {
+    const zone = soak.pick(soak.team.servedZones)
+    return zone && loseRecord(soak, zone, soak.pick(soak.team.administrators)!)
   }),
   'restore a site': restoring(async (soak, site) => {
     await publish(soak, site)
-    return { site, item: `site ${site.name}`, fact: site.live, happen: () => publish(soak, site) }
+    return {
+      by: soak.memberFor(site),
+      item: `site ${site.name}`,
+      fact: site.live,
+      happen: () => publish(soak, site),
+    }
   }),
 }
 
-function restoring(prepare: (soak: Soak, site: Site) => Promise<Accident>): Step {
+async function loseRecord(soak: Soak, domain: Domain | Zone, by: Member): Promise<Accident> {
+  const [fact, text] = [soak.team.record(domain, 'a'), soak.unique('text')]
+  await fact.change(text, () => soak.as(by, `dns set ${domain.name} a TXT ${text}`))
+  const remove = () => soak.as(by, `dns remove ${domain.name} a TXT`)
+  return { by, item: `zone ${domain.name}`, fact, happen: () => fact.change(absent, remove) }
+}
+
+function restoring(prepare: (soak: Soak, site: Site) => Promise<Accident | undefined>): Step {
   return {
     weight: 1,
     async run(soak) {
       if (!soak.isBetweenFaults || soak.network.edges.length > serversMax) return impossible
-      return undo(soak, await prepare(soak, soak.pick(soak.team.sitesOf('app'))!))
+      const accident = await prepare(soak, soak.pick(soak.team.sitesOf('app'))!)
+      return accident === undefined ? impossible : undo(soak, accident)
     },
   }
 }
 
-async function undo(soak: Soak, { site, item, fact, happen }: Accident): Promise<void> {
+async function undo(soak: Soak, { by: member, item, fact, happen }: Accident): Promise<void> {
   const { edges } = soak.network
   await requireServed(edges, [fact])
-  const [server, member, saved] = [soak.pick(edges)!, soak.memberFor(site), fact.value!]
+  const [server, saved] = [soak.pick(edges)!, fact.value!]
   await backUp(soak, server)
   await happen()
   await requireServed(edges, [fact])
@@ -71,9 +92,10 @@ async function undo(soak: Soak, { site, item, fact, happen }: Accident): Promise
   )
   if (lost.length > 0)
     throw new Violation(1, `the backup of ${server} lacks ${lost.join(', ')} of the ${item}`)
-  const consent = item.startsWith('zone') ? ' --yes' : ''
+  const isZone = item.startsWith('zone')
+  const consent = isZone ? ' --yes' : ''
   await fact.change(saved, () => soak.as(member, command.replace('inxt ', '') + consent))
-  const name = item.split(/[ /]/)[1]!
+  const name = item.split(isZone ? ' ' : /[ /]/)[1]!
   await requireServed(
     edges,
     [...soak.team.facts.values()].filter(one => one.name.endsWith(name)),

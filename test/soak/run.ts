@@ -24,6 +24,7 @@ import { Soak } from './soak.ts'
 import { invite, remove, teamActions } from './team-actions.ts'
 import { theftEvents } from './theft.ts'
 import { WatchedTargets } from './watched-targets.ts'
+import { zoneActions } from './zone-actions.ts'
 
 export interface SoakOptions extends RunOptions {
   readonly servers: number
@@ -56,6 +57,14 @@ const firstActions = [
   'write a row',
   'change an object',
   'change a record',
+  'remove an implied record',
+  'add a zone',
+  'release a zone',
+  'add a reverse zone',
+  'change a zone',
+  'add a zone',
+  'add a subdomain',
+  'count queries',
   'make a key',
 ]
 
@@ -76,6 +85,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     actions: {
       ...actions,
       ...teamActions,
+      ...zoneActions,
       ...objectActions,
       ...requestLogActions,
       ...databaseActions,
@@ -153,6 +163,7 @@ async function live(
   }
   await soak.check('all')
   await soak.act('look up an error page')
+  await soak.act('count queries')
   await page.requireOpening()
 }
 

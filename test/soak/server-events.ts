@@ -4,7 +4,7 @@ import { until } from '../harness/processes.ts'
 import { followHints, requireTrueVerdict } from './doctor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
-import { addServer, createWords, forget, inviteServer, takeOver, updateDelegations } from './servers.ts'
+import { addServer, createWords, forget, inviteServer, takeOver, updateDelegation } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away } from './suffer.ts'
 import { absence } from './troubles.ts'
@@ -83,14 +83,13 @@ export const serverEvents: Steps = {
     const { network } = soak
     const server = soak.chance(0.5) ? network.sequencer : soak.pick(network.edges)!
     const end = await loseServer(soak, server, 'moves to a new address')
-    const outdated = soak.team.domains.filter(({ name }) => network.hasGlue(name, server.address))
     server.renumber()
     await server.boot()
     if (soak.chance(0.5)) await followHints(soak, server)
     const { glue } = await soak.insist(() => soak.on<{ glue: { domain: string }[] }>(server, 'edge join'))
-    const unnamed = outdated.find(({ name }) => !glue.some(({ domain }) => domain === name))
-    if (unnamed) throw new Violation(8, `the set-up does not name the outdated glue of ${unnamed.name}`)
-    await updateDelegations(soak, server)
+    if (glue.length > 0)
+      throw new Violation(8, `the set-up asks for glue at the registrar of ${glue[0]!.domain}`)
+    await updateDelegation(soak, server)
     network.leftCount++
     end()
   }),
@@ -107,7 +106,7 @@ export const serverEvents: Steps = {
     if (result === 'confirmed') throw new Violation(3, `${server} has founded a rival network`)
     await soak.insist(() => soak.on(server, `edge join ${invitation} --yes ${network.setUpOptions}`))
     soak.backups.clear()
-    await updateDelegations(soak, server)
+    await updateDelegation(soak, server)
     network.leftCount++
     return end()
   }),

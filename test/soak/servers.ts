@@ -1,6 +1,5 @@
 // What an operator does with servers, by the guide: found the network, add a server, and retire one.
 
-import { delegateDomain } from './actions.ts'
 import type { Host } from './host.ts'
 import { type NameServer, type Network, suffix } from './network.ts'
 import type { Soak } from './soak.ts'
@@ -12,7 +11,7 @@ export async function found(soak: Soak): Promise<void> {
   await server.install()
   await soak.insist(() => soak.on(server, createWords(network)))
   network.edges = [server]
-  await updateDelegations(soak)
+  await updateDelegation(soak)
 }
 
 export function createWords({ world, setUpOptions }: Network): string {
@@ -42,7 +41,7 @@ export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
   network.edges = [...network.edges, server]
   soak.backups.clear()
   end()
-  await updateDelegations(soak)
+  await updateDelegation(soak)
   // A laptop learns of new edges when it is used.
   for (const member of soak.team.active) await soak.as(member, 'sites')
   return server
@@ -58,16 +57,15 @@ export async function forget(soak: Soak, server: Host): Promise<void> {
   const { network } = soak
   network.edges = network.edges.filter(edge => edge !== server)
   soak.backups.clear()
-  await updateDelegations(soak)
+  await updateDelegation(soak)
   await server.stopEdge('SIGTERM')
   await server.cutPower()
   network.spares.push(server)
   network.leftCount++
 }
 
-export async function updateDelegations(soak: Soak, asked = soak.network.sequencer): Promise<void> {
-  const { network, team } = soak
+/** The name servers of domains stay the same, whatever happens to the servers. */
+export async function updateDelegation(soak: Soak, asked = soak.network.sequencer): Promise<void> {
   const { servers } = await soak.insist(() => soak.on<{ servers: NameServer[] }>(asked, 'network delegation'))
-  await network.delegate(suffix, servers)
-  for (const domain of team.domains) await soak.insist(() => delegateDomain(soak, domain))
+  await soak.network.delegate(suffix, servers)
 }

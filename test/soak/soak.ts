@@ -98,8 +98,12 @@ export class Soak {
   }
 
   /** Returns a member or a key that may change the site. */
-  actorFor({ name }: Site): Actor {
+  actorFor({ name }: Pick<Site, 'name'>): Actor {
     return this.pick([...this.team.members, ...this.team.keys].filter(actor => mayChange(actor, name)))!
+  }
+
+  actorForAllSites(): Actor {
+    return this.actorFor({ name: '*' })
   }
 
   memberFor({ name }: Site): Member {

@@ -4,6 +4,9 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Migrations } from '../../base/databases/database-options.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { dataText } from '../../resolver/wire/presentation.ts'
 import { type Browser, lookUp, type Page, pageText } from '../harness/reader.ts'
 import { absent, Fact } from './model.ts'
 import { suffix } from './network.ts'
@@ -25,6 +28,18 @@ export interface Site {
 export interface Domain {
   readonly name: string
   readonly site: Site
+}
+
+/** A domain without a site. */
+export interface Zone {
+  readonly name: string
+  readonly parent: Zone | undefined
+  /** The text at its apex, which comes from its export. */
+  readonly content: Fact
+  /** False while it is being added or released. */
+  isServed: boolean
+  /** Number of the queries that rule 18 looks for in its statistics. */
+  queriesSent: number
 }
 
 const program = `export default {
@@ -100,11 +115,21 @@ export async function readVersion(kind: SiteKind, load: (path: string) => Promis
   return data.body.equals(dataOf(now)) ? now : `${version} with wrong data`
 }
 
+/** Returns the data of the records. An edge refuses the names of a zone that it does not serve. */
+export async function askEdge(server: string, name: string, type: 'A' | 'TXT'): Promise<string> {
+  const { flags, answers } = await queryDns({ server, port: 53, name, type: types[type], timeoutMs: 10_000 })
+  const rcode = flags & 0xf
+  if (![rcodes.NOERROR, rcodes.NXDOMAIN, rcodes.REFUSED].some(one => one === rcode))
+    throw new Error(`the response code ${rcode} for ${name}`)
+  return answers.map(record => dataText(record.data, record.type).replaceAll('"', '')).join() || absent
+}
+
 export class Team {
   readonly members: Member[] = []
   readonly keys: Key[] = []
   readonly sites: Site[] = []
   readonly domains: Domain[] = []
+  readonly zones: Zone[] = []
   readonly facts = new Map<string, Fact>()
   /** The author of each preview, by the name of its fact. */
   readonly previews = new Map<string, Actor>()
@@ -123,6 +148,10 @@ export class Team {
 
   get administrators(): Member[] {
     return this.active.filter(({ role }) => role === 'administrator')
+  }
+
+  get servedZones(): Zone[] {
+    return this.zones.filter(({ isServed }) => isServed)
   }
 
   get validKeys(): Key[] {
@@ -180,7 +209,7 @@ export class Team {
     })
   }
 
-  record(domain: Domain, label: string): Fact {
+  record(domain: Domain | Zone, label: string): Fact {
     const name = `${label}.${domain.name}`
     return this.fact(
       `the record ${name}`,

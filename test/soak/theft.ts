@@ -13,7 +13,7 @@ import { ran } from '../harness/processes.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import { mayChange } from './people.ts'
-import { addServer, forget, takeOver, updateDelegations } from './servers.ts'
+import { addServer, forget, takeOver, updateDelegation } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away } from './suffer.ts'
 import { hostOf, type Site } from './team.ts'
@@ -40,7 +40,7 @@ export const theftEvents: Steps = {
       soak.on(network.sequencer, `network remove ${stolen.address} --yes --discard-copies`),
     )
     network.edges = others
-    await updateDelegations(soak)
+    await updateDelegation(soak)
     await removeOthers(soak, stolen)
     await requireNoNewSecret(soak, stolen, site)
     await requireNewTlsKey(soak, site, certificate)
