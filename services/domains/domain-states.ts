@@ -1,10 +1,13 @@
 // Serves the route of base/api/domain-states.ts from what the edge has looked up anyway.
 
 import { type DomainState, domainStateApi } from '../../base/api/domain-states.ts'
+import { toHex } from '../../base/bytes.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { ClaimStatus } from '../../resolver/delegation/claim-monitor.ts'
+import type { Delegation } from '../../resolver/delegation/evaluate-claims.ts'
+import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'
@@ -30,6 +33,14 @@ export function domainStateRoutes(
     const mayRead = keys === undefined ? () => true : await keys.zonesReadableBy(request)
     return { states: await runInSlices(statesOf(request.body.claims, mayRead)) }
   })
+}
+
+/** Whether the parent now has other name servers or DS records than those with which a domain is served. */
+export function isOutdatedBy(served: Delegation | undefined, found: LookupResult): boolean {
+  if (served === undefined || found.kind !== 'delegated' || found.ds === undefined) return false
+  const before = [...(served.pending?.hosts ?? served.hosts.map(hostText)), ...(served.ds ?? []).map(toHex)]
+  const now = [...found.hosts.map(hostText), ...found.ds.map(toHex)]
+  return `${before.sort()}` !== `${now.sort()}`
 }
 
 /** Says where the parent sends resolvers, as the claim of `owner` sees it. */

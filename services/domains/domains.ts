@@ -40,7 +40,7 @@ import { leadsToEdges } from './claimed-domains.ts'
 import { assumedDelegation, type ClaimedDomain, type Confirmation, confirmClaims } from './confirm-claims.ts'
 import { domainLimits } from './domain-limits.ts'
 import { DomainServers } from './domain-servers.ts'
-import { delegationStateOf } from './domain-states.ts'
+import { delegationStateOf, isOutdatedBy } from './domain-states.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
@@ -214,7 +214,12 @@ export async function openDomains(
     async lookUp(domain) {
       running.queried(domain)
       const parent = isOfSuffix(domain) ? undefined : parentOf(domain)
-      if (!parent?.isDelegated) return lookup.find(domain)
+      if (!parent?.isDelegated) {
+        const found = await lookup.find(domain)
+        // The owner learns of the change now, and must not see the old state in the next command.
+        if (isOutdatedBy(served.confirmedOf(domain)?.delegation, found)) running.hurry([domain])
+        return found
+      }
       const delegation = served.confirmedOf(domain)?.delegation
       return delegation && !delegation.pending ? { ...delegation, ds: parent.ds } : parent.finding
     },
