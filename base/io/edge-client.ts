@@ -41,6 +41,8 @@ interface CallOptions {
   readonly authorization?: string
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
+  /** Waits for a rate limit also on a route that is open to anybody. */
+  readonly waitsIfLimited?: boolean
 }
 
 type Body<R> = R extends { body: infer Type }
@@ -61,7 +63,8 @@ export async function callEdge<R extends JsonRoute>(
 ): Promise<ResponseOf<R>> {
   const { authorization, timeoutMs = 10_000, signal } = call
   const isJson = typeof route.body === 'object'
-  const { status, text } = await (waitingCallers.includes(route.caller) ? sendWithBackoff : send)(edge, {
+  const waits = call.waitsIfLimited ?? waitingCallers.includes(route.caller)
+  const { status, text } = await (waits ? sendWithBackoff : send)(edge, {
     method: route.method,
     target: targetOf(route, call),
     headers: {

@@ -38,8 +38,8 @@ export async function askParent(
   edges: readonly EdgeEndpoint[],
   { domain, owner }: { readonly domain: string; readonly owner: string },
 ): Promise<Parent> {
-  const ask = (edge: EdgeEndpoint) =>
-    callEdge(edge, domainApi.delegation, { params: { domain }, timeoutMs }).catch(withoutFault)
+  const call = { params: { domain }, timeoutMs, waitsIfLimited: true }
+  const ask = (edge: EdgeEndpoint) => callEdge(edge, domainApi.delegation, call).catch(withoutFault)
   const answers = (await Promise.all(edges.slice(0, askedMax).map(ask))).filter(
     answer => answer !== undefined,
   )

@@ -330,7 +330,8 @@ export class RemoteZone {
   #askPage(edge: EdgeEndpoint, from: number, signal?: AbortSignal) {
     const { domain, owner } = this.#log.id
     const body = { owner, known: this.#log.ids(), from }
-    return callEdge(edge, domainApi.read, { params: { domain }, body, timeoutMs, ...(signal && { signal }) })
+    const call = { params: { domain }, body, timeoutMs, waitsIfLimited: true }
+    return callEdge(edge, domainApi.read, { ...call, ...(signal && { signal }) })
   }
 
   /** Adds to `stored` each part that another one must follow. */

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { test } from 'node:test'
+import { askParent } from './ask-parent.ts'
+
+test('a look-up waits for the rate limit of an edge, which a command for many domains reaches', async () => {
+  const delegation = { isClear: true, hosts: [], ds: ['0102'], servedFor: null }
+  let requests = 0
+  await using server = createServer((_, response) => {
+    if (++requests < 3) response.writeHead(429).end()
+    else response.end(JSON.stringify(delegation))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edge = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const parent = await askParent([edge], { domain: 'example.com', owner: `0x${'1'.repeat(40)}` })
+  assert.deepEqual([parent.isClear, parent.ds.length, requests], [true, 1, 3])
+})
