@@ -202,6 +202,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary:
       '20 zones move with five commands, and a server is replaced, while Unbound validates all answers',
     command: 'test/company-move/main.ts',
+    usualS: 208,
     covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
   },
   'domain-moves': {
