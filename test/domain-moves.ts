@@ -109,7 +109,7 @@ describe('domains in a private network', () => {
     assert.match(await inxt('domain check example.com'), /need 62 certificates.*No problem/s)
   })
 
-  test('a limited publisher gets no answer for a domain that the parent has given to the edges for another claim', async () => {
+  test('a limited publisher gets no answer for a domain that is at the edges for another claim', async () => {
     await lab.setParent(`${suffixRecords}${delegationIn(claimed)}left NS ns.left\nns.left A ${edges[0]}\n`)
     // The domains of other members are added to the team, and served at once.
     const { invitation } = JSON.parse(await inxt('network invite publisher --site mysite --json'))

@@ -197,10 +197,8 @@ describe('a company moves all its domains', () => {
   })
 
   test('no zone has caused an order of a certificate, not even for a visitor', async () => {
-    const visit = (host: string) =>
-      internet.try(
-        `curl -sS --noproxy '*' --max-time 30 --cacert roots.pem --connect-to ::${serverAddresses[0]}: https://${host}/`,
-      )
+    const curl = `curl -sS --noproxy '*' -m 30 --cacert roots.pem --connect-to ::${serverAddresses[0]}:`
+    const visit = (host: string) => internet.try(`${curl} https://${host}/`)
     const orders = async () => (await internet.namespace.logOf('pebble')).match(/Added order/g)?.length ?? 0
     for (const host of [mainZone, `www.${mainZone}`, 'example-mail.com', 'www.example-mail.com'])
       assert.notEqual((await visit(host)).code, 0, host)
