@@ -82,7 +82,6 @@ export function addDomains(program: Command): void {
 
   example(
     importing(withWallet(onChain(domain.command('add'))), ['direct', 'origin', 'origin-http']),
-    'inxt domain add example.com export.txt',
     'inxt domain add ./exports',
   )
     .description('create zones without a site, import their records, and print the name servers to enter')

@@ -5,7 +5,7 @@ import { readTextFile } from '../../base/io/file.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
+import { confirmationHost, type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Signing } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
@@ -91,6 +91,8 @@ export interface MoveSteps {
   readonly claim: ClaimEntry
   /** Name servers to enter at the registrar, unless `isDelegated`. */
   readonly servers: readonly NameServer[]
+  /** Those of `servers` that lie within the domain, so that its registrar needs their addresses too. */
+  readonly glue: readonly NameServer[]
   readonly isDelegated: boolean
   /** TXT record at the provider that makes the edges answer before the move. Not needed if `isServed`. */
   readonly confirmation: { readonly host: string; readonly text: string }
@@ -228,9 +230,11 @@ export async function moveStepsOf(
 ): Promise<MoveSteps> {
   const { claim } = await session.claim()
   const signing = fresh ?? (parent.isDelegated ? undefined : session.zone.log.settings.signing)
+  const servers = await nameServersFor(session)
   return {
     claim,
-    servers: await nameServersFor(session),
+    servers,
+    glue: servers.filter(server => needsGlue(session.domain, server)),
     isDelegated: parent.isDelegated,
     confirmation: { host: confirmationHost(session.domain), text: claim.token },
     isServed: parent.isServed || claim.isAdded === true,

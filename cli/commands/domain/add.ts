@@ -96,9 +96,9 @@ function printSummary({ line }: Terminal, { domains, site }: AddedDomains, isDry
 
 function jsonOf({ steps, ...outcome }: AddedDomain): object {
   if (steps === undefined) return outcome
-  const { servers, isDelegated, isServed, confirmation, certificates, signing } = steps
+  const { servers, glue, isDelegated, isServed, confirmation, certificates, signing } = steps
   return {
-    ...{ ...outcome, servers, isDelegated, certificates },
+    ...{ ...outcome, servers, glue: outcome.parent === undefined ? glue : [], isDelegated, certificates },
     ...(!isServed && { confirmation }),
     ...(signing && { ...signingJson(signing), hasOtherProvider: signing.hasOtherProvider }),
   }

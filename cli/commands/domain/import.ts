@@ -63,10 +63,10 @@ export async function domainImport(
     printNextSteps(terminal, stored, request.network.suffix)
     return terminal.line()
   }
-  const { change, confirmed, unconfirmed, servers, confirmation, certificates, signing } = stored
+  const { change, confirmed, unconfirmed, servers, glue, confirmation, certificates, signing } = stored
   printJson({
     ...{ domain, change, difference: stored.difference, confirmed, unconfirmed },
-    ...{ changed, warnings, servers, confirmation, certificates },
+    ...{ changed, warnings, servers, glue, confirmation, certificates },
     ...(signing && signingJson(signing)),
   })
 }

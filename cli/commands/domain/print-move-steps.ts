@@ -5,7 +5,6 @@ import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { AddedDomain } from '../../../client/domains/add-domains.ts'
 import type { MoveSteps } from '../../../client/domains/import-domain.ts'
 import { keyFoldersRoot } from '../../../client/domains/zone-keys.ts'
-import { needsGlue } from '../../../registry-contract/names/name-servers.ts'
 import type { Terminal } from '../../terminal.ts'
 
 interface Moving extends MoveSteps {
@@ -31,12 +30,15 @@ export function printMoveSteps(
   if (common !== undefined) {
     line(`\n  When ${check} finds no problem, enter these name servers at the registrar:\n`)
     line(`    ${common}`)
+    for (const { domain } of done.filter(one => holdsNameServers(one, suffix)))
+      line(`\n  They work only with their addresses (glue) at the registrar of ${domain}: see below.`)
   } else if (moving.length > 0) line(`\n  Change the name servers when ${check} finds no problem.`)
   const hint = secondServerHint(moving[0]?.servers ?? [])
   if (hint !== undefined) line(`\n  ${hint}`)
   for (const one of done) {
-    const isListed = !moving.includes(one) || hostsOf(one) === common
-    const steps = [...earlySteps(one, suffix), ...(isListed ? [] : [serverStep(one)])]
+    const hasOwnServers = moving.includes(one) && hostsOf(one) !== common
+    const steps = earlySteps(one, suffix)
+    if (hasOwnServers || holdsNameServers(one, suffix)) steps.push(serverStep(one, suffix))
     if (steps.length === 0) continue
     line(`\n  ${one.domain} ${common === undefined ? 'needs' : 'also needs'}:`)
     for (const [title, ...records] of steps) {
@@ -47,20 +49,27 @@ export function printMoveSteps(
   printSigningHints(terminal, done, keys)
 }
 
+/** Whether the name servers of all domains depend on the glue of this one, which a delegation to them may still lack. */
+function holdsNameServers({ parent, glue }: Moving, suffix: string): boolean {
+  return parent === undefined && glue.some(({ host }) => host.endsWith(`.${suffix}`))
+}
+
 /** Returns the name servers that most domains have, unless each has its own. */
 function commonHosts(moving: readonly Moving[]): string | undefined {
-  const withoutGlue = moving.filter(({ domain, servers }) => !servers.some(one => needsGlue(domain, one)))
+  const withoutGlue = moving.filter(({ glue }) => glue.length === 0)
   const [hosts, same = []] =
     [...Map.groupBy(withoutGlue, hostsOf)].sort((a, b) => b[1].length - a[1].length)[0] ?? []
   return same.length > 1 || moving.length === 1 ? hosts : undefined
 }
 
 /** A step is a title with its records. */
-function serverStep({ domain, servers }: Moving): string[] {
-  if (!servers.some(one => needsGlue(domain, one)))
-    return ['these name servers at the registrar', ...servers.map(({ host }) => host)]
+function serverStep(moving: Moving, suffix: string): string[] {
+  const { servers, glue } = moving
+  if (glue.length === 0) return ['these name servers at the registrar', ...servers.map(({ host }) => host)]
   const hosts = servers.map(({ host, addresses }) => `${host}  ${addresses.join(', ')}`)
-  return ['these name servers at the registrar, with their addresses (glue)', ...hosts]
+  const title = 'these name servers at the registrar, with their addresses (glue)'
+  if (!holdsNameServers(moving, suffix)) return [title, ...hosts]
+  return [title, ...hosts, 'All domains depend on these addresses. Update them when a server changes.']
 }
 
 function earlySteps(moving: Moving, suffix: string): string[][] {

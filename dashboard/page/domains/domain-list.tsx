@@ -16,7 +16,7 @@ import {
   SiteLinks,
 } from './domain-state.tsx'
 import { claimedForText } from './import-page.tsx'
-import { NameServers, withCommonServers } from './name-servers.tsx'
+import { hasSameServers, NameServers, SharedGlue, withCommonServers } from './name-servers.tsx'
 
 interface ListProps {
   readonly domains: readonly ListedDomain[]
@@ -57,11 +57,14 @@ export function DomainList({ domains, mayAdd }: ListProps & { readonly mayAdd: b
 function CommonServers({ domains }: ListProps) {
   const common = withCommonServers(domains)
   if (common.length === 0) return null
-  const others = domains.filter(({ servers }) => servers.length > 0).length - common.length
+  const others = domains.filter(one => one.servers.length > 0 && !hasSameServers(one, common[0]!)).length
   const exception = others > 0 ? ` For ${countText(others, 'domain')}, its page names other ones.` : ''
   return (
     <Card class="wide" title="Name servers" note={`Enter them at the registrar of each domain.${exception}`}>
-      <NameServers {...common[0]!} />
+      <div class="stack">
+        <NameServers {...common[0]!} />
+        <SharedGlue domains={domains} />
+      </div>
     </Card>
   )
 }

@@ -19,6 +19,7 @@ import {
   type ImportChoices,
   optionsOf,
 } from './import-fields.tsx'
+import { SharedGlue } from './name-servers.tsx'
 import { ReplaceButton } from './replace-button.tsx'
 
 type Outcomes = ResultOf<'domain.addFiles'>
@@ -114,6 +115,7 @@ export function ImportPage({ domains }: { readonly domains: readonly ListedDomai
                 servers.
               </p>
             )}
+            {readyCount === 0 && <SharedGlue domains={domains} />}
             <ul class="outcomes">
               {failedFirst(outcomes.domains).map((outcome, i) => (
                 <OutcomeLine

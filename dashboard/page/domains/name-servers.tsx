@@ -17,6 +17,9 @@ const needsGlue = ({ domain, servers }: NameServerProps): boolean =>
 
 const hostsText = (servers: Servers): string => servers.map(({ host }) => host).join(' ')
 
+export const hasSameServers = (a: ListedDomain, b: ListedDomain): boolean =>
+  hostsText(a.servers) === hostsText(b.servers)
+
 /** Returns the domains with the most common name servers, unless each of several has its own. */
 export function withCommonServers(domains: readonly ListedDomain[]): readonly ListedDomain[] {
   const plain = domains.filter(one => one.servers.length > 0 && !needsGlue(one))
@@ -28,6 +31,23 @@ export function withCommonServers(domains: readonly ListedDomain[]): readonly Li
   }
   const [largest = []] = [...groups.values()].sort((a, b) => b.length - a.length)
   return largest.length > 1 || domains.length === 1 ? largest : []
+}
+
+/** Shows the glue of the domain that contains the name servers of the others. */
+export function SharedGlue({ domains }: { readonly domains: readonly ListedDomain[] }) {
+  const holder = domains
+    .filter(one => needsGlue(one) && domains.some(other => other !== one && hasSameServers(one, other)))
+    .sort((a, b) => a.domain.length - b.domain.length)[0]
+  if (holder === undefined) return null
+  return (
+    <div class="stack">
+      <p class="notice info">
+        The name servers lie within {holder.domain}, so its registrar needs their addresses (glue) too. All
+        domains depend on them. Update them when a server changes.
+      </p>
+      <NameServers {...holder} />
+    </div>
+  )
 }
 
 export function NameServers(props: NameServerProps) {
