@@ -278,6 +278,11 @@ test('no write is lost by updates, a failing health check, or restarts of the ed
   await watching
   assert.deepEqual([...mostWriters].sort(), [0, 1])
   await keepsWrites(async () => {
+    await until(
+      'the kubelet reports the new pod',
+      deadlineMs,
+      async () => (await writers())[0]?.status.containerStatuses?.[0].state.running,
+    )
     await output(app('exec', 'shop', '--service', 'db', '--', 'busybox', 'touch', '/sick'))
     await until(
       'the kubelet restarts it',

@@ -77,7 +77,7 @@ export class ClusterEngine implements Engine {
     const texts = { output: '', errorOutput: '' }
     try {
       const code = await runCommand(this.#api, {
-        ...instanceOf(running).placeOf(service),
+        ...(await instanceOf(running).placeOf(service)),
         command,
         signal,
         async read(kind, source) {
@@ -100,7 +100,7 @@ export class ClusterEngine implements Engine {
   async attach(running: Running, { service, ...command }: Command, session: Session): Promise<number> {
     const { input, signal, send: read } = session
     return runCommand(this.#api, {
-      ...instanceOf(running).placeOf(service),
+      ...(await instanceOf(running).placeOf(service)),
       ...command,
       input,
       signal,

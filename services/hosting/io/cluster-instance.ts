@@ -122,8 +122,9 @@ export class ClusterInstance implements Instance {
   }
 
   /** Fault app/failed if the service does not run. */
-  placeOf(service: string): Place {
-    const pod = podOf(this.#pods, service)
+  async placeOf(service: string): Promise<Place> {
+    // The last turn may be older than the service's pod.
+    const pod = podOf(await this.#options.namespace.pods(), service)
     if (!containerOf(pod)?.state?.running)
       throw new Fault('app/failed', `the service ${service} is not running`)
     return { namespace: this.#options.namespace.name, pod: pod!.metadata!.name!, container: idOf(service) }
