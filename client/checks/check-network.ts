@@ -58,7 +58,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const [reports, helper, parent, hosts, frozen] = await Promise.all([
     reporting,
     helping,
-    isDelegable(suffix, edges) ? path.parentOf(suffix, helping) : undefined,
+    isDelegable(suffix, edges) ? path.parentOfSuffix(suffix, helping) : undefined,
     reporting.then(reports => chooseHosts(options, reports)),
     reporting.then(reports =>
       isFault(chain)

@@ -82,3 +82,27 @@ test('an edge is the last name server if the others in the parent zone have left
   }
   assert.deepEqual([[1], [1, 3], [1, 2], [2], [3]].map(isLast), [true, true, false, false, false])
 })
+
+test('a parent zone at the edges needs glue, and no records for the suffix', () => {
+  const suffix = 'cdn.example.com'
+  const edges = [1, 2, 3].map(n => ({
+    peerKey: `0x${`${n}`.repeat(64)}`,
+    addresses: [`192.0.2.${n}`],
+    dnsPort: 53,
+  }))
+  const resultOf = (glue: number[], serving: string[], zone = `ns.${suffix}`) => {
+    const servers = glue.map((n, i) => ({ host: `${'ab'[i]}.${zone}`, addresses: [`192.0.2.${n}`] }))
+    const parent = { kind: 'unclear', why: 'no answer', above: { domain: 'example.com', servers } } as const
+    const { state, what, hint } = delegationResult(suffix, compareDelegation(suffix, edges, parent, serving))
+    return `${state}: ${what}. ${hint}`
+  }
+  const live = ['192.0.2.2', '192.0.2.3']
+  assert.match(resultOf([1, 2], live), /^ok/)
+  assert.match(resultOf([1, 1], []), /^warning: the glue of example\.com leads to only one/)
+  assert.match(
+    resultOf([1, 1], live),
+    /^failed: .* no edge that answers.*registrar of example\.com, change a\.ns/,
+  )
+  assert.match(resultOf([9, 2], live), /^warning: .* no edge \(192\.0\.2\.9\)/)
+  assert.match(resultOf([9, 9], live, 'provider.net'), /could not be read/)
+})

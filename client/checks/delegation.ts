@@ -2,13 +2,14 @@
 
 import { Resolver } from 'node:dns/promises'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { isPublicName } from '../../base/name-server-pair.ts'
+import { isPublicName, isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { serverName } from '../../resolver/zone/edge-name-servers.ts'
 import { type CheckResult, failed, ok, warning } from '../check-result.ts'
+import { type GlueChange, glueAdvice, glueChanges, glueFault } from './glue.ts'
 
 type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
 
@@ -21,7 +22,21 @@ export interface DelegationCheck {
   readonly unclear?: string
   /** True if no name server in the parent zone can be an edge, so resolvers find none. */
   readonly isCutOff?: boolean
+  /** Set if the edges serve the parent zone. They keep its records themselves, so only its glue can be wrong. */
+  readonly ownParent?: {
+    readonly domain: string
+    readonly glue: readonly GlueChange[]
+    readonly fault?: string
+  }
 }
+
+interface ZoneAbove {
+  readonly domain: string
+  readonly servers: readonly NameServer[]
+}
+
+/** `above` is the closest zone above the suffix whose name servers are known, unless that is a top-level domain. */
+export type SuffixParent = LookupResult & { readonly above?: ZoneAbove | undefined }
 
 /** Name servers that fit in a 512-octet response with their addresses. RFC 1034 §4.1 requires two. */
 const serversMax = 6
@@ -71,16 +86,79 @@ export async function checkDelegation(
   return compareDelegation(suffix, edges, await readParent(suffix, roots))
 }
 
-export function readParent(suffix: string, roots: readonly string[]): Promise<LookupResult> {
-  return createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
+export async function readParent(suffix: string, roots: readonly string[]): Promise<SuffixParent> {
+  const { find } = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 })
+  const [finding, above] = await Promise.all([find(suffix), findZoneAbove(suffix, find)])
+  return { ...finding, above }
+}
+
+export async function findZoneAbove(
+  suffix: string,
+  find: (domain: string) => Promise<LookupResult>,
+): Promise<ZoneAbove | undefined> {
+  const labels = suffix.split('.')
+  let closest: ZoneAbove | undefined
+  for (let count = 2; count < labels.length; count++) {
+    const domain = labels.slice(-count).join('.')
+    const found = await find(domain)
+    if (found.kind === 'unclear') break
+    if (found.kind !== 'delegated') continue
+    const servers = found.hosts.map(({ name, addresses }) => ({
+      host: nameText(name).slice(0, -1),
+      addresses,
+    }))
+    closest = { domain, servers }
+  }
+  return closest
+}
+
+/** Returns the zone above the suffix if the edges are its only name servers. */
+export function parentAtEdges(
+  suffix: string,
+  edges: readonly Edge[],
+  { above }: SuffixParent,
+): ZoneAbove | undefined {
+  const isOwn = (server: NameServer): boolean =>
+    isServerOfSuffix(server.host, suffix) || leadsTo(edges, server)
+  return above?.servers.every(isOwn) ? above : undefined
+}
+
+const leadsTo = (edges: readonly Edge[], { addresses }: NameServer): boolean =>
+  edges.some(edge => edge.addresses.some(one => addresses.includes(one)))
+
+function compareGlue(
+  suffix: string,
+  edges: readonly Edge[],
+  { domain, servers }: ZoneAbove,
+  answering: readonly Edge[],
+): DelegationCheck {
+  const token = servers.flatMap(({ host }) => host.split('.')).find(label => tokenPattern.test(label)) ?? ''
+  const isCutOff = !servers.some(server => leadsTo(answering, server))
+  // An outage is no reason to change glue, unless no other edge can be found.
+  const glue = glueChanges({ name: domain, token }, servers, isCutOff ? answering : edges, suffix)
+  const isDown = isCutOff && servers.some(server => leadsTo(edges, server))
+  const fault = isDown ? 'leads to no edge that answers' : glueFault(glue, edges)
+  const ownParent = { domain, glue, ...((isCutOff || glue.length > 0) && { fault }) }
+  return { missing: [], outdated: [], isCutOff, ownParent }
 }
 
 export function compareDelegation(
   suffix: string,
   edges: readonly Edge[],
-  finding: LookupResult,
+  finding: SuffixParent,
   serving: readonly string[] = [],
 ): DelegationCheck {
+  const own = parentAtEdges(suffix, edges, finding)
+  if (own !== undefined) {
+    // An edge that DNS leaves out may still answer queries.
+    const silent = finding.kind === 'unclear' ? unfitEdges(edges, serving) : []
+    return compareGlue(
+      suffix,
+      edges,
+      own,
+      edges.filter(edge => !silent.includes(edge)),
+    )
+  }
   const servers = (finding.kind === 'delegated' ? finding.hosts : []).map(({ name, addresses }) => {
     const host = nameText(name).replace(/\.$/, '').toLowerCase()
     // The addresses of other hosts belong to other zones.
@@ -99,8 +177,8 @@ export function compareDelegation(
       servers.map(({ host }) => host),
     ),
   )
-  const mayBeEdge = ({ host, addresses }: NameServer): boolean =>
-    !host.endsWith(`.${suffix}`) || edges.some(edge => edge.addresses.some(one => addresses.includes(one)))
+  const mayBeEdge = (server: NameServer): boolean =>
+    !server.host.endsWith(`.${suffix}`) || leadsTo(edges, server)
   return {
     missing: wanted.filter(record => !present.includes(record)),
     outdated: present.filter(record => !wanted.includes(record)),
@@ -113,7 +191,7 @@ export function isLastNameServer(
   suffix: string,
   edges: readonly Edge[],
   peerKey: string,
-  parent: LookupResult,
+  parent: SuffixParent,
 ): boolean {
   const isCutOff = (some: readonly Edge[]) => compareDelegation(suffix, some, parent).isCutOff === true
   return !isCutOff(edges) && isCutOff(edges.filter(edge => edge.peerKey !== peerKey))
@@ -137,9 +215,15 @@ export async function isResolvedInternally(
 
 export function delegationResult(
   suffix: string,
-  { missing, outdated, unclear, isCutOff }: DelegationCheck,
+  { missing, outdated, unclear, isCutOff, ownParent }: DelegationCheck,
 ): CheckResult {
   const name = 'delegation'
+  if (ownParent !== undefined) {
+    const { domain, glue, fault } = ownParent
+    if (fault === undefined) return ok(name, `the edges keep the records of ${suffix} in ${domain}`)
+    const what = `the glue of ${domain} ${fault}, and ${suffix} with its name servers depends on it`
+    return (isCutOff ? failed : warning)(name, what, glue.map(glueAdvice).join('\n'))
+  }
   if (unclear !== undefined) {
     const what = `the parent zone of ${suffix} could not be read: ${unclear}`
     return warning(name, what, 'Check that this machine can reach other name servers at port 53.')

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { secondServerHint } from '../../base/text/second-server-hint.ts'
 import { pairOf, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
+import { checkGlueOf } from './domain-glue.ts'
 import { glueChanges } from './glue.ts'
 
 const claim = { name: 'example.com', token: 'abc' }
@@ -53,4 +54,43 @@ test('the pair needs new addresses only in the domain that contains the suffix',
     { domain: 'example.com', host: 'b.ns.cdn.example.com', present: ['192.0.2.2'], wanted: b!.addresses },
   ])
   assert.deepEqual(glueChanges({ ...claim, name: 'other.com' }, servers, edges, 'cdn.example.com'), [])
+})
+
+const edgesAt = (...numbers: number[]) =>
+  numbers.map(n => ({ peerKey: `0x0${n}`, dnsPort: 53, addresses: [`192.0.2.${n}`] }))
+const pairWith = (...glue: number[][]) =>
+  glue.map((numbers, i) => ({
+    host: `${'ab'[i]}.ns.cdn.example.com`,
+    addresses: numbers.map(n => `192.0.2.${n}`),
+  }))
+
+test('glue of the pair stays as long as it leads to two edges', () => {
+  const changed = (servers: ReturnType<typeof pairWith>, ...edges: number[]) =>
+    glueChanges(claim, servers, edgesAt(...edges), 'cdn.example.com')
+  assert.deepEqual(changed(pairWith([1], [1]), 1), [])
+  for (const servers of [pairWith([1], [2]), pairWith([2], [1])])
+    assert.deepEqual(changed(servers, 1, 2, 3, 4), [])
+  for (const n of [1, 2, 3]) {
+    const changes = changed(pairWith([n], [n]), 1, 2, 3)
+    assert.equal(changes.length, 1)
+    assert.ok(!changes[0]!.wanted.includes(`192.0.2.${n}`))
+  }
+})
+
+test('the check of a domain names wrong glue with its replacement, and does not ask a removed edge', () => {
+  const check = (hosts: ReturnType<typeof pairWith>, name = claim.name) =>
+    checkGlueOf({ ...claim, name }, { isDelegated: true, hosts }, hosts, {
+      edges: edgesAt(2, 3),
+      suffix: 'cdn.example.com',
+      admitted: 'all',
+    })
+  assert.match(
+    check(pairWith([], [])).problems.join(),
+    /is missing.*enter a\.ns\S+ with 192.*enter b\.ns\S+ with 192/,
+  )
+  const stale = check(pairWith([1], [1]))
+  assert.match(stale.problems.join(), /no edge \(192\.0\.2\.1\).*change a\.ns\S+ from 192\.0\.2\.1 to/)
+  assert.deepEqual(stale.addresses.toSorted(), ['192.0.2.2', '192.0.2.3'])
+  assert.match(check(pairWith([2], [2])).problems.join(), /only one of the edges/)
+  assert.deepEqual(check(pairWith([2], [2]), 'other.com').problems, [])
 })

@@ -71,13 +71,49 @@ export function glueChanges(
   suffix: string,
 ): GlueChange[] {
   const pairs = [undefined, claim.token].flatMap(token => pairOf(suffix, token, edges))
+  const isOfPair = ({ host }: NameServer): boolean => pairs.some(one => one.host === host)
   const ofPair = servers.flatMap(({ host, addresses: present }) => {
     const wanted = pairs.find(one => one.host === host)?.addresses ?? []
-    if (!needsGlue(claim.name, { host }) || wanted.length === 0 || isSame(wanted, present)) return []
-    return { domain: claim.name, host, present, wanted }
+    return needsGlue(claim.name, { host }) && wanted.length > 0
+      ? { domain: claim.name, host, present, wanted }
+      : []
   })
-  const isOfPair = ({ host }: NameServer): boolean => pairs.some(one => one.host === host)
-  return [...ofPair, ...changesBelowDomain(claim, servers, edges, isOfPair)]
+  return [
+    ...changesOfPair(ofPair, edges, ofPair.length === servers.length),
+    ...changesBelowDomain(claim, servers, edges, isOfPair),
+  ]
+}
+
+/**
+ * Every new edge changes the addresses behind the pair, but any edge can answer for either name. So glue stays unless it
+ * is missing, has an address of no edge, or makes the domain depend on one of several edges.
+ */
+function changesOfPair(
+  hosts: readonly GlueChange[],
+  edges: readonly Edge[],
+  hasNoOthers: boolean,
+): GlueChange[] {
+  const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
+  const broken = hosts.filter(({ present }) => present.length === 0 || !present.every(edgeAt))
+  const used = new Set(hosts.flatMap(one => (broken.includes(one) ? one.wanted : one.present)).map(edgeAt))
+  const isOnOneEdge = hasNoOthers && hosts.length > 1 && used.size === 1
+  const spare = hosts.find(({ wanted }) => isOnOneEdge && !wanted.some(one => used.has(edgeAt(one))))
+  return hosts.filter(one => broken.includes(one) || one === spare)
+}
+
+export function glueAdvice({ domain, host, present, wanted }: GlueChange): string {
+  const addresses = wanted.join(' and ')
+  if (present.length === 0) return `at the registrar of ${domain}, enter ${host} with ${addresses}`
+  return `at the registrar of ${domain}, change ${host} from ${present.join(' and ')} to ${addresses}`
+}
+
+/** Says what is wrong with glue that needs these changes, as a phrase that follows "the glue". */
+export function glueFault(changes: readonly GlueChange[], edges: readonly Pick<Edge, 'addresses'>[]): string {
+  const stale = changes
+    .flatMap(({ present }) => present)
+    .filter(address => !edges.some(({ addresses }) => addresses.includes(address)))
+  if (stale.length > 0) return `has addresses of no edge (${[...new Set(stale)].join(', ')})`
+  return changes.some(({ present }) => present.length === 0) ? 'is missing' : 'leads to only one of the edges'
 }
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>

@@ -5,7 +5,8 @@ import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { pairHosts } from '../../base/name-server-pair.ts'
+import { isServerOfSuffix, pairHosts } from '../../base/name-server-pair.ts'
+import { needsGlue } from '../../registry-contract/names/name-servers.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { rcodes } from '../../resolver/wire/codes.ts'
 import { nameText } from '../../resolver/wire/name.ts'
@@ -19,10 +20,12 @@ import {
   type DelegationCheck,
   delegationResult,
   isResolvedInternally,
+  parentAtEdges,
+  type SuffixParent,
 } from './delegation.ts'
 import { doctorHint } from './edges.ts'
 import { findFrontFault } from './front-fault.ts'
-import { glueChanges } from './glue.ts'
+import { glueAdvice, glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
 import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
 import {
@@ -78,13 +81,13 @@ export class ReaderPath {
   /** `parent` is undefined for a suffix that no zone can delegate. */
   async check(
     { sites, domains, domainCount }: ChosenHosts,
-    parent: LookupResult | undefined,
+    parent: SuffixParent | undefined,
   ): Promise<{ checks: CheckResult[]; delegation: DelegationCheck | undefined }> {
     const { suffix, edges, needsPage } = this.#options
     const isPublic = edges.some(({ dnsPort }) => dnsPort === 53)
     await Promise.all([
       this.#checkSuffix(sites, parent),
-      ...(isPublic ? domains.map(domain => this.#checkDomain(domain)) : []),
+      ...(isPublic ? domains.map(domain => this.#checkDomain(domain, parent)) : []),
     ])
     const visits = this.#visits.toSorted((a, b) =>
       `${a.host} ${a.edge.address}`.localeCompare(`${b.host} ${b.edge.address}`),
@@ -126,7 +129,7 @@ export class ReaderPath {
     return [unknown('readers', 'name servers', what, hint)]
   }
 
-  async #checkSuffix(sites: readonly string[], parent: LookupResult | undefined): Promise<void> {
+  async #checkSuffix(sites: readonly string[], parent: SuffixParent | undefined): Promise<void> {
     const { suffix, path, edges, needsPage } = this.#options
     const targets: Target[] = sites.map(site => ({ host: `${site}.${suffix}`, site }))
     if (!needsPage && suffix.includes('.')) targets.push({ host: suffix })
@@ -150,18 +153,19 @@ export class ReaderPath {
     return (this.#registered ??= ask())
   }
 
-  async #checkDelegation(parent: LookupResult, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
+  async #checkDelegation(parent: SuffixParent, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
     const { suffix, edges, delegable } = this.#options
     this.#delegation = compareDelegation(suffix, registered, parent, delegable)
     const result = delegationResult(suffix, this.#delegation)
-    if (parent.kind === 'unclear') return unknown('readers', result.name, result.what, result.hint)
+    if (this.#delegation.unclear !== undefined)
+      return unknown('readers', result.name, result.what, result.hint)
     if (result.state !== 'failed') return result
     const addresses = edges.map(({ address }) => address)
     if (!(await isResolvedInternally(suffix, parent, addresses))) return affecting('readers', result)
     return { ...asWarning(result), what: `${result.what}, but the resolver of this machine finds them` }
   }
 
-  async #checkDomain({ domain, claims }: ChosenDomain): Promise<void> {
+  async #checkDomain({ domain, claims }: ChosenDomain, ofSuffix: SuffixParent | undefined): Promise<void> {
     const { path, helper, edges, suffix } = this.#options
     const name = 'domains'
     const parent = await path.parentOf(domain, Promise.resolve(helper))
@@ -183,18 +187,38 @@ export class ReaderPath {
       )
     }
     const registered = (await this.#registeredEdges()) ?? []
-    const glue = glueChanges({ name: domain, token: claim.token }, servers, registered, suffix)
-    const changes = glue.map(({ host, present, wanted }) => {
-      const change = present.length > 0 ? `set ${host} to` : `add the name server ${host} with`
-      return `at the registrar, ${change} ${wanted.join(' and ')}`
-    })
+    // The check of the delegation reports the glue of this zone.
+    const above = ofSuffix && parentAtEdges(suffix, registered, ofSuffix)
+    const glue =
+      above?.domain === domain
+        ? []
+        : glueChanges({ name: domain, token: claim.token }, servers, registered, suffix)
     this.#results.push(
       glue.length === 0
         ? ok(name, domain)
-        : warning(name, `the name servers of ${domain} differ from the edges`, changes.join('\n')),
+        : warning(
+            name,
+            `the name servers of ${domain} differ from the edges`,
+            glue.map(glueAdvice).join('\n'),
+          ),
     )
+    const isOfSuffix = ({ host }: { readonly host: string }): boolean => isServerOfSuffix(host, suffix)
+    const isEdge = (address: string): boolean => registered.some(edge => edge.addresses.includes(address))
+    // A registry adds the glue of another of its domains, which this one cannot correct.
+    const hosts = servers.map(server =>
+      isOfSuffix(server) && (!needsGlue(domain, server) || above?.domain === domain)
+        ? { ...server, addresses: server.addresses.filter(isEdge) }
+        : server,
+    )
+    const addresses = await path.serversOf(parent.kind === 'delegated' ? { ...parent, hosts } : parent, edges)
+    if (addresses.length === 0 && servers.every(isOfSuffix)) {
+      const what = `resolvers find no address of the name servers below ${suffix}`
+      return void this.#zones.push(
+        readersFail('name servers', what, `Correct the delegation of ${suffix} first.`),
+      )
+    }
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
-    await this.#checkZone(domain, targets, await path.serversOf(parent, edges), parent, hint)
+    await this.#checkZone(domain, targets, addresses, parent, hint)
   }
 
   /** Without a token among the name servers, only an edge knows whether they confirm a claim. */

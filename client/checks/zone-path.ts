@@ -19,6 +19,7 @@ import { dataText } from '../../resolver/wire/presentation.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { parentFromEdge } from '../io/edge-dns.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { findZoneAbove, type SuffixParent } from './delegation.ts'
 import { checkSignatures } from './dnssec.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { asWarning, readersFail } from './verdict.ts'
@@ -99,6 +100,12 @@ export class ZonePath implements Disposable {
     this.#reachesRoots ??= own.kind !== 'unclear'
     const edge = own.kind === 'unclear' ? await helper : undefined
     return (edge && (await parentFromEdge(edge, zone, lookupMs))) ?? own
+  }
+
+  /** The zone above comes first, because wrong glue there must not be taken for a blocked port. */
+  async parentOfSuffix(suffix: string, helper: Promise<EdgeEndpoint | undefined>): Promise<SuffixParent> {
+    const above = await findZoneAbove(suffix, domain => this.parentOf(domain, helper))
+    return { ...(await this.parentOf(suffix, helper)), above }
   }
 
   /** Returns the addresses that resolvers get for the name servers. Only `edges` may have private ones. */

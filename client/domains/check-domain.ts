@@ -6,6 +6,8 @@ import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-cl
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
+import { checkGlueOf, cutOffSuffix } from '../checks/domain-glue.ts'
+import { leftoverDelegation } from '../checks/leftover-delegation.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { addedRecords } from './added-records.ts'
 import { nameServersFor } from './admit-edges.ts'
@@ -32,6 +34,8 @@ export interface DomainCheck {
   /** The name servers at the edges. The registrar has them already if `isDelegated`. */
   readonly servers: readonly NameServer[]
   readonly isDelegated: boolean
+  /** Whether the name servers of other domains depend on glue of this one that must change. */
+  readonly hasWrongSharedGlue: boolean
   /** Whether the parent zone has a DS record. */
   readonly hasDs: boolean
 }
@@ -54,7 +58,10 @@ export async function checkDomain(
   const chain = await session.chain()
   // Some endpoints of open networks cannot list the events of an owner.
   const own = await ownDomains(chain, holderOf((await session.claim()).claim)).catch(withoutFault)
-  return await checkSession(session, own ?? [], request.from)
+  const check = await checkSession(session, own ?? [], request.from)
+  // A check of all domains reports this once, for the domain that has the glue.
+  const cutOff = await cutOffSuffix(session, own ?? [], check.servers)
+  return cutOff === undefined ? check : { ...check, problems: [cutOff, ...check.problems] }
 }
 
 /** `own` has the other domains of the owner, which may be above or below this one. Faults as `checkDomain`. */
@@ -72,7 +79,9 @@ export async function checkSession(
   ])
   const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
   const hosts = parent.isDelegated ? parent.ownHosts : await nameServersFor(session)
-  const newServers = [...new Set(hosts.flatMap(({ addresses }) => addresses))]
+  const { suffix } = (await session.chain()).addresses
+  const glue = checkGlueOf(claim, parent, hosts, { edges, suffix, admitted: zone.log.settings.edges })
+  const newServers = glue.addresses
     .filter(address => !address.includes(':'))
     .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 }))
   // A mere claim of a subdomain may have no effect, and then this zone answers for its names.
@@ -104,6 +113,7 @@ export async function checkSession(
   // A domain that leaves may be going to the provider of these services.
   const isLeaving = parent.isDelegated && from !== undefined
   const hasMoved = parent.isDelegated && parent.otherServers.length === 0 && !isLeaving
+  const leftover = hasMoved ? await leftoverDelegation(session, own, parent) : undefined
   const review = await reviewZone(session.domain, sets, implied)
   const bound = Object.groupBy(review.bound, ({ loss }) =>
     (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
@@ -115,6 +125,8 @@ export async function checkSession(
     compared: report.compared,
     problems: [
       ...waits,
+      ...glue.problems,
+      ...(leftover?.isProblem ? [leftover.text] : []),
       ...(unfindable === undefined ? [] : [unfindable]),
       ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
       ...report.problems,
@@ -122,6 +134,8 @@ export async function checkSession(
       ...(https?.problems ?? []),
     ],
     notes: [
+      ...glue.notes,
+      ...(leftover?.isProblem === false ? [leftover.text] : []),
       ...report.notes,
       ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
       ...(hasMoved && zone.log.settings.signing?.otherKeys.length ? [oldKeys(domain)] : []),
@@ -132,6 +146,7 @@ export async function checkSession(
     certificates: https?.certificates ?? [],
     servers: hosts,
     isDelegated: parent.isDelegated,
+    hasWrongSharedGlue: glue.isShared,
     hasDs: parent.ds.length > 0,
   }
 }

@@ -116,3 +116,12 @@ test('a zone that is not listed is searched along the hosts that its records nam
   const found = setsOfRecords(records, apex).map(setKey).sort()
   assert.deepEqual(found, ['@ SOA', '_sip._tls SRV', 'front7 CNAME', 'pbx7 A', 'web7 A', 'www CNAME'])
 })
+
+test('a subdomain must not lose a DS record, whether it moves too or not', async t => {
+  const [cut, ds] = ['dev NS ns.example.net.\n', (tag: number) => `dev DS ${tag} 13 2 ${'AB'.repeat(32)}\n`]
+  for (const subzones of [[], ['dev.example.com']]) {
+    const problems = await problemsOf(t, false, cut + ds(1) + ds(2), cut + ds(2), cut, { subzones })
+    assert.match(problems.join('\n'), /^the edges lack .* dns add example\.com dev DS "1 13 2 \w+"`$/)
+    assert.deepEqual(await problemsOf(t, false, cut + ds(1), cut + ds(1) + ds(2), cut, { subzones }), [])
+  }
+})

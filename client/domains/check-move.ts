@@ -70,7 +70,12 @@ export async function checkMove(move: Move): Promise<MoveReport> {
   )
   const serving = move.newServers.filter((_, i) => keys[i] !== undefined)
   const problems = move.newServers.flatMap(({ address }, i) => {
-    if (keys[i] === undefined) return `the edge ${address} does not answer for ${move.domain}`
+    if (keys[i] === undefined) {
+      const server = move.isEdge(address)
+        ? `the edge ${address}`
+        : `the name server ${address}, which is no edge,`
+      return `${server} does not answer for ${move.domain}`
+    }
     const hasAll = move.ownKeys.every(key => includes(keys[i]!, key))
     return hasAll ? [] : `the edge ${address} does not sign the zone: it is not admitted, or lacks the key`
   })
@@ -245,6 +250,20 @@ async function compare(
       else problems.add(difference)
     }
   })
+  const cuts = asked.filter(one => one.type === 'NS' && isOwn(one)).map(({ name }) => name)
+  const children = move.subzones
+    .filter(zone => !move.subzones.some(above => zone.endsWith(`.${above}`)))
+    .map(zone => zone.slice(0, -domain.length - 1))
+  const dsQuestions = [...new Set([...cuts, ...children])]
+    .map(name => ({ name, type: 'DS' }))
+    .filter(question => !questions.some(other => setKey(other) === setKey(question)))
+  await inParallel(dsQuestions, async question => {
+    const theirs = await answerOf(old, apex, question)
+    for (const edge of edges) {
+      const ours = await answerOf([edge], apex, question)
+      for (const text of lostDs(domain, question.name, isLeaving, theirs, ours)) problems.add(text)
+    }
+  })
   if (isLeaving) {
     // Resolvers prefer the NS set of the zone to that of the parent, so they would return to the edges.
     const question = { name: '@', type: 'NS' }
@@ -255,6 +274,26 @@ async function compare(
   if (!scan.isComplete)
     notes.add('the other provider does not list the zone, so only known and common names were compared')
   return { compared: questions.length, problems: [...problems].sort(), notes: [...notes].sort() }
+}
+
+/** The edges may add DS records for a subdomain, but one that is lost turns its DNSSEC off or breaks it. */
+function lostDs(
+  domain: string,
+  name: string,
+  isLeaving: boolean,
+  theirs: readonly string[],
+  ours: readonly string[],
+): string[] {
+  const host = hostOf(name, domain)
+  if ([...theirs, ...ours].includes(noAnswer)) return [`the DS records of ${host} could not be compared`]
+  const [present, next] = isLeaving ? [ours, theirs] : [theirs, ours]
+  // Without a delegation, the answer may be a CNAME record.
+  const lost = present.filter(text => /^\d+ \d+ \d+ /.test(text) && !next.includes(text))
+  return lost.map(text =>
+    isLeaving
+      ? `the other provider lacks a DS record of ${host}: add there ${host} DS ${text}`
+      : `the edges lack a DS record of ${host}: run \`inxt domain dns add ${domain} ${name} DS "${text}"\``,
+  )
 }
 
 const impliedAdvice = (domain: string, name: string): string =>

@@ -428,3 +428,13 @@ describe('an added domain', () => {
     assert.equal(pendingOf(monitor), undefined)
   })
 })
+
+test('a delegation that needs repair is looked up every minute, until it is corrected', () => {
+  let isWrong = true
+  const monitor = watching([mine], { needsRepair: () => isWrong })
+  const countOf = (from: number) =>
+    run(monitor, from * minuteMs, (from + 10) * minuteMs, () => delegatedTo(mine)).get(mine.name)
+  assert.ok(countOf(0)! >= 10)
+  isWrong = false
+  assert.equal(countOf(10), 1)
+})

@@ -34,6 +34,8 @@ export interface ClaimMonitorOptions extends Omit<ScheduleOptions, 'isDue'> {
   readonly retryMs: number
   /** How long a confirmed domain is served without a conclusive result. */
   readonly graceMs: number
+  /** Whether the owner must correct a delegation. It is then looked up every `retryMs`. */
+  readonly needsRepair?: ((domain: string, delegation: Delegation) => boolean) | undefined
 }
 
 /** A domain that is served, with the claim and the delegation that confirms it. */
@@ -160,7 +162,8 @@ export class ClaimMonitor<C extends Claim = Claim> {
       const domain = name.slice(at)
       const one = this.entries.get(domain)
       if (one === undefined ? this.entries.has(domain) : now - one.checkedAt >= intervalMs) {
-        if (one?.confirmed?.delegation.pending) this.#plan(one, Math.min(now, one.dueAt))
+        if (one?.confirmed?.delegation.pending || (one && this.#needsRepair(one)))
+          this.#plan(one, Math.min(now, one.dueAt))
         else this.schedule.request(domain)
         isDue = true
       }
@@ -217,6 +220,10 @@ export class ClaimMonitor<C extends Claim = Claim> {
     return ms * (1 - random.next() / 10)
   }
 
+  #needsRepair({ domain, confirmed }: Entry<C>): boolean {
+    return confirmed !== undefined && this.options.needsRepair?.(domain, confirmed.delegation) === true
+  }
+
   #plan(one: Entry<C>, dueAt: number): void {
     const { schedule } = this
     one.dueAt = dueAt
@@ -243,7 +250,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
       const isAwaited = claim.isAdded && delegation.pending !== undefined
       one.waits = isAwaited ? one.waits + 1 : 0
       const waitMs = Math.min(refreshMinMs, retryMs * 2 ** Math.floor(one.waits / waitsPerInterval))
-      this.#plan(one, now + this.#jittered(isAwaited ? waitMs : restMs))
+      this.#plan(one, now + this.#jittered(isAwaited || this.#needsRepair(one) ? waitMs : restMs))
       return changes
     }
     const isContrary = result.kind !== 'unclear'

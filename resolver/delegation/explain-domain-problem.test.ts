@@ -50,13 +50,13 @@ const rows: readonly Row[] = [
   ['no such site', served, good, { lacksSite: true }, /not registered/],
   ['bogus', served, good, { security: 'bogus' }, /remove the DS record/],
   ['an island', served, good, { security: 'island' }, undefined],
-  ['no glue', served, delegation('ns1.shop.test'), {}, /ns1\.shop\.test\. has no address at the parent/],
+  ['no glue', served, delegation('ns1.shop.test'), {}, /^has no glue for ns1\.shop\.test at/],
   [
     'a dead edge',
     served,
     delegation('ns1.shop.test', '192.0.2.9'),
     {},
-    /no address of an edge that serves now \(192\.0\.2\.9\)/,
+    /^has the glue 192\.0\.2\.9 for ns1\.shop\.test at its registrar/,
   ],
 ]
 for (const [what, result, kept, surroundings, expected] of rows) {
@@ -85,5 +85,5 @@ test('only a fault in the parent zone is a wrong delegation', () => {
   assert.match(faultOf({ kind: 'undelegated' }, good)!, /no name servers/)
   assert.match(faultOf(undefined)!, /no longer delegated/)
   assert.match(faultOf(served, good, 'bogus')!, /DS record/)
-  assert.match(faultOf(served, delegation('ns1.shop.test', '192.0.2.9'))!, /no address of an edge/)
+  assert.match(faultOf(served, delegation('ns1.shop.test', '192.0.2.9'))!, /no edge serves there/)
 })

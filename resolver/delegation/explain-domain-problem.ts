@@ -2,7 +2,13 @@
 
 import { isWithin, nameText, parseName } from '../wire/name.ts'
 import type { ClaimStatus } from './claim-monitor.ts'
-import { type ClaimResult, hostWithoutGlue, type Pending, type Security } from './evaluate-claims.ts'
+import {
+  type ClaimResult,
+  type Delegation,
+  hostWithoutGlue,
+  type Pending,
+  type Security,
+} from './evaluate-claims.ts'
 
 export interface DomainContext {
   /** Whether the claim names a site that is not registered. */
@@ -30,7 +36,7 @@ export function problemOf(
   }
   if (lacksSite)
     return 'is claimed for a site that is not registered: register the site, or claim the domain for another one'
-  return security === 'bogus' ? securityText(security) : unreachableHost(domain, status, live)
+  return security === 'bogus' ? securityText(security) : glueProblem(domain, confirmed.delegation, live)
 }
 
 /** An added domain that was never delegated to the edges has no problem. */
@@ -50,7 +56,7 @@ export function delegationFault(
   if (result?.kind !== 'served' && result?.kind !== 'unclear' && result !== undefined)
     return resultText(result)
   if (confirmed === undefined) return 'is no longer delegated to the edges'
-  return security === 'bogus' ? securityText(security) : unreachableHost(domain, status, live)
+  return security === 'bogus' ? securityText(security) : glueProblem(domain, confirmed.delegation, live)
 }
 
 export function resultText(
@@ -93,21 +99,22 @@ export function securityText(security: Security): string | undefined {
   return undefined
 }
 
-/** Returns a name server below the domain that resolvers cannot use. */
-function unreachableHost(
+/** Names a name server below the domain that resolvers cannot use. */
+export function glueProblem(
   domain: string,
-  { confirmed }: ClaimStatus,
+  delegation: Delegation,
   live: ReadonlySet<string>,
 ): string | undefined {
+  if (delegation.pending) return undefined
   const apex = parseName(domain)
-  const { delegation } = confirmed!
+  const advice = `\`inxt domain show ${domain}\` prints the addresses`
   const withoutGlue = hostWithoutGlue(apex, delegation)
   if (withoutGlue !== undefined)
-    return `${nameText(withoutGlue.name)} has no address at the parent: add the address of an edge`
+    return `has no glue for ${nameText(withoutGlue.name).slice(0, -1)} at its registrar: ${advice}`
   const dead = delegation.hosts.find(
     ({ name, addresses }) => isWithin(name, apex) && !addresses.some(address => live.has(address)),
   )
-  return (
-    dead && `${nameText(dead.name)} has no address of an edge that serves now (${dead.addresses.join(', ')})`
-  )
+  if (dead === undefined) return undefined
+  const glue = `${dead.addresses.join(', ')} for ${nameText(dead.name).slice(0, -1)}`
+  return `has the glue ${glue} at its registrar, but no edge serves there now: ${advice}`
 }

@@ -69,10 +69,15 @@ export function domainRoutes(parts: RouteParts): Routes {
   const lookUp = async (domain: string) => {
     const finding = await domains.lookUp(domain)
     const { hosts = [], ds = [] } = finding.kind === 'delegated' ? finding : {}
-    const withAddresses = hosts.slice(0, hostsMax).map(async ({ name, addresses }) => ({
-      host: nameText(name).slice(0, -1),
-      addresses: addresses.length > 0 ? addresses : ((await resolver.addresses(name))?.addresses ?? []),
-    }))
+    const withAddresses = hosts.slice(0, hostsMax).map(async ({ name, addresses }) => {
+      const host = nameText(name).slice(0, -1)
+      const behind = domains.addressesBehindPair(host)
+      // A registry may add the glue of another domain, which says nothing about this one.
+      if (behind !== undefined)
+        return { host, addresses: host.endsWith(`.${domain}`) ? [...addresses] : behind }
+      const found = addresses.length > 0 ? addresses : (await resolver.addresses(name))?.addresses
+      return { host, addresses: found ?? [] }
+    })
     const isClear =
       finding.kind === 'undelegated' || (finding.kind === 'delegated' && finding.ds !== undefined)
     const servers = await Promise.all(withAddresses)

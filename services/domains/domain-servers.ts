@@ -2,7 +2,13 @@
 
 import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
-import { isPublicName, isServerOfSuffix, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
+import {
+  isPublicName,
+  isServerOfSuffix,
+  pairHosts,
+  ServerRing,
+  tokenPattern,
+} from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
@@ -83,20 +89,20 @@ export class DomainServers {
   }
 
   /** Returns the addresses of a domain's name servers: those behind the pair now, and the glue of all others. */
-  addressesOf({ claim, delegation }: ConfirmedClaim<ClaimEntry>): string[] {
-    const behindPair = new Map<string, readonly string[]>()
-    for (const token of [undefined, claim.token]) {
-      const pair = this.#ring().pair(
-        token,
-        token === undefined ? undefined : this.admittedByToken().get(token),
-      )
-      for (const [i, host] of pairHosts(this.#suffix, token).entries())
-        behindPair.set(
-          host,
-          pair[i]!.flatMap(({ addresses }) => addresses),
-        )
-    }
-    return [...new Set(delegation.hosts.flatMap(host => behindPair.get(hostText(host)) ?? host.addresses))]
+  addressesOf({ delegation }: ConfirmedClaim<ClaimEntry>): string[] {
+    return [...new Set(delegation.hosts.flatMap(host => this.behind(hostText(host)) ?? host.addresses))]
+  }
+
+  /** Returns the addresses that a name of the pair has now, or undefined for any other host. */
+  behind(host: string): string[] | undefined {
+    const [label = ''] = host.split('.')
+    const token = tokenPattern.test(label) ? label : undefined
+    const at = pairHosts(this.#suffix, token).indexOf(host)
+    if (at < 0) return undefined
+    const admitted = token === undefined ? undefined : this.admittedByToken().get(token)
+    return this.#ring()
+      .pair(token, admitted)
+      [at]!.flatMap(({ addresses }) => addresses)
   }
 
   /** Returns the same map until an owner admits other edges. */

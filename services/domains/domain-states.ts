@@ -8,6 +8,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { ClaimStatus } from '../../resolver/delegation/claim-monitor.ts'
 import type { Delegation } from '../../resolver/delegation/evaluate-claims.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
+import type { Host } from '../../resolver/delegation/read-reply.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'
@@ -35,11 +36,12 @@ export function domainStateRoutes(
   })
 }
 
-/** Whether the parent now has other name servers or DS records than those with which a domain is served. */
+/** Whether the parent now has other name servers, glue or DS records than those with which a domain is served. */
 export function isOutdatedBy(served: Delegation | undefined, found: LookupResult): boolean {
   if (served === undefined || found.kind !== 'delegated' || found.ds === undefined) return false
-  const before = [...(served.pending?.hosts ?? served.hosts.map(hostText)), ...(served.ds ?? []).map(toHex)]
-  const now = [...found.hosts.map(hostText), ...found.ds.map(toHex)]
+  const withGlue = (host: Host): string => `${hostText(host)} ${host.addresses}`
+  const before = [...(served.pending?.hosts ?? served.hosts.map(withGlue)), ...(served.ds ?? []).map(toHex)]
+  const now = [...found.hosts.map(served.pending ? hostText : withGlue), ...found.ds.map(toHex)]
   return `${before.sort()}` !== `${now.sort()}`
 }
 

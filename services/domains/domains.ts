@@ -15,15 +15,17 @@ import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
 import {
   type Change,
   ClaimMonitor,
+  type ClaimMonitorOptions,
   type ClaimStatus,
   type SavedDelegation,
 } from '../../resolver/delegation/claim-monitor.ts'
 import type { Finding } from '../../resolver/delegation/evaluate-claims.ts'
-import { delegationFault, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
+import { delegationFault, glueProblem, problemOf } from '../../resolver/delegation/explain-domain-problem.ts'
 import { runClaimMonitor } from '../../resolver/delegation/io/run-claim-monitor.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { withRefusedQueryHook } from '../../resolver/delegation/report-refused-names.ts'
@@ -46,7 +48,10 @@ import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 
 export interface Domains
-  extends Omit<ServedDomains, 'change' | 'relabel' | 'count' | 'securityOf' | 'isSigned' | 'zoneOf'> {
+  extends Omit<
+    ServedDomains,
+    'change' | 'relabel' | 'count' | 'securityOf' | 'securityAtEdges' | 'isSigned' | 'zoneOf'
+  > {
   readonly logs: ChangeLogs
   readonly resolver: RecordResolver
   /** Whether the previous run served the domain for this owner. */
@@ -59,12 +64,14 @@ export interface Domains
   serversOf(claim: ClaimEntry): readonly NameServer[]
   /** Returns the addresses at which resolvers ask for a served domain, as far as they are known. */
   serverAddressesOf(domain: string): readonly string[] | undefined
+  /** Returns undefined for a host that is no name of the pair. */
+  addressesBehindPair(host: string): string[] | undefined
   admittedByToken(): ReadonlyMap<string, readonly string[]>
   /** Sets the source of the owners' zones, from which the delegations of subdomains are read. */
   readParentsFrom(zones: () => readonly Zone[]): void
   /** Reads the delegations of these subdomains again. */
   parentChanged(children: readonly string[]): void
-  /** Returns undefined for an unknown claim. The owner is waiting, so a domain that is not delegated is looked up. */
+  /** Returns undefined for an unknown claim. The owner is waiting, so a domain with a wrong delegation is looked up. */
   stateOf(claimant: Claimant): DomainState | undefined
   /** Wraps `respond` to observe refused queries. */
   withRefusalHook(respond: Respond): Respond
@@ -88,7 +95,10 @@ export async function openDomains(
 ): Promise<Domains> {
   const { settings, stack, meter, log, registry } = host
   const suffix = settings['edge.suffix']
-  const monitor = monitorFrom(host)
+  const monitor = monitorFrom(
+    host,
+    (domain, delegation) => glueProblem(domain, delegation, liveNow()) !== undefined,
+  )
   const ttls = { ...defaultTtls, addressS: settings['dns.addressTtlS'] }
   const served = createServedDomains({ registry, names, ttls })
   const codec = { parse: parseConfirmed, text: () => confirmedText(served.confirmed()) }
@@ -229,6 +239,7 @@ export async function openDomains(
       const confirmed = served.confirmedOf(domain)
       return confirmed && servers.addressesOf(confirmed)
     },
+    addressesBehindPair: name => servers.behind(name),
     admittedByToken: () => servers.admittedByToken(),
     readParentsFrom(zones) {
       ownZones = zones
@@ -239,18 +250,21 @@ export async function openDomains(
       const claimStatus = claim && monitor.status(domain)
       if (claim === undefined || claimStatus === undefined) return undefined
       const state = delegationStateOf(claimStatus, owner)
-      if (state.delegation !== 'edges') running.queried(domain)
       const problem = monitor.isNotable(claimStatus) ? problemIn(claimStatus, liveNow())?.what : undefined
+      if (state.delegation !== 'edges' || problem !== undefined) running.queried(domain)
       const parent = state.isServed ? parentOf(domain) : undefined
       // A subdomain that moves with its parent has the DS records of that zone at the edges.
       const ds = state.delegation === 'edges' ? undefined : parent?.ds
+      const zone = logs.find({ domain, owner })
+      const impliesNoSite = zone?.hasZone && impliedRecords(zone, claim.site).length === 0
       return {
         domain,
         owner,
         ...state,
-        dnssec: state.isServed ? served.securityOf(claimStatus, ds) : 'unclear',
+        dnssec: state.isServed ? served.securityAtEdges(claimStatus, ds) : 'unclear',
         servers: servers.of(claim),
         ...(state.isServed && { isSigned: served.isSigned(domain), sites: served.shownSites(domain) }),
+        ...(!state.isServed && impliesNoSite && { sites: [] }),
         ...(parent !== undefined && { parent: parent.claim.name }),
         ...(problem !== undefined && { problem }),
       }
@@ -281,9 +295,14 @@ export async function openDomains(
 
 type Problem = EdgeStatus['domains']['problems'][number]
 
-function monitorFrom({ settings, random }: BaseHost): ClaimMonitor<ClaimEntry> {
+function monitorFrom(
+  { settings, random, isPrivateNetwork }: BaseHost,
+  hasWrongGlue: ClaimMonitorOptions['needsRepair'],
+): ClaimMonitor<ClaimEntry> {
   return new ClaimMonitor<ClaimEntry>({
     random,
+    // On an open network, strangers could multiply the look-ups.
+    needsRepair: isPrivateNetwork ? hasWrongGlue : undefined,
     countMax: settings['domains.countMax'],
     lookupsMax: settings['domains.lookupsMax'],
     perMinMax: settings['domains.perMinMax'],

@@ -23,6 +23,12 @@ import { closestDomain, type DomainSites, siteInDomain } from './domain-sites.ts
 
 export type ServedDomains = ReturnType<typeof createServedDomains>
 
+import { setAt } from '../../resolver/dnssec/child-delegations.ts'
+import { keyTag } from '../../resolver/dnssec/dnskey.ts'
+
+/** Offset in the data of an RRSIG record (RFC 4034 §3.1). */
+const keyTagAt = 16
+
 export interface ServedDomainsOptions {
   readonly registry: Pick<Registry, 'labelOf'>
   readonly names: Names
@@ -100,6 +106,16 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   const keysOf = (apex: Name): Uint8Array[] => {
     const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)
     return keys !== undefined && 'data' in keys ? keys.data.map(dataOctets) : []
+  }
+  /** During a move, the set also has the keys of the other provider, whose DS records do not validate it. */
+  const signingKeysOf = (apex: Name): Uint8Array[] => {
+    const set = setAt(ownByApex.get(apex)?.node(apex, apex), types.DNSKEY)
+    const tags = set?.signatures.map(data => Buffer.from(dataOctets(data)).readUInt16BE(keyTagAt)) ?? []
+    return keysOf(apex).filter(key => tags.length === 0 || tags.includes(keyTag(key)))
+  }
+  const securityAtEdges = ({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security => {
+    const apex = parseName(domain)
+    return confirmed === undefined ? 'unclear' : securityOf(apex, ds, signingKeysOf(apex))
   }
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
@@ -192,10 +208,13 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     onChange: (action: () => void) => void actions.add(action),
     confirmed: () => Array.from(served.values(), ({ confirmed }) => confirmed),
     count: () => served.size,
-    securityOf({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security {
-      if (confirmed === undefined) return 'unclear'
-      const apex = parseName(domain)
-      return securityOf(apex, ds, keysOf(apex))
+    /** Says whether resolvers would accept the answers of the edges. */
+    securityAtEdges,
+    /** Before the move, the DS record of the other provider is enough. */
+    securityOf(status: ClaimStatus): Security {
+      const { pending, ds } = status.confirmed?.delegation ?? {}
+      const apex = parseName(status.domain)
+      return pending ? securityOf(apex, ds, keysOf(apex)) : securityAtEdges(status)
     },
     isSigned: (domain: string) => keysOf(parseName(domain)).length > 0,
   }

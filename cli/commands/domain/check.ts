@@ -3,16 +3,25 @@
 import { counted } from '../../../base/text/counted.ts'
 import { checkDomain, type DomainCheck } from '../../../client/domains/check-domain.ts'
 import { type CheckedDomain, checkDomains } from '../../../client/domains/check-domains.ts'
+import { parentAmong } from '../../../client/domains/own-domains.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type DnsOptions, domainRequest } from '../dns/session.ts'
 import { failedLine, type OutcomeLine, printOutcomes } from './print-outcomes.ts'
-import { printServers } from './print-servers.ts'
+import { printServers, printServersOfMany } from './print-servers.ts'
 
 type CheckOptions = DnsOptions & { readonly from?: string }
 
-function jsonOf({ claim, compared, problems, notes, certificates, isDelegated }: DomainCheck): object {
-  return { domain: claim.name, compared, problems, notes, certificates, isDelegated }
+function jsonOf({
+  claim,
+  compared,
+  problems,
+  notes,
+  certificates,
+  isDelegated,
+  servers,
+}: DomainCheck): object {
+  return { domain: claim.name, compared, problems, notes, certificates, isDelegated, servers }
 }
 
 /** Exits with 1 if a domain has a problem. */
@@ -33,10 +42,20 @@ export async function domainCheckAll(options: CheckOptions): Promise<void> {
     terminal.line(
       `\n  No problem was found in ${total}.${waiting.length > 0 ? ' You can change the name servers.' : ''}`,
     )
+  for (const { domain, check } of domains)
+    if (check?.hasWrongSharedGlue)
+      terminal.line(`  Correct the glue of ${domain} first: resolvers need it to find the other domains too.`)
   if (waiting.some(({ hasDs }) => hasDs))
     terminal.line('  For a signed domain, first wait for the TTLs of its new DS and DNSKEY records.')
   if (domains.some(({ check }) => check?.notes.length))
     terminal.line('  `inxt domain check DOMAIN` shows the notes on a domain.')
+  const names = new Set(domains.map(({ domain }) => domain))
+  // A subdomain moves with its parent, and has no registrar.
+  const registered = waiting.filter(({ claim }) => parentAmong(claim.name, names) === undefined)
+  printServersOfMany(
+    terminal,
+    registered.map(({ claim, servers }) => ({ domain: claim.name, servers })),
+  )
   terminal.line()
 }
 

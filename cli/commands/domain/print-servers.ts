@@ -40,6 +40,31 @@ export function printServers(
     terminal.line(`\n  Other host names are possible if one of their labels is ${token}.`)
 }
 
+export function printServersOfMany(
+  terminal: Terminal,
+  domains: readonly { readonly domain: string; readonly servers: readonly NameServer[] }[],
+): void {
+  if (domains.length === 0) return
+  const byHosts = Map.groupBy(domains, ({ servers }) => servers.map(({ host }) => host).join('  '))
+  terminal.line('\n  When a domain has no problem, enter these name servers at its registrar:\n')
+  if (byHosts.size === 1) terminal.line(`    ${[...byHosts.keys()][0]}`)
+  else
+    terminal.table(
+      ['domain', 'name servers'],
+      [...byHosts].flatMap(([hosts, same]) => same.map(({ domain }) => [domain, hosts])),
+    )
+  const glue = domains.flatMap(({ domain, servers }) =>
+    servers
+      .filter(server => needsGlue(domain, server))
+      .map(({ host, addresses }) => [domain, host, addresses.join(', ')]),
+  )
+  if (glue.length === 0) return
+  terminal.line(
+    '\n  Enter these addresses (glue) with them. Without glue, no domain that uses these names resolves:\n',
+  )
+  terminal.table(['registrar of', 'name server', 'addresses'], glue)
+}
+
 export function printServerWarning(terminal: Terminal, warning: string | undefined): void {
   if (warning !== undefined) terminal.line(`  ${terminal.paint('yellow', 'warning')} ${warning}`)
 }

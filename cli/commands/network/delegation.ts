@@ -2,9 +2,19 @@
 
 import type { DelegationCheck } from '../../../client/checks/delegation.ts'
 import type { Terminal } from '../../terminal.ts'
+import { printGlueChanges } from '../domain/print-servers.ts'
 
-export function printDelegation({ line, paint }: Terminal, suffix: string, check: DelegationCheck): void {
-  const { missing, outdated, unclear } = check
+export function printDelegation(terminal: Terminal, suffix: string, check: DelegationCheck): void {
+  const { line, paint } = terminal
+  const { missing, outdated, unclear, ownParent } = check
+  if (ownParent !== undefined) {
+    const { domain, glue, fault } = ownParent
+    line(`\n  The edges keep the records of ${suffix} in ${domain} themselves.`)
+    if (fault !== undefined)
+      line(`  Its glue ${fault}, and all domains with name servers below ${suffix} depend on it.`)
+    printGlueChanges(terminal, glue)
+    return
+  }
   const print = (title: string, records: readonly string[]): void => {
     if (records.length === 0) return
     line(`\n  ${title}\n`)

@@ -4,6 +4,7 @@ import { isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
 import { agreedServing } from '../../../client/checks/named-edges.ts'
+import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
 import {
   addNetwork,
@@ -103,4 +104,10 @@ export async function networkDelegation(options: NetworkOptions & { json: boolea
   if (servers.length === 0) return line(`\n  No edge of ${suffix} answers DNS at port 53 yet.\n`)
   line(`; Delegates ${suffix} to its edges. Add this to the parent zone.`)
   for (const record of delegationRecords(suffix, servers)) line(record)
+  const parent = await addedParentOf(chain, suffix)
+  if (parent !== undefined)
+    line(
+      `; Once ${parent} has moved to the edges, they keep these records themselves.\n` +
+        `; It then needs only the glue that \`inxt domain check ${parent}\` prints.`,
+    )
 }

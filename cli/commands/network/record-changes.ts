@@ -38,7 +38,11 @@ export async function findRecordChanges(
 
 export function printRecordChanges(terminal: Terminal, suffix: string, changes: RecordChanges): void {
   printDelegation(terminal, suffix, changes.delegation)
-  printGlueChanges(terminal, changes.glue)
+  const printed = changes.delegation.ownParent?.domain
+  printGlueChanges(
+    terminal,
+    changes.glue.filter(({ domain }) => domain !== printed),
+  )
   if (changes.uncheckedDomains.length > 0)
     terminal.line(`\n  The name servers of ${listed(changes.uncheckedDomains)} could not be read.`)
 }
