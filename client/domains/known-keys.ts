@@ -61,7 +61,7 @@ export async function requireNoOtherKeys(apex: Name, keyFolder: string, zoneFile
   const inFolder = (await namesIn(keyFolder)).find(name => isKey(name) || name.endsWith('.pem'))
   if (inFolder !== undefined) {
     throw new Fault('config/invalid', `${join(keyFolder, inFolder)} is a key that cannot be used as it is`, {
-      hint: 'Provide a .key and a .private file in the format of BIND. To start with a new key, use another folder.',
+      hint: 'Provide a .key and a .private file in the format of BIND. If it never signed the zone, move it away.',
     })
   }
   const found = beside === undefined ? undefined : (await namesIn(beside)).find(isKey)

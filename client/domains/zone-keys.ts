@@ -72,6 +72,7 @@ export async function openKeys(
   const keys = openKeyFolder(folder, apex, passphrases)
   const unlock = await lockFolder(folder)
   try {
+    await keys.recover()
     const ring = await keys.readRing()
     const nowS = nowInS()
     if (ring !== undefined) requireZone(ring, apex)

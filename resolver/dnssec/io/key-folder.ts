@@ -1,16 +1,18 @@
 // A folder with the keys and the key ring of one zone, readable by its owner only.
 //
-// A key is written before the key ring that names it, and never replaces another key, so a crash loses no key. A
-// private key file that other users can read is rejected, as ssh does.
+// A key is written before the key ring that names it, and never replaces another key, so a crash loses no key. Until
+// then, an empty file marks it as unfinished. Nothing signs with such a key, so the next command can set it aside.
+// A private key file that other users can read is rejected, as ssh does.
 
 import { generateKeyPair, type KeyObject, randomBytes } from 'node:crypto'
-import { chmod, readdir, stat } from 'node:fs/promises'
+import { chmod, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import {
   makeFolder,
   readOptionalText,
   readTextFile,
+  syncFolder,
   unreadable,
   unwritten,
   writeNewSecret,
@@ -41,6 +43,7 @@ export interface Passphrases {
 
 const ringBytesMax = 1024 * 1024
 const publicFileBytesMax = 4096
+const unfinished = '.unfinished'
 
 export type KeyFolder = ReturnType<typeof openKeyFolder>
 
@@ -57,6 +60,15 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
   }
   return {
     folder,
+    /** Clears up after a crash or a full disk. The caller must have the lock of the folder. Faults as `readRing`. */
+    async recover(): Promise<void> {
+      const marked = await listKeys(folder, zone, unfinished)
+      if (marked.length === 0) return
+      const text = await readOptionalText(ringFile, ringBytesMax)
+      const listed = text === undefined ? [] : namesIn(parseKeyring(text, ringFile), zone)
+      for (const name of marked) if (!listed.includes(name)) await setAside(folder, name)
+      await unmark(folder, marked)
+    },
     /** Returns the private key as `signingKey` takes it. Throws the Faults of `readKey`. */
     readSecret: async (algorithm: Algorithm, tag: number) => (await openKey(algorithm, tag)).open,
     /**
@@ -66,19 +78,26 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
     async readRing(): Promise<Keyring | undefined> {
       const text = await readOptionalText(ringFile, ringBytesMax)
       if (text !== undefined) return parseKeyring(text, ringFile)
-      const files = await Promise.all(
-        (await listKeys(folder, zone)).map(name => readKeyFiles(folder, zone, name)),
-      )
+      const names = await listKeys(folder, zone)
+      const marked = await listKeys(folder, zone, unfinished)
+      const finished = names.filter(name => !marked.includes(name))
+      const files = await Promise.all(finished.map(name => readKeyFiles(folder, zone, name)))
       return importKeys(zone, files, Math.floor(Date.now() / 1000))
     },
     /** Returns the file names of keys that `ring` does not list. */
     async unlistedKeys(ring: Keyring): Promise<readonly string[]> {
-      const listed = ring.keys.map(key => keyFileName(zone, algorithmOf(ring, key), key.tag))
+      const listed = namesIn(ring, zone)
       return (await listKeys(folder, zone)).filter(name => !listed.includes(name))
     },
     async writeRing(ring: Keyring): Promise<void> {
       await ensureFolder(folder)
       await writeWhole(ringFile, keyringText(ring), { file: 0o600 })
+      const listed = namesIn(ring, zone)
+      const marked = await listKeys(folder, zone, unfinished)
+      await unmark(
+        folder,
+        marked.filter(name => listed.includes(name)),
+      )
     },
     /** Generates a key whose tag is not in `tags`. */
     async makeKey(algorithm: Algorithm, role: Role, ttlS: number, tags: readonly number[]) {
@@ -89,12 +108,18 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
         const key = signingKey(zone, role !== 'zsk', algorithm, secret)
         // Two keys may have the same tag, but validators must then try both.
         if (tags.includes(key.tag)) continue
+        const name = keyFileName(zone, algorithm, key.tag)
+        // The mark must never apply to a key that was there before.
+        if ((await filesIn(folder)).some(other => other.startsWith(name))) continue
         const randomness = { salt: randomBytes(32), nonce: randomBytes(12) }
         const text =
           passphrase === undefined
             ? privateFile(algorithm, secret)
             : sealedFile(algorithm, secret, passphrase, randomness)
-        const file = join(folder, keyFileName(zone, algorithm, key.tag))
+        const file = join(folder, name)
+        await writeNewSecret(`${file}${unfinished}`, '').catch(cause => {
+          throw unwritten(`${file}${unfinished}`, cause)
+        })
         await writeNewSecret(`${file}.private`, text).catch(cause => {
           throw unwritten(`${file}.private`, cause)
         })
@@ -116,18 +141,46 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
   }
 }
 
-/** Returns the names of the key files of `zone`, without their extension. */
-async function listKeys(folder: string, zone: Name): Promise<string[]> {
-  const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
+function namesIn(ring: Keyring, zone: Name): string[] {
+  return ring.keys.map(key => keyFileName(zone, algorithmOf(ring, key), key.tag))
+}
+
+async function setAside(folder: string, name: string): Promise<void> {
+  for (const file of [`${name}.key`, `${name}.private`]) {
+    await rename(join(folder, file), join(folder, `${file}.unused`)).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code !== 'ENOENT') throw unwritten(join(folder, file), cause)
+    })
+  }
+}
+
+async function unmark(folder: string, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  try {
+    // A power cut must neither keep a key without its mark, nor bring back the mark of a key that is in use.
+    await syncFolder(folder)
+    for (const name of names) await rm(join(folder, `${name}${unfinished}`), { force: true })
+    await syncFolder(folder)
+  } catch (cause) {
+    throw unwritten(folder, cause)
+  }
+}
+
+function filesIn(folder: string): Promise<string[]> {
+  return readdir(folder).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') return []
     throw unreadable(folder, cause)
   })
+}
+
+/** Returns the names of the key files of `zone`, without their extension. */
+async function listKeys(folder: string, zone: Name, extension = '.key'): Promise<string[]> {
   const start = `K${fileNameOf(zone)}+`
   const isOurs = (name: string): boolean =>
-    name.startsWith(start) && /^\d{3}\+\d{5}\.key$/.test(name.slice(start.length))
-  return names
+    name.startsWith(start) && /^\d{3}\+\d{5}$/.test(name.slice(start.length))
+  return (await filesIn(folder))
+    .filter(name => name.endsWith(extension))
+    .map(name => name.slice(0, -extension.length))
     .filter(isOurs)
-    .map(name => name.slice(0, -'.key'.length))
     .sort()
 }
 
