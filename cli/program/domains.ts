@@ -139,6 +139,7 @@ export function addDomains(program: Command): void {
     .description('remove a domain from the edges')
     .argument(...domainWords)
     .option(...dropMxOption)
+    .option('--force', 'continue even if it contains the name servers of all domains', false)
     .action(async (domain, options) => (await claims()).domainRelease(domain, options))
 
   example(onChain(domain.command('show')), 'inxt domain show example.com')

@@ -37,6 +37,7 @@ import { keepZoneOf, requireMailMoved } from './keep-records.ts'
 import { nameServersToEnter } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
 import { parentAmong, sessionOn } from './own-domains.ts'
+import { type Outage, readOutage } from './release-outage.ts'
 import { recordsOf } from './served-records.ts'
 import { addedSubdomainsOf } from './subdomains.ts'
 
@@ -181,6 +182,10 @@ export interface ReleaseRequest extends SignedRequest {
   readonly domain: string
   /** Release the domain even if its mail depends on the edges, or no edge can determine that. */
   readonly dropMx?: boolean | undefined
+  /** Release the domain even if it contains the name servers of all domains. */
+  readonly force?: boolean | undefined
+  /** Called before a release that takes the domain offline. It can stop the release by throwing. */
+  readonly onOutage?: ((outage: Outage) => Promise<void>) | undefined
 }
 
 export interface DomainRelease {
@@ -191,7 +196,7 @@ export interface DomainRelease {
   readonly isOfTeam: boolean
 }
 
-/** Withdraws the claim to a domain. Faults: dns/drops-mail, access/denied, net/*, wallet/*, chain/*. */
+/** Withdraws the claim to a domain. Faults: input/invalid, dns/drops-mail, access/denied, net/*, wallet/*, chain/*. */
 export async function releaseDomain(request: ReleaseRequest): Promise<DomainRelease> {
   const domain = requireDomain(request.domain)
   await using chain = await openChainOf(request, request.network.edges)
@@ -200,12 +205,23 @@ export async function releaseDomain(request: ReleaseRequest): Promise<DomainRele
   const existing = await ownClaim(chain, domain, wallet.address)
   if (existing === undefined)
     return { domain, payer: wallet.address, transaction: undefined, isOfTeam: false }
+  const outage = await readOutage(existing, request.network, request.force)
   if (!request.dropMx) await requireMailMoved(existing, chain, request.network)
+  if (outage !== undefined) await request.onOutage?.(outage)
   const call = existing.isInherited
     ? inheritedClaimCall(chain.addresses, existing.claim)
     : releaseCallOf(chain, wallet, existing.claim)
   const subdomains = await addedSubdomainsOf(chain, domain)
   const { transaction } = await sendWithConsent(request, wallet, `release ${domain}`, call)
+  // The records belong to the claim of one member, and another member's claim begins with an empty zone.
+  const { owner } = existing.claim
+  const isOfOther = chain.addresses.builtIn !== undefined && owner !== wallet.address
+  const undoer = isOfOther ? `the member who added it (${owner}) must run` : 'run'
+  if (outage !== undefined)
+    request.onWarning?.(
+      `The domain was still delegated to the edges, so this is offline now: ${outage.what}. ` +
+        `To undo the release, ${undoer} \`${outage.undo}\`.`,
+    )
   if (subdomains.length > 0)
     request.onWarning?.(
       `These subdomains stay at the edges, and need NS records at the next provider of ${domain}, ` +

@@ -12,9 +12,11 @@ import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
 import { type AccountOptions, findNetwork, openChainFor } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
-import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
+import { canAsk } from '../../standard-streams.ts'
+import { createTerminal, noticeTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import {
   printContested,
   printGlueChanges,
@@ -85,11 +87,24 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
 
 export async function domainRelease(
   typed: string,
-  options: SpendOptions & { dropMx: boolean },
+  options: SpendOptions & { dropMx: boolean; force: boolean },
 ): Promise<void> {
   const domain = requireDomain(typed)
   const request = requestOn(await findNetwork(options), options)
-  const { payer, transaction, isOfTeam } = await releaseDomain({ ...request, domain, dropMx: options.dropMx })
+  const { payer, transaction, isOfTeam } = await releaseDomain({
+    ...request,
+    domain,
+    dropMx: options.dropMx,
+    force: options.force,
+    async onOutage({ what }) {
+      // Scripts go on, and get a warning afterwards.
+      if (options.yes || !canAsk()) return
+      noticeTerminal(options).line(
+        `\n  The domain is still delegated to the edges, so this goes offline: ${what}.`,
+      )
+      await requireConsent(false)
+    },
+  })
   if (options.json) return printJson({ domain, payer, transaction })
   createTerminal().line(
     `\n  ${isOfTeam ? 'The team' : payer} has no claim to ${domain} any more.${transactionText(transaction)}\n`,
