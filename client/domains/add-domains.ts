@@ -15,11 +15,12 @@ import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-set
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type ClaimAdder, openClaimAdder } from './add-claims.ts'
-import { askParent, type Parent } from './ask-parent.ts'
+import type { Parent } from './ask-parent.ts'
 import { requireForeign } from './domain-lookup.ts'
 import type { DomainSession } from './domain-session.ts'
 import { exportsIn, exportsMax } from './export-files.ts'
 import { nameInFileName } from './export-name.ts'
+import { hostOf } from './guard-domain.ts'
 import { hiddenRecords, hiddenText, requireNothingHidden } from './hidden-records.ts'
 import {
   askForZone,
@@ -31,6 +32,7 @@ import {
   reviewImport,
   storeImport,
 } from './import-domain.ts'
+import { parentForSigning } from './moving-parent.ts'
 import {
   type DomainError,
   domainErrorOf,
@@ -40,6 +42,7 @@ import {
   parentAmong,
   sessionOn,
 } from './own-domains.ts'
+import { keepOldDs } from './parent-zone.ts'
 import { requireImportable } from './plan-import.ts'
 import { type ImportedZone, importRecords, isUsualNote } from './read-export.ts'
 import { readExportOf } from './read-upload.ts'
@@ -299,9 +302,9 @@ class Addition {
     const claimed = this.#own.get(domain)
     if (claimed === undefined) return
     const session = await sessionOn(this.#chain, this.#request, claimed)
-    const { log, answering } = session.zone
-    const parent = await askParent(answering, log.id)
+    const { log } = session.zone
     const later: string[] = []
+    const parent = await parentForSigning(session, text => later.push(text))
     const request: ImportRequest = {
       ...this.#request,
       domain,
@@ -314,12 +317,17 @@ class Addition {
     // The records of a released domain outlast its claim.
     const isToKeep = zone === undefined ? log.hasZone || !isNew : !isNew
     if (isToKeep && (await isInUse(session, parent, imported.sets.length > 0))) {
-      if (zone !== undefined) requireSameRecords(await reviewImport(session, zone, request), outcome.file)
+      if (zone !== undefined)
+        requireSameRecords(
+          await reviewImport(session, this.#withKeptCuts(session, zone), request),
+          outcome.file,
+        )
       else
         outcome.recordCount = log
           .recordSets()
           .filter(isOwnSet)
           .flatMap(({ entries }) => entries).length
+      if (!request.dryRun) await keepOldDs(session, parent, request.onWarning!)
       outcome.steps = await moveStepsOf(session, parent, request.onWarning!)
       outcome.changed = []
       outcome.status = isNew ? 'added' : 'unchanged'
@@ -332,6 +340,14 @@ class Addition {
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored
     outcome.status = stored === undefined ? 'ready' : 'added'
+  }
+
+  /** The steps of a move change the NS and DS records of subdomains, so these do not count as a difference. */
+  #withKeptCuts({ domain, zone }: DomainSession, imported: ImportedZone): ImportedZone {
+    const isCut = ({ name, type }: RecordSet): boolean =>
+      name !== '@' && (type === 'NS' || type === 'DS') && this.#own.has(hostOf(name, domain))
+    const kept = zone.log.recordSets().filter(isCut)
+    return { ...imported, sets: [...imported.sets.filter(set => !isCut(set)), ...kept] }
   }
 
   async #takeBack(adder: ClaimAdder): Promise<void> {

@@ -20,7 +20,7 @@ import { readRights } from '../rights.ts'
 import { confirmWeakening } from '../rules/keep-protection.ts'
 import { addedRecords } from './added-records.ts'
 import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
-import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
+import { otherServersOf, type Parent } from './ask-parent.ts'
 import { requireOwnSite } from './change-records.ts'
 import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change-zone.ts'
 import { certificatesBeforeMove } from './domain-certificates.ts'
@@ -29,6 +29,8 @@ import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import { describeLostRules } from './moved-hosts.ts'
+import { parentForSigning } from './moving-parent.ts'
+import { describeParentZone, keepOldDs, type ParentZone } from './parent-zone.ts'
 import { type ImportChoices, type ImportPlan as PlannedEdit, planImport } from './plan-import.ts'
 import {
   prepareSigning,
@@ -108,6 +110,8 @@ export interface StoredImport extends RecordChange, MoveSteps {}
 export interface DomainImport extends ImportPlan {
   /** Undefined after a dry run. */
   readonly stored: StoredImport | undefined
+  /** Set for a signed zone whose parent is at the edges too. */
+  readonly parentZone?: ParentZone | undefined
 }
 
 const keepRulesHint =
@@ -122,16 +126,17 @@ const unsignedWarning = (domain: string): string =>
 export async function importDomain(request: ImportRequest): Promise<DomainImport> {
   requireImportOptions(request)
   await using session = await openDomain(request)
-  const { zone, domain } = session
+  const { domain } = session
   // An upload makes another machine work, so even its dry run needs the right.
   if (!request.dryRun || request.content !== undefined) await session.author()
-  const parent = await askParent(zone.answering, zone.log.id)
+  const parent = await parentForSigning(session, text => request.onWarning?.(text))
   const imported =
     readExportOf(request, domain)?.zone ??
     (await askForZone(domain, serversToAsk(domain, parent, request), request))
   const review = await reviewImport(session, imported, request)
   request.onPlan?.(review.plan)
-  return await storeImport(session, parent, review, request)
+  const result = await storeImport(session, parent, review, request)
+  return result.stored?.signing ? { ...result, parentZone: await describeParentZone(session) } : result
 }
 
 /** Fault input/invalid. */
@@ -216,6 +221,7 @@ export async function storeImport(
   })
   for (const text of unconfirmedWarnings(result)) warn(text)
   await prepared?.commit()
+  await keepOldDs(session, parent, warn)
   const steps = await moveStepsOf(session, parent, warn, prepared?.signing)
   const stored: StoredImport = { ...recordChangeOf(domain, result), warnings: later, ...steps }
   return { ...plan, warnings: [...plan.warnings, ...later], stored }

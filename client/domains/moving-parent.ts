@@ -2,6 +2,7 @@
 // see this delegation, and the subdomain has not moved either.
 
 import { Resolver } from 'node:dns/promises'
+import { isFault } from '../../base/fault.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
@@ -11,15 +12,50 @@ import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { OwnDomain } from './own-domains.ts'
 import { askServers } from './scan-zone.ts'
+import { claimsBeside } from './subdomains.ts'
 
 /** Returns the delegation that resolvers follow now. `own` has the owner's domains. Fault net/unreachable. */
-export async function parentInUse(
-  { domain, zone }: DomainSession,
-  own: readonly OwnDomain[],
+export async function parentInUse(session: DomainSession, own: readonly OwnDomain[]): Promise<Parent> {
+  const parent = await askParent(session.zone.answering, session.zone.log.id)
+  return await atOldProvider(
+    session,
+    parent,
+    own.map(({ claim }) => claim),
+  )
+}
+
+/**
+ * Returns the delegation whose DS records a new signer must keep valid. A look-up sees none if one server of the old
+ * provider has both the domain and its parent. Faults: chain/*.
+ */
+export async function parentForSigning(
+  session: DomainSession,
+  warn: (text: string) => void,
 ): Promise<Parent> {
+  const { domain, zone } = session
   const parent = await askParent(zone.answering, zone.log.id)
   if (parent.otherServers.length > 0) return parent
-  const above = own.map(({ claim }) => claim).filter(({ name }) => domain.endsWith(`.${name}`))
+  const claims = await claimsBeside(session)
+  try {
+    const inUse = await atOldProvider(session, parent, claims)
+    return inUse.ds.length > 0 ? inUse : parent
+  } catch (error) {
+    if (!isFault(error, 'net/unreachable')) throw error
+    warn(
+      `the old provider does not say whether ${domain} is signed (${error.message}). If it is, run ` +
+        `\`inxt domain dns sign ${domain} --with ADDRESS\` with its name server before the move.`,
+    )
+    return parent
+  }
+}
+
+async function atOldProvider(
+  { domain, zone }: DomainSession,
+  parent: Parent,
+  claims: readonly OwnDomain['claim'][],
+): Promise<Parent> {
+  if (parent.otherServers.length > 0) return parent
+  const above = claims.filter(({ name }) => domain.endsWith(`.${name}`))
   for (const { name, owner } of above.sort((a, b) => b.name.length - a.name.length)) {
     const upper = await askParent(zone.answering, { domain: name, owner })
     if (upper.otherServers.length === 0) continue

@@ -12,6 +12,8 @@ import { changeZone, type RecordChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
+import { parentForSigning } from './moving-parent.ts'
+import { describeParentZone, keepOldDs, type ParentZone } from './parent-zone.ts'
 import {
   type PreparedSigning,
   prepareSigning,
@@ -31,6 +33,8 @@ export interface SignedDomain extends RecordChange {
   readonly records: SigningRecords
   /** After `newKey`, the old DS record must stay until this time, in seconds since the epoch. */
   readonly inheritedUntilS: number | undefined
+  /** Set if the parent is at the edges too. */
+  readonly parentZone?: ParentZone | undefined
 }
 
 /** Turns DNSSEC on, or continues a rollover. Makes keys on first use. Faults: input/invalid, dns/bogus, config/*. */
@@ -45,7 +49,7 @@ export async function signDomain(request: SignDomainRequest): Promise<SignedDoma
   if (edges === undefined)
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)
-  const parent = await askParent(zone.answering, zone.log.id)
+  const parent = await parentForSigning(session, onWarning)
   const { signing, commit, inheritedUntilS } = await prepareSigning(session, parent, edges, request)
   const result = await changeZone(session, 'sign', draft => {
     begin(draft)
@@ -53,7 +57,10 @@ export async function signDomain(request: SignDomainRequest): Promise<SignedDoma
     draft.extras.signing = signing
   })
   await commit()
-  return { ...result, records: signingRecords(session, parent, signing), inheritedUntilS }
+  await keepOldDs(session, parent, onWarning)
+  const parentZone = await describeParentZone(session)
+  const records = signingRecords(session, parent, signing)
+  return { ...result, records, inheritedUntilS, ...(parentZone && { parentZone }) }
 }
 
 /**

@@ -2,15 +2,19 @@
 
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { claimsBy } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
 
 /** Returns those directly below the domain, sorted. Faults: chain/*. */
-export async function subdomainsOf({ chain, domain, zone }: DomainSession): Promise<string[]> {
+export async function subdomainsOf(session: DomainSession): Promise<string[]> {
+  return directlyBelow(session.domain, await claimsBeside(session))
+}
+
+/** Returns all claims of the domain's team or owner. Faults: chain/*. */
+export async function claimsBeside({ chain, zone }: DomainSession): Promise<readonly ClaimEntry[]> {
   const { rpc, addresses } = await chain()
-  const claims =
-    (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(rpc, addresses, zone.log.id.owner))
-  return directlyBelow(domain, claims)
+  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(rpc, addresses, zone.log.id.owner))
 }
 
 /** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */

@@ -163,7 +163,9 @@ describe('a company moves all its domains', () => {
     await internet.stopProvider()
     await internet.register({ [signedZone]: { ds: [newDs] } })
     await watcher.passed()
-    assert.match(await nextStep('dns sign --alone'), /example\.org +publishes only its own keys/)
+    const finished = await nextStep('dns sign --alone')
+    assert.match(finished, /example\.org +publishes only its own keys/)
+    assert.ok(finished.includes(`were removed from ${mainZone}`), finished)
     assert.deepEqual(remaining, [])
     await watcher.passed()
     await passesZonemaster()
@@ -189,7 +191,6 @@ describe('a company moves all its domains', () => {
   })
 
   test('the subdomain gets its DS record when the parent no longer names the old provider', async () => {
-    await internet.type(`inxt domain dns remove ${mainZone} dev NS`)
     await internet.answered(resolverAddress, `git.${subdomain} A`, / ad;/)
     await watcher.passed()
     secureZones = allZones

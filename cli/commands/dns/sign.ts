@@ -1,5 +1,6 @@
 // `inxt domain dns sign|unsign`: lets the admitted edges sign the zone of a domain.
 
+import type { ParentZone } from '../../../client/domains/parent-zone.ts'
 import type { SigningChoices, SigningRecords } from '../../../client/domains/prepare-signing.ts'
 import { signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
 import { timeText } from '../../../client/domains/zone-keys.ts'
@@ -14,18 +15,19 @@ export interface SignOptions extends DnsOptions, SigningChoices {
 export const keyPassphrase = (file: string): Promise<string> => readPassphrase({ file: undefined }, file)
 
 export async function dnsSign(domain: string, options: SignOptions): Promise<void> {
-  const { records, inheritedUntilS, ...result } = await signDomain({
+  const { records, inheritedUntilS, parentZone, ...result } = await signDomain({
     ...options,
     ...(await domainRequest(domain, options)),
     keyPassphrase,
   })
   const terminal = resultTerminal(options)
-  printResult(result, options, signingJson(records))
-  printSigningSteps(terminal, result.domain, records)
+  printResult(result, options, { ...signingJson(records), parentZone })
+  printSigningSteps(terminal, result.domain, records, parentZone)
   if (inheritedUntilS === undefined) return
+  const place = parentZone ? `if ${parentZone.domain} still has it` : 'at the registrar'
   terminal.line(
     `\n  The old keys are valid until you take two steps, from ${timeText(inheritedUntilS)} on:\n` +
-      `  remove the old DS record at the registrar, and run \`inxt domain dns sign ${result.domain}\`.`,
+      `  remove the old DS record ${place}, and run \`inxt domain dns sign ${result.domain}\`.`,
   )
 }
 
@@ -33,7 +35,12 @@ export function signingJson({ ds, parentDnskey, dnskey }: SigningRecords): objec
   return { ds, parentDnskey, dnskey }
 }
 
-export function printSigningSteps(terminal: Terminal, domain: string, records: SigningRecords): void {
+export function printSigningSteps(
+  terminal: Terminal,
+  domain: string,
+  records: SigningRecords,
+  parentZone: ParentZone | undefined,
+): void {
   const { ds, parentDnskey, dnskey, hasOtherProvider, hasCds, security } = records
   terminal.line('\n  The edges sign the zone. Back up the folder that `inxt domain zone keys` shows.')
   const print = (title: string, type: string, texts: readonly string[]): void => {
@@ -41,6 +48,21 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
     for (const text of texts) terminal.line(`  ${domain}. IN ${type} ${text}`)
   }
   if (hasOtherProvider) print('The other provider must publish this record too:', 'DNSKEY', dnskey)
+  if (parentZone !== undefined) {
+    const { domain: parent, hasMoved, removals } = parentZone
+    if (!hasMoved && security !== 'island')
+      print(`Add this DS record at the current provider of ${parent}, alongside the existing ones:`, 'DS', ds)
+    terminal.line(`\n  The edges keep its DS record in ${parent}. It needs nothing at a registrar.`)
+    if (removals.length === 0) return
+    const effect = hasOtherProvider ? 'keep its keys valid' : 'hold that DS record back'
+    terminal.line(
+      `  ${parent} still has records for the old provider, which ${effect}.\n` +
+        '  Two days after the move, `inxt domain dns sign --alone` removes them. To do it by hand:\n',
+    )
+    for (const command of removals) terminal.line(`    ${command}`)
+    if (removals.length > 1) terminal.line('\n  Wait for the TTL of the NS records between the two commands.')
+    return
+  }
   if (security === 'secure' && ds.length === 1) return
   if (security !== 'island')
     print('Add this DS record at the registrar, alongside the existing ones:', 'DS', ds)
@@ -52,10 +74,7 @@ export function printSigningSteps(terminal: Terminal, domain: string, records: S
       ds,
     )
   print('Some registrars take the key instead of the DS record:', 'DNSKEY', parentDnskey)
-  if (hasCds)
-    terminal.line(
-      '\n  A parent at the same edges needs no entry, and neither does a registry that reads CDS records.',
-    )
+  if (hasCds) terminal.line('\n  A registry that reads CDS records needs no entry.')
 }
 
 export async function dnsUnsign(domain: string, options: DnsOptions): Promise<void> {

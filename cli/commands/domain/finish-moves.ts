@@ -1,11 +1,11 @@
 // `inxt domain dns sign --alone` without a domain.
 
 import { Fault } from '../../../base/fault.ts'
-import { finishMoves } from '../../../client/domains/finish-moves.ts'
+import { type FinishedMove, finishMoves } from '../../../client/domains/finish-moves.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { keyPassphrase, type SignOptions } from '../dns/sign.ts'
-import { failedLine, printOutcomes } from './print-outcomes.ts'
+import { failedLine, type OutcomeLine, printOutcomes } from './print-outcomes.ts'
 
 /** Exits with 1 if a domain fails. */
 export async function signAllAlone(options: SignOptions): Promise<void> {
@@ -19,10 +19,12 @@ export async function signAllAlone(options: SignOptions): Promise<void> {
   if (options.json) return printJson({ domains })
   const terminal = createTerminal()
   if (domains.length === 0) return terminal.line('\n  No domain publishes the keys of another provider.\n')
-  const done = { isGood: true, text: 'publishes only its own keys', details: [] }
-  printOutcomes(
-    terminal,
-    domains.map(({ domain, error }) => (error ? failedLine(domain, error) : { subject: domain, ...done })),
-  )
+  printOutcomes(terminal, domains.map(lineOf))
   terminal.line()
+}
+
+function lineOf({ domain, clearedParent, error }: FinishedMove): OutcomeLine {
+  if (error !== undefined) return failedLine(domain, error)
+  const details = clearedParent ? [`its records for the old provider were removed from ${clearedParent}`] : []
+  return { subject: domain, isGood: true, text: 'publishes only its own keys', details }
 }

@@ -1,6 +1,7 @@
 // `inxt domain import`: moves the records of a domain to the edges.
 
 import { type ImportPlan, importDomain, type StoredImport } from '../../../client/domains/import-domain.ts'
+import type { ParentZone } from '../../../client/domains/parent-zone.ts'
 import type { ImportChoices } from '../../../client/domains/plan-import.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { domainRequest, printDifference, printOutcome } from '../dns/session.ts'
@@ -52,7 +53,7 @@ export async function domainImport(
     if (options.json) for (const text of warnings) printWarning(text)
     throw error
   })
-  const { domain, difference, changed, stored } = result
+  const { domain, difference, changed, stored, parentZone } = result
   if (stored === undefined) {
     if (options.json) printJson({ domain, change: null, difference, changed, warnings })
     return terminal.line(
@@ -60,13 +61,13 @@ export async function domainImport(
     )
   }
   if (!options.json) {
-    printNextSteps(terminal, stored, request.network.suffix)
+    printNextSteps(terminal, stored, request.network.suffix, parentZone)
     return terminal.line()
   }
   const { change, confirmed, unconfirmed, servers, glue, confirmation, certificates, signing } = stored
   printJson({
     ...{ domain, change, difference: stored.difference, confirmed, unconfirmed },
-    ...{ changed, warnings, servers, glue, confirmation, certificates },
+    ...{ changed, warnings, servers, glue, confirmation, certificates, parentZone },
     ...(signing && signingJson(signing)),
   })
 }
@@ -83,11 +84,16 @@ function printPlan(
   for (const text of warnings) terminal.line(`  ${terminal.paint('yellow', 'warning')} ${text}`)
 }
 
-function printNextSteps(terminal: Terminal, stored: StoredImport, suffix: string): void {
+function printNextSteps(
+  terminal: Terminal,
+  stored: StoredImport,
+  suffix: string,
+  parentZone: ParentZone | undefined,
+): void {
   const { domain, confirmation, certificates, signing } = stored
   terminal.line()
   printOutcome(terminal, stored)
-  if (signing) printSigningSteps(terminal, domain, signing)
+  if (signing) printSigningSteps(terminal, domain, signing, parentZone)
   if (stored.isDelegated) return
   if (!stored.isServed) {
     terminal.line(
@@ -105,5 +111,6 @@ function printNextSteps(terminal: Terminal, stored: StoredImport, suffix: string
       terminal.line(`\n  ${terminal.paint('yellow', 'warning')} ${text}`)
   }
   terminal.line(`\n  Then run \`inxt domain check ${domain}\` until it finds no problem.`)
-  printServers(terminal, stored.claim, stored.servers)
+  // An added subdomain moves with its parent.
+  if (parentZone === undefined || !stored.claim.isAdded) printServers(terminal, stored.claim, stored.servers)
 }

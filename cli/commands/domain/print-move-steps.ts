@@ -91,14 +91,12 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
     ])
   if (signing?.hasOtherProvider)
     steps.push(['at the current provider', ...recordsOf('DNSKEY', signing.dnskey)])
-  if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus'))
-    steps.push(
-      [
-        `at ${parent ? `the provider of ${parent}` : 'the registrar'}, beside the present DS record`,
-        ...recordsOf('DS', signing.ds),
-      ],
-      ['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)],
-    )
+  if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus')) {
+    const place = parent ? `the current provider of ${parent}` : 'the registrar'
+    steps.push([`at ${place}, beside the present DS record`, ...recordsOf('DS', signing.ds)])
+    if (parent === undefined)
+      steps.push(['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)])
+  }
   return steps
 }
 
@@ -111,6 +109,11 @@ function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: st
   // The edges keep the DS record of a subdomain in its parent.
   if (done.some(({ parent, signing }) => parent === undefined && signing?.security === 'island'))
     line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')
-  if (signed.some(({ hasOtherProvider }) => hasOtherProvider))
+  if (done.some(({ parent, signing }) => parent === undefined && signing?.hasOtherProvider))
     line('  Two days after the move, remove the old DS records, and run `inxt domain dns sign --alone`.')
+  if (done.some(({ parent, signing }) => parent !== undefined && signing !== undefined))
+    line(
+      "  A parent's NS records for the old provider can hold back the DS record of its subdomain.\n" +
+        '  `inxt domain dns sign --alone` removes them. Run it two days after the move.',
+    )
 }

@@ -12,7 +12,7 @@ interface NameServerProps {
   readonly servers: readonly { readonly host: string; readonly addresses: readonly string[] }[]
 }
 
-const needsGlue = ({ domain, servers }: NameServerProps): boolean =>
+export const needsGlue = ({ domain, servers }: NameServerProps): boolean =>
   servers.some(({ host }) => host.endsWith(`.${domain}`))
 
 const hostsText = (servers: Servers): string => servers.map(({ host }) => host).join(' ')

@@ -7,7 +7,7 @@ import { Card } from '../controls/layout.tsx'
 import { Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { domainLink, type ListedDomain } from './domain-state.tsx'
-import { NameServers } from './name-servers.tsx'
+import { NameServers, needsGlue } from './name-servers.tsx'
 
 type Entries = ResultOf<'domain.registrar'>
 
@@ -45,6 +45,13 @@ function Delegation(props: ListedDomain & Pick<Entries, 'confirmation'>) {
       <p>
         There is nothing to enter. The edges delegate it from <a href={domainLink(parent)}>{parent}</a>.
       </p>
+    )
+  if (delegation === 'edges' && needsGlue({ domain, servers }))
+    return (
+      <>
+        <p>The domain is delegated to the edges. Update these addresses (glue) when a server changes.</p>
+        <NameServers domain={domain} servers={servers} />
+      </>
     )
   if (delegation === 'edges')
     return (
