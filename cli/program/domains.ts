@@ -125,7 +125,7 @@ export function addDomains(program: Command): void {
     .option('--dry-run', 'show all differences, and change nothing', false)
     .action(async (domain, file, options) => (await imports()).domainImport(domain, file, options))
 
-  example(withWallet(onChain(domain.command('check'))), 'inxt domain check', 'inxt domain check example.com')
+  example(withWallet(onChain(domain.command('check'))), 'inxt domain check')
     .description('compare the answers of the current name servers with those of the edges, and check DNSSEC')
     .argument('[domain]', 'the domain, such as example.com (default: all, with one line for each)')
     .option(...fromOption)
