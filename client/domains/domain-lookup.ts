@@ -15,6 +15,7 @@ import {
   evaluateClaims,
   type Security,
   securityOf,
+  signingKeys,
 } from '../../resolver/delegation/evaluate-claims.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -77,12 +78,20 @@ export async function silentServers(
   return (await Promise.all(asked)).flat()
 }
 
-/** The RDATA of the DNSKEY set of a server. Throws if the server is not authoritative for the zone. */
+/** The RDATA of the keys that sign a server's DNSKEY set. Throws if the server is not authoritative for the zone. */
 async function keysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[]> {
   const { flags, answers } = await queryEdge(endpointOf(edge), domain, types.DNSKEY, keysTimeoutMs)
   if ((flags & flagBits.AA) === 0)
     throw new Fault('net/unreachable', `${edge.addresses[0]} does not serve ${domain}`)
-  return answers.filter(({ type }) => type === types.DNSKEY).map(({ data }) => dataOctets(data))
+  const dataOf = (records: typeof answers, wanted: number): Uint8Array[] =>
+    records.filter(({ type }) => type === wanted).map(({ data }) => dataOctets(data))
+  const keys = dataOf(answers, types.DNSKEY)
+  const server = edge.addresses[0]!
+  // The API gives no signatures, and a zone with one pair of keys has none of another provider.
+  if (keys.length <= 2 || proxyFor(server, 443) !== undefined) return keys
+  const query = { server, port: edge.dnsPort, name: domain, type: types.DNSKEY, timeoutMs: keysTimeoutMs }
+  const signed = await queryDns({ ...query, dnssecOk: true }).catch(withoutFault)
+  return signingKeys(keys, dataOf(signed?.answers ?? [], types.RRSIG))
 }
 
 /** Without port 53, a team's own edges read the parent zone. Those of an open network are strangers. */

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
 import { parseName } from '../wire/name.ts'
 import { ClaimMonitor, type ClaimMonitorOptions } from './claim-monitor.ts'
-import { type Claim, type Delegation, evaluateClaims, securityOf } from './evaluate-claims.ts'
+import { type Claim, type Delegation, evaluateClaims, securityOf, signingKeys } from './evaluate-claims.ts'
 import type { LookupResult } from './iterative-lookup.ts'
 import { confirmedText, parseConfirmed } from './save-confirmed-domains.ts'
 import { changedDomains, claimsTo } from './sorted-claims.ts'
@@ -113,6 +113,9 @@ describe('results', () => {
       securityOf(domain, undefined, [key]),
     ]
     assert.deepEqual(security, ['secure', 'secure', 'bogus', 'bogus', 'island', 'unsigned', 'unclear'])
+    const signatureBy = (tag: number) => Uint8Array.of(...new Uint8Array(16), tag >> 8, tag & 0xff)
+    assert.deepEqual(signingKeys([key], [signatureBy(60485)]), [key])
+    assert.deepEqual(signingKeys([key], [signatureBy(1)]), [], 'a key that is only published')
   })
 })
 

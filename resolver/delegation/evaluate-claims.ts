@@ -75,6 +75,15 @@ export function securityOf(domain: Name, ds: Delegation['ds'], keys: readonly Ui
   return ds.some(one => keys.some(key => matchesKey(domain, one, key))) ? 'secure' : 'bogus'
 }
 
+/**
+ * Returns the keys that sign the DNSKEY set, or all if no signature is known. During a move, the set also has the keys
+ * of the other provider, whose DS records do not validate it. `signatures` are RDATA too (RFC 4034 §3.1).
+ */
+export function signingKeys(keys: readonly Uint8Array[], signatures: readonly Uint8Array[]): Uint8Array[] {
+  const tags = signatures.map(data => ((data[16] ?? 0) << 8) | (data[17] ?? 0))
+  return keys.filter(key => tags.length === 0 || tags.includes(keyTag(key)))
+}
+
 /** Digest types of RFC 4034, RFC 4509 and RFC 6605. */
 const hashes = new Map([
   [1, 'sha1'],

@@ -5,7 +5,7 @@ import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-cl
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import type { Change, ClaimStatus, ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
-import { type Security, securityOf } from '../../resolver/delegation/evaluate-claims.ts'
+import { type Security, securityOf, signingKeys } from '../../resolver/delegation/evaluate-claims.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
@@ -24,10 +24,6 @@ import { closestDomain, type DomainSites, siteInDomain } from './domain-sites.ts
 export type ServedDomains = ReturnType<typeof createServedDomains>
 
 import { setAt } from '../../resolver/dnssec/child-delegations.ts'
-import { keyTag } from '../../resolver/dnssec/dnskey.ts'
-
-/** Offset in the data of an RRSIG record (RFC 4034 §3.1). */
-const keyTagAt = 16
 
 export interface ServedDomainsOptions {
   readonly registry: Pick<Registry, 'labelOf'>
@@ -107,11 +103,9 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     const keys = ownByApex.get(apex)?.node(apex, apex)?.rrset(types.DNSKEY)
     return keys !== undefined && 'data' in keys ? keys.data.map(dataOctets) : []
   }
-  /** During a move, the set also has the keys of the other provider, whose DS records do not validate it. */
   const signingKeysOf = (apex: Name): Uint8Array[] => {
     const set = setAt(ownByApex.get(apex)?.node(apex, apex), types.DNSKEY)
-    const tags = set?.signatures.map(data => Buffer.from(dataOctets(data)).readUInt16BE(keyTagAt)) ?? []
-    return keysOf(apex).filter(key => tags.length === 0 || tags.includes(keyTag(key)))
+    return signingKeys(keysOf(apex), set?.signatures.map(dataOctets) ?? [])
   }
   const securityAtEdges = ({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security => {
     const apex = parseName(domain)
