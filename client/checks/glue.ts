@@ -85,8 +85,8 @@ export function glueChanges(
 }
 
 /**
- * Every new edge changes the addresses behind the pair, but any edge can answer for either name. So glue stays unless it
- * is missing, has an address of no edge, or makes the domain depend on one of several edges.
+ * Every new edge changes the addresses behind the pair, but any edge can answer for either name. So glue stays unless
+ * it is missing, has an address of no edge, or makes the domain depend on one of several edges.
  */
 function changesOfPair(
   hosts: readonly GlueChange[],
