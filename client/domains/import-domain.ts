@@ -93,7 +93,7 @@ export interface MoveSteps {
   readonly claim: ClaimEntry
   /** Name servers to enter at the registrar, unless `isDelegated`. */
   readonly servers: readonly NameServer[]
-  /** Those of `servers` that lie within the domain, so that its registrar needs their addresses too. */
+  /** The name servers within the domain, whose addresses its registrar needs too. */
   readonly glue: readonly NameServer[]
   readonly isDelegated: boolean
   /** TXT record at the provider that makes the edges answer before the move. Not needed if `isServed`. */

@@ -49,7 +49,7 @@ export function printMoveSteps(
   printSigningHints(terminal, done, keys)
 }
 
-/** Whether the name servers of all domains depend on the glue of this one, which a delegation to them may still lack. */
+/** Whether the name servers of all domains depend on the glue of this one, which its delegation may still lack. */
 function holdsNameServers({ parent, glue }: Moving, suffix: string): boolean {
   return parent === undefined && glue.some(({ host }) => host.endsWith(`.${suffix}`))
 }
