@@ -2,7 +2,7 @@
 // see this delegation, and the subdomain has not moved either.
 
 import { Resolver } from 'node:dns/promises'
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
@@ -26,7 +26,7 @@ export async function parentInUse(session: DomainSession, own: readonly OwnDomai
 
 /**
  * Returns the delegation whose DS records a new signer must keep valid. A look-up sees none if one server of the old
- * provider has both the domain and its parent. Faults: chain/*.
+ * provider has both the domain and its parent.
  */
 export async function parentForSigning(
   session: DomainSession,
@@ -35,7 +35,8 @@ export async function parentForSigning(
   const { domain, zone } = session
   const parent = await askParent(zone.answering, zone.log.id)
   if (parent.otherServers.length > 0) return parent
-  const claims = await claimsBeside(session)
+  // Some endpoints of open networks cannot list the events of an owner.
+  const claims = (await claimsBeside(session).catch(withoutFault)) ?? []
   try {
     const inUse = await atOldProvider(session, parent, claims)
     return inUse.ds.length > 0 ? inUse : parent
@@ -61,6 +62,7 @@ async function atOldProvider(
     if (upper.otherServers.length === 0) continue
     const [servers, apex] = [otherServersOf(upper), parseName(domain)]
     const { referral } = await askServers(servers, apex, types.SOA)
+    if (leadsToOwnHosts(referral, parent)) return parent
     const { records } = await askServers(servers, apex, types.DS)
     return {
       ...parent,
@@ -70,6 +72,16 @@ async function atOldProvider(
     }
   }
   return parent
+}
+
+/** Whether the subdomain has moved before its parent, so that the old provider refers resolvers to the edges alone. */
+export function leadsToOwnHosts(
+  referral: readonly Pick<ResourceRecord, 'data'>[],
+  { ownHosts }: Pick<Parent, 'ownHosts'>,
+): boolean {
+  const own = new Set(ownHosts.map(({ host }) => `${host}.`.toLowerCase()))
+  const hosts = referral.flatMap(({ data }) => (data.kind === 'host' ? nameText(data.host) : []))
+  return hosts.length > 0 && hosts.every(host => own.has(host.toLowerCase()))
 }
 
 /** Hosts without glue are left to the resolver of this machine. */

@@ -120,7 +120,8 @@ export async function keepOldDs(
   const { signing } = zone.log.settings
   const served = signing ? dsOfOtherProvider(domain, parent.ds, signing) : []
   if (!signing || served.length === 0) return
-  const upper = parentAmong(domain, new Set((await claimsBeside(session)).map(({ name }) => name)))
+  const claims = (await claimsBeside(session).catch(withoutFault)) ?? []
+  const upper = parentAmong(domain, new Set(claims.map(({ name }) => name)))
   if (upper === undefined) return
   const name = nameIn(upper, domain)
   try {
