@@ -25,7 +25,12 @@ const triesAll = process.env['INXT_RIGHTS'] === 'all'
 const routes = (await apiTables()).flatMap(table => table.routes)
 
 /** A refusal names its cause. */
-const withheldFromPreviews = ['POST /inxt/domains/<domain>/read', 'GET /inxt/copies']
+const withheldFromPreviews = [
+  'POST /inxt/domains/<domain>/read',
+  'POST /inxt/domains/<domain>/excerpt',
+  'POST /inxt/domains/<domain>/proof',
+  'GET /inxt/copies',
+]
 const refusal = new RegExp(
   [
     'is a viewer|has no right to|was removed|is neither a member nor a key|is not an administrator',
