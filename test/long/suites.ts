@@ -73,6 +73,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   soak: {
     summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
     command: 'test/soak/main.ts',
+    usualS: 1288,
     covers: ['base', 'cli', 'client', 'config', 'content', 'daemon', 'registry-contract', 'services'],
   },
   upgrade: {
@@ -84,6 +85,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-applications': {
     summary: 'WordPress and Gitea on one and three servers with systemd, through upgrades and reboots',
     ...platform('applications'),
+    usualS: 778,
     covers: hosting,
     debian: [
       ...wordpress,
@@ -97,11 +99,13 @@ export const suites: Readonly<Record<string, Suite>> = {
   'frameworks-1': {
     summary: 'the first half of the sample projects, built, published unchanged and used in Chromium',
     command: 'test/frameworks/main.ts --shard 1/2',
+    usualS: 318,
     covers: ['client', 'services/functions'],
   },
   'frameworks-2': {
     summary: 'the second half of the sample projects',
     command: 'test/frameworks/main.ts --shard 2/2',
+    usualS: 661,
     covers: ['client', 'services/functions'],
   },
   rights: {
@@ -109,6 +113,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     command: 'test/run.ts test/e2e/rights.test.ts',
     // With CI, test/run.ts fails for a skipped test.
     env: { INXT_RIGHTS: 'all', CI: 'true' },
+    usualS: 356,
     covers: ['base/api', 'cli', 'daemon', 'registry-contract', 'services', 'test/rights'],
   },
   faults: {
@@ -124,11 +129,13 @@ export const suites: Readonly<Record<string, Suite>> = {
   verdicts: {
     summary: 'one of three edges has a broken front, a closed port, no gossip or origin, or an unpaid site',
     command: 'test/verdicts.ts',
+    usualS: 1161,
     covers: ['daemon', 'overlay', 'resolver'],
   },
   mission: {
     summary: 'seven edges use the P-Grid, coordinates, reputation and gossip, each also switched off',
     command: 'test/mission.ts',
+    usualS: 850,
     covers: ['content', 'overlay', 'registry-contract'],
   },
   dashboard: {
@@ -153,6 +160,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   applications: {
     summary: 'WordPress, Django, WebSockets, gRPC, a video and HTTP/3 behind three edges',
     command: 'test/applications/main.ts',
+    usualS: 327,
     covers: ['edge', 'daemon/http'],
     debian: [...wordpress, ...django, 'php-fpm', 'python3-grpcio', 'python3-websockets', 'ffmpeg'],
     conda: ['caddy'],
@@ -160,18 +168,21 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-kubernetes': {
     summary: 'applications in a cluster of one node',
     ...platform('kubernetes'),
+    usualS: 592,
     covers: [...hosting, 'deploy/kubernetes'],
     debian: ['containerd', 'containernetworking-plugins', 'docker-registry', 'skopeo'],
   },
   'platforms-hosting': {
     summary: 'an application with a volume under systemd, through an upgrade, a reboot and a restore',
     ...platform('hosting'),
+    usualS: 356,
     covers: [...archive, ...hosting],
     debian: ['systemd-container'],
   },
   'platforms-restart': {
     summary: 'restarts and an upgrade under systemd lose no request',
     ...platform('restart'),
+    usualS: 100,
     covers: [...archive, 'daemon'],
     debian: ['systemd-container'],
   },
@@ -184,17 +195,20 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-hardhat': {
     summary: 'a network on Hardhat 3, as an OP chain and with other gas prices; a Safe owns the name',
     ...platform('hardhat'),
+    usualS: 386,
     covers: ['registry-contract'],
   },
   'platforms-systemd': {
     summary: 'the shipped units and a restore, in empty containers',
     ...platform('systemd'),
+    usualS: 172,
     covers: [...archive, 'daemon/backup'],
     debian: ['systemd-container'],
   },
   'platforms-arm64': {
     summary: 'the archive for arm64 with its add-ons, under qemu',
     ...platform('arm64'),
+    usualS: 81,
     covers: archive,
     debian: ['qemu-user', 'g++-aarch64-linux-gnu'],
   },
@@ -208,11 +222,13 @@ export const suites: Readonly<Record<string, Suite>> = {
   'domain-moves': {
     summary: 'Zonemaster before a delegation, and 60 proxied hosts',
     command: 'test/domain-moves.ts',
+    usualS: 174,
     covers: ['client/domains', 'resolver', 'services/domains'],
   },
   'domain-tools': {
     summary: 'lego, certbot, ddclient, Terraform, Knot and BIND change and copy a zone',
     command: 'test/domain-tools.ts',
+    usualS: 310,
     covers: ['client/domains', 'resolver', 'services/domains', 'docs/domains'],
     debian: ['lego', 'ddclient', 'certbot', 'python3-certbot-dns-rfc2136'],
     conda: ['terraform', 'terraform-provider-dns'],
@@ -228,6 +244,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'small-origin': {
     summary: 'crowds, bursts and slow visitors before two workers of gunicorn',
     command: 'test/small-origin/main.ts',
+    usualS: 106,
     covers: ['edge'],
     debian: django,
   },
