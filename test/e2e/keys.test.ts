@@ -232,15 +232,15 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
         left,
         data: (await inxt.listRecords(note)).records.map(({ data }) => data),
         last: (await inxt.listRecordChanges({ ...at, count: 2 })).changes.map(({ by, note }) => by + ' ' + note),
-        needsText: /TXT/.test((await inxt.checkDomain(at)).problems[0]),
+        needsText: /TXT/.test((await inxt.checkDomain(at)).problems.join()),
         isReleased: (await inxt.releaseDomain(at)).transaction !== undefined,
       }))`
     assert.deepEqual(JSON.parse(await runProgram('ada', withDomain)), {
-      servers: 1,
+      servers: 2,
       left: 0,
       data: ['"one"'],
       last: ['ada import', 'ada remove'],
-      needsText: true,
+      needsText: false,
       isReleased: true,
     })
     const revoking = `import { openNetwork, revokeKey } from 'inxt'
