@@ -140,6 +140,9 @@ export const domainApi = defineRoutes({
         'The DS records in hexadecimal digits.',
       ),
       servedFor: about(v.nullable(hex(20)), 'The account for which the edge serves the domain.'),
+      wasNeverFound: v.optional(
+        about(v.boolean(), 'True if the team has added the domain, and no look-up has succeeded since.'),
+      ),
     }),
   },
   dyndns: {

@@ -14,6 +14,8 @@ export interface Parent {
   readonly isClear: boolean
   /** True if no edge answered, which makes the other fields meaningless. */
   readonly isUnanswered?: boolean
+  /** True if no edge has ever reached the parent of this added domain, as in a network without root servers. */
+  readonly wasNeverFound?: boolean
   readonly hosts: readonly NameServer[]
   /** RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
@@ -59,6 +61,7 @@ export async function askParent(
   return {
     isClear,
     isUnanswered: answers.length === 0,
+    wasNeverFound: answers.length > 0 && answers.every(answer => answer.wasNeverFound),
     hosts,
     ownHosts: hosts.filter(isOurs),
     ds: ds.map(text => fromHex(text)!),

@@ -76,8 +76,13 @@ export async function unsignDomain(
   try {
     requireStillValid(domain, parent, { served: await servedKeys(session), entryKeys: [], zoneKeys: [] })
   } catch (error) {
-    if (!isFault(error, 'dns/bogus') || !parent.isClear) throw error
-    throw stillSigned(domain, await withdraw(session, parent, request))
+    if (!isFault(error, 'dns/bogus')) throw error
+    if (parent.isClear) throw stillSigned(domain, await withdraw(session, parent, request))
+    if (!parent.wasNeverFound) throw error
+    request.onWarning?.(
+      `The edges have never reached the parent of ${domain}. If it has a DS record, validating resolvers now ` +
+        `reject the domain, until you run \`inxt domain dns sign ${domain}\`.`,
+    )
   }
   await requireDsExpired(session)
   return await changeZone(session, 'unsign', draft => {

@@ -144,7 +144,9 @@ export function domainRoutes(parts: RouteParts): Routes {
       if (running >= lookupsMax) throw new Fault('net/limited', 'the edge is looking up too many domains')
       running++
       const found = await lookUp(domain).finally(() => running--)
-      return { ...found, servedFor: domains.confirmedOf(domain)?.claim.owner ?? null }
+      const confirmed = domains.confirmedOf(domain)
+      const wasNeverFound = !found.isClear && confirmed?.delegation.pending?.kind === 'unclear'
+      return { ...found, servedFor: confirmed?.claim.owner ?? null, ...(wasNeverFound && { wasNeverFound }) }
     }),
   }
 }

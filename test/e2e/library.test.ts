@@ -293,7 +293,9 @@ describe('the library', () => {
     const { records } = await inxt.signDomain({ ...request, edges: 'all' })
     assert.deepEqual((await inxt.readDomain(request)).signer!.facts.ds, records.ds)
     assert.ok((await inxt.prepareZoneKeys({ zone: domain })).ds.includes(`${domain}. IN DS ${records.ds[0]}`))
-    await inxt.unsignDomain(request)
+    const warnings: string[] = []
+    await inxt.unsignDomain({ ...request, onWarning: text => warnings.push(text) })
+    assert.match(warnings.join(), /never reached the parent/)
     const { signer, claims, says } = await inxt.readDomain(request)
     assert.deepEqual([signer, claims[0]!.ownerName], [undefined, 'the team'])
     assert.doesNotMatch(says, /0x/)
