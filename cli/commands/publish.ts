@@ -1,21 +1,14 @@
 // `inxt publish`: publishes a folder and prints the result, or one JSON object for scripts.
 
-import { existsSync, statSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
-import { messageLengthMax } from '../../base/api/publisher.ts'
-import { sizeText, utf8 } from '../../base/bytes.ts'
+import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { frontFaultText } from '../../client/checks/front-fault.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { openToRead } from '../../client/open-to-read.ts'
-import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
-import { gitSource } from '../../client/project/git-source.ts'
-import { type Project, requireSupported } from '../../client/project/project.ts'
-import type { ImportOptions } from '../../client/publish/import-site.ts'
 import {
   type PreparedSite,
   planPrepared,
@@ -25,137 +18,17 @@ import {
 } from '../../client/publish/prepared-site.ts'
 import type { Publication } from '../../client/publish/publish.ts'
 import { findFaultyFronts, type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
-import { siteUrls } from '../../client/publish/site-urls.ts'
-import { branchHost } from '../../client/publish/version-notes.ts'
 import { canBeIncluded, skipText } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { findEdges, findNetwork } from '../open-chain.ts'
-import { type OpenedProject, openProject, siteLabel } from '../project.ts'
+import { findEdges } from '../open-chain.ts'
 import { markFailed } from '../standard-streams.ts'
 import { noticeTerminal, printJson, printNote, resultTerminal, type Terminal } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import { printChanges } from './print-file-changes.ts'
-import {
-  browserUrl,
-  type PublishingOptions,
-  printAddresses,
-  servingCount,
-  sessionOptions,
-  timeText,
-} from './publication-options.ts'
+import { browserUrl, printAddresses, servingCount, sessionOptions, timeText } from './publication-options.ts'
 import { keepReceipts, printReceipts } from './receipt.ts'
+import { isImport, type PublishOptions, siteOf } from './site-to-publish.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
-
-interface PublishOptions extends PublishingOptions, ImportOptions {
-  include: string[]
-  skipUnsupported: boolean
-  hidden: boolean
-  preview: boolean
-  dryRun: boolean
-  build: boolean
-  encrypt: boolean
-  newKey: boolean
-  readerPassphraseFile?: string
-  publicCode: boolean
-  publicValue: string[]
-  message?: string
-  branch?: string
-  env?: string
-}
-
-/** The names of ENS belong to another registry, which this command does not change. Fault input/invalid. */
-function refuseEnsName(folder: string | undefined, name: string | undefined): void {
-  const isEns = (text = ''): boolean => /^[^/\\:]+\.eth$/i.test(text)
-  const ens = isEns(name) ? name : isEns(folder) && !existsSync(folder!) ? folder : undefined
-  if (ens === undefined) return
-  throw new Fault('input/invalid', `${ens} is an ENS name`, {
-    meaning: 'This command publishes a folder under a name of the network.',
-    hint:
-      `Run \`inxt publish FOLDER NAME\`, and set the content hash of ${ens} to ipfs:// and the root that it prints. ` +
-      `To serve what ${ens} shows now, run \`inxt follow NAME ${ens}\`.`,
-  })
-}
-
-/** Whether the argument names a CAR file or content on IPFS. A folder is a folder, whatever its name. */
-function isImport(typed = ''): boolean {
-  const pattern =
-    /^(ip[fn]s:\/\/|(https?:\/\/[^/]+)?\/ip[fn]s\/|https?:\/\/[^/.]+\.ip[fn]s\.|(Qm\w{44}|baf\w{50,})(\/|$))|\.car$/i
-  return pattern.test(typed) && !(existsSync(typed) && statSync(typed).isDirectory())
-}
-
-/** Without a folder, the project in the working folder is built and published. */
-async function siteOf(
-  typedFolder: string | undefined,
-  typedName: string | undefined,
-  options: PublishOptions,
-) {
-  const { message, branch, skipUnsupported } = options
-  refuseEnsName(typedFolder, typedName)
-  if (message !== undefined && (message.length > messageLengthMax || /\p{Cc}/u.test(message)))
-    throw new Fault('input/invalid', `--message takes one line of at most ${messageLengthMax} characters`)
-  const typedSource = { ...(branch && { branch }), ...(message && { message }) }
-  if (isImport(typedFolder)) {
-    if (options.encrypt)
-      throw new Fault('input/invalid', '--encrypt would change the CID: publish the folder')
-    const name = await siteLabel(typedName)
-    return { folder: typedFolder!, name, builtFor: undefined, encrypt: false, notes: [], source: typedSource }
-  }
-  const { file, project, folder, build } = await openProject(
-    typedFolder,
-    'Name it with the site: inxt publish ./site mysite',
-    { env: options.env, isPreview: options.preview, branch },
-  )
-  const name = await siteLabel(typedName)
-  const isOfProject = async () => file.name === undefined || name === (await siteLabel(undefined))
-  const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
-  const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
-  const site = options.build && build && project && { name, encrypt, project, build }
-  const isBuilt = site ? site.project.hasHost : project?.isWorker
-  if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
-  const built = site ? await buildFor(site, options) : undefined
-  const [prepared, git] = await Promise.all([
-    prepareFolder(project, folder, { skipUnsupported, encrypt }),
-    // Everybody can read the name of a branch.
-    encrypt ? {} : gitSource(project?.root ?? folder!),
-  ])
-  return {
-    ...prepared,
-    ...(namedPaths && {
-      generated: new Map(prepared.generated).set(smokeTestFile, utf8(`${namedPaths.join('\n')}\n`)),
-    }),
-    name,
-    encrypt,
-    ignore: file.ignore ?? [],
-    publicValues: [...(file.publicValues ?? []), ...options.publicValue],
-    source: { ...git, ...built?.source, ...typedSource },
-    builtFor: project && isBuilt && options.preview ? environmentOf(project) : undefined,
-  }
-}
-
-interface SiteBuild {
-  readonly name: string
-  readonly encrypt: boolean
-  readonly project: Project
-  readonly build: NonNullable<OpenedProject['build']>
-}
-
-/** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
-async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
-  if (!project.hasHost) return void (await build())
-  const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
-  const urlOf = (host: string): string =>
-    new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
-  const siteUrl = urlOf(`${name}.${network.suffix}`)
-  const branch = options.branch || (encrypt ? undefined : git.branch) || 'preview'
-  const host = options.preview ? branchHost(branch, name, network.suffix) : undefined
-  await build({
-    ...git,
-    ...(options.branch && { branch }),
-    siteUrl,
-    url: host === undefined ? siteUrl : urlOf(host),
-  })
-  return options.preview ? { source: { branch } } : undefined
-}
 
 export async function publish(
   typedFolder: string | undefined,
