@@ -6,8 +6,6 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { Block } from '../../content/dag/block.ts'
-import { writeCar } from '../../content/dag/car.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { decodeGrant, grantLifeMsMax } from '../../registry-contract/signed/upload-grant.ts'
@@ -15,13 +13,10 @@ import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { registrationWaiter } from './await-registration.ts'
-import { readBlocks, type SiteBlocks } from './hash-folder.ts'
+import type { SiteBlocks } from './hash-folder.ts'
+import { sendBlocks, type UploadCall } from './send-blocks.ts'
 import { type Delivery, type StoredSite, storeCopies } from './store-copies.ts'
 
-/** One CAR stream is large compared with a round trip, and small enough to be sent again. */
-const streamBytes = 4 * 1024 * 1024
-/** One stream is in flight while the edge stores the end of the other and responds. */
-const streamsMax = 2
 const uploadTimeoutMs = 600_000
 
 /** `grant` is the value of the Authorization header. Throws the Faults of `storeCopies`. */
@@ -40,7 +35,7 @@ class Upload {
   readonly #steps: Steps
   readonly #edge: NetworkEdge
   readonly #imported: SiteBlocks
-  readonly #call: { authorization: string; signal: AbortSignal; timeoutMs: number }
+  readonly #call: UploadCall
   readonly #whenRegistered: ReturnType<typeof registrationWaiter>
 
   constructor(
@@ -88,7 +83,7 @@ class Upload {
         ? 'nothing to upload: the edge has all blocks'
         : `uploaded ${missing.size} block${missing.size === 1 ? '' : 's'}`
     await this.#steps.bar(title, bytes, async advance => {
-      await this.#sendAll(missing, advance)
+      await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
       await callEdge(this.#edge, publisherApi.complete, this.#call)
     })
     return missing.size
@@ -102,34 +97,6 @@ class Upload {
       for (const cid of answer.missing) if (this.#imported.blocks.has(cid)) missing.add(cid)
     }
     return missing
-  }
-
-  /** Reads the next blocks while the last ones are being sent. */
-  async #sendAll(missing: ReadonlySet<string>, advance: (bytes: number) => void): Promise<void> {
-    let batch: Block[] = []
-    let batchBytes = 0
-    const sending: Promise<void>[] = []
-    const send = async (blocks: readonly Block[], bytes: number): Promise<void> => {
-      const parts: Uint8Array[] = []
-      for await (const part of writeCar([this.#imported.root], blocks)) parts.push(part)
-      await callEdge(this.#edge, publisherApi.blocks, { ...this.#call, body: Buffer.concat(parts) })
-      advance(bytes)
-    }
-    const flush = async (): Promise<void> => {
-      if (sending.length === streamsMax) await sending.shift()
-      if (batch.length > 0) sending.push(send(batch, batchBytes))
-      // The error is thrown when the promise is awaited.
-      sending.at(-1)?.catch(() => {})
-      batch = []
-      batchBytes = 0
-    }
-    await readBlocks(this.#imported, missing, async block => {
-      batch.push(block)
-      batchBytes += block.bytes.length
-      if (batchBytes >= streamBytes) await flush()
-    })
-    await flush()
-    await Promise.all(sending)
   }
 }
 
