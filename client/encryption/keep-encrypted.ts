@@ -142,7 +142,7 @@ export async function becomesEncrypted(
 }
 
 /** Returns undefined if the root block is missing. */
-async function isEncrypted(root: CID, get: GetBlock): Promise<boolean | undefined> {
+export async function isEncrypted(root: CID, get: GetBlock): Promise<boolean | undefined> {
   const bytes = await get(root).catch(withoutFault)
   if (bytes === undefined) return undefined
   try {

@@ -18,6 +18,7 @@ import { liveEdges } from '../status.ts'
 import { requireSupported } from './earlier-edges.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import { sealPrivateFiles } from './seal-private-files.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
@@ -32,7 +33,7 @@ export interface SwitchRequest extends SessionOptions, SelectionOptions {
   readonly folder?: string | undefined
 }
 
-export interface SwitchedVersion extends TestedVersion, StoredSite {
+export interface SwitchedVersion extends TestedVersion, StoredSite, Replacement {
   readonly name: string
   readonly root: string
 }
@@ -66,11 +67,14 @@ export async function switchVersion(
   await requireSupported(request, blocks.get, cid)
   const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
+  // Its own connections, so that many folders do not delay the smoke test.
+  using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
+  using replaced = new ReplacedVersion(owned, compared.get, cid)
   const goLive = () => session.goLive(owned, cid, { dropEarlier: request.dropEarlier })
   const live = test
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }
-  return { name, root, ...stored, ...live }
+  return { name, root, ...stored, ...live, ...(await replaced.describe()) }
 }
 
 /** Makes sure that the edges have all that a version needs. */

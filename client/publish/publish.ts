@@ -3,14 +3,16 @@
 // chain, wait until every live edge answers with the new root. Another run continues where the last one stopped.
 
 import type { DataChanges } from '../databases/data-changes.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
 import { localTree } from './read-local-folder.ts'
+import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import type { StoredSite } from './store-copies.ts'
 
 export type PublishRequest = FolderRequest
 
-export interface Publication extends FolderSummary, StoredSite, StoredCode, TestedVersion {}
+export interface Publication extends FolderSummary, StoredSite, StoredCode, TestedVersion, Replacement {}
 
 /**
  * `changes` receives the migrations that `onStored` applies. Faults: name/*, config/unreadable, content/*, publish/*,
@@ -22,6 +24,8 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   const { session, owned, imported, upload } = await prepareUpload(request, true, stack)
   const { root } = imported
   const next = { name: owned, root, get: localTree(imported).get, isEncrypted: !!request.siteKey }
+  using stored = readBlocksFrom(session.monitor.live(), session.account.chain)
+  using replaced = new ReplacedVersion(owned, stored.get, { ...localTree(imported), root })
   using test = new PublicationTest(session, request, next)
   const summary = await upload()
   const live = await test.deploy({
@@ -30,5 +34,5 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
     goLive: () => session.goLive(owned, root, { source, dropEarlier: dropEarlier || newKey }),
   })
-  return { ...summary, ...live }
+  return { ...summary, ...live, ...(await replaced.describe()) }
 }

@@ -107,7 +107,7 @@ async function rootOf(edges: readonly NetworkEdge[], name: string, contenthash: 
   return source === undefined ? cidOf(contenthash) : agreedVersion(edges, name, source)
 }
 
-async function readProtection(get: GetBlock, root: CID): Promise<Protection> {
+export async function readProtection(get: GetBlock, root: CID): Promise<Protection> {
   const bytes = await readSiteFile(get, root, proxyFileName, proxyFileBytesMax)
   return protectionOfFile(bytes && fileText(bytes))
 }

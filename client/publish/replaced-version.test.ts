@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { buildFixture, type Tree } from '../../content/dag/testing-dags.ts'
+import { contenthashOf } from './point-name.ts'
+import { ReplacedVersion } from './replaced-version.ts'
+
+async function replace(
+  before: Tree | undefined,
+  after: Tree,
+  { get, isClearedFirst = false }: { get?: GetBlock; isClearedFirst?: boolean } = {},
+) {
+  const [live, next] = [await buildFixture(before ?? {}), await buildFixture(after)]
+  const name = { label: 'shop', contenthash: before ? contenthashOf(live.root) : '0x', isClearedFirst }
+  let reads = 0
+  const counting: GetBlock = cid => {
+    reads++
+    return (get ?? live.get)(cid)
+  }
+  using replaced = new ReplacedVersion(name, counting, next)
+  const { changes, undoArgs } = await replaced.describe()
+  const counts = changes && [changes.added, changes.changed, changes.removed]
+  return { counts, undo: undoArgs?.join(' '), reads }
+}
+
+const site = { 'index.html': 'home', docs: { 'a.html': 'a' } }
+
+test('only the folders that differ are read, each once', async () => {
+  assert.deepEqual(await replace({ ...site, old: '1' }, { ...site, 'index.html': 'new', a: '2', b: '3' }), {
+    counts: [2, 1, 1],
+    undo: 'rollback shop 1',
+    reads: 1,
+  })
+  assert.deepEqual(await replace(site, site), { counts: [0, 0, 0], undo: undefined, reads: 0 })
+  assert.deepEqual(await replace(undefined, site), { counts: [2, 0, 0], undo: 'unpublish shop', reads: 0 })
+})
+
+test('a version that is lost, slow or very different leaves the changes unknown', async () => {
+  const unknown = { counts: undefined, undo: 'rollback shop 1', reads: 1 }
+  const lost = () => Promise.reject(new Fault('content/missing', 'no edge has it'))
+  assert.deepEqual(await replace(site, { a: '1' }, { get: lost }), unknown)
+  assert.deepEqual(await replace(site, { a: '1' }, { get: () => new Promise(() => {}) }), unknown)
+  const folders = Object.fromEntries(Array.from({ length: 1100 }, (_, i) => [`${i}`, { page: `${i}` }]))
+  assert.deepEqual(await replace(folders, site), { ...unknown, reads: 1000 })
+})
+
+test('the undo has the options without which it would be refused', async () => {
+  const secure = { ...site, '_proxy.json': '{ "httpsOnly": true }' }
+  assert.equal((await replace(site, secure)).undo, 'rollback shop 1 --weaken-protection')
+  assert.equal((await replace(secure, site)).undo, 'rollback shop 1')
+  const encrypted = await replace(site, { a: '1' }, { isClearedFirst: true })
+  assert.equal(encrypted.undo, 'rollback shop 2 --make-public')
+})

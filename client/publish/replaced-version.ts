@@ -1,0 +1,131 @@
+// The version that a publication replaces: which files differ, and which command brings it back.
+//
+// It is read while the next version is uploaded. A version that is lost, slow or very different fails no publication.
+
+import type { CID } from 'multiformats/cid'
+import { within } from '../../base/concurrency/within.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
+import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { readProtection } from '../rules/keep-protection.ts'
+import { lostProtection } from '../rules/lost-protection.ts'
+import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
+import { cidOf, contenthashOf, followsPins, type OwnedName } from './point-name.ts'
+
+/** Numbers of files. */
+export interface ChangeSummary extends Readonly<Record<FileChange['change'], number>> {
+  /** The first 100 changes, in the order of their paths. */
+  readonly files: readonly FileChange[]
+}
+
+export interface Replacement {
+  /** Differences from the version that was live. Absent if either is encrypted, or could not be read in time. */
+  readonly changes?: ChangeSummary
+  /** Arguments of the `inxt` command that restores what was live. Absent if nothing changed, or there is none. */
+  readonly undoArgs?: readonly string[]
+}
+
+type NextTree = SiteTree & { readonly root: CID }
+
+const filesListed = 100
+const blocksMax = 1000
+const bytesMax = 32 * 1024 * 1024
+/** How long the comparison may outlast the publication. */
+const graceMs = 1000
+
+export class ReplacedVersion implements Disposable {
+  readonly #name: OwnedName
+  readonly #next: NextTree
+  readonly #getStored: GetBlock
+  /** Undefined if the name has no site, or follows a source. */
+  readonly #root: CID | undefined
+  readonly #blocks = new Map<string, Promise<Uint8Array>>()
+  readonly #comparison: Promise<FileChange[] | undefined>
+  readonly #addsProtection: Promise<boolean | undefined>
+  #fileChanges: Promise<FileChange[] | undefined> | undefined
+  #bytes = 0
+  #isEnded = false
+
+  /** Starts the comparison. `getStored` reads from the edges, also the next version if only its root is given. */
+  constructor(name: OwnedName, getStored: GetBlock, next: NextTree | CID) {
+    const root = cidOf(name.contenthash)
+    this.#name = name
+    this.#next = 'root' in next ? next : { root: next, get: this.#get }
+    this.#getStored = getStored
+    this.#root = root === undefined ? undefined : parseCid(root)
+    this.#addsProtection = this.#compareProtection().catch(withoutFault)
+    this.#comparison = this.#compareFiles().catch(withoutFault)
+    // A bug is thrown where they are awaited, which a failed upload prevents.
+    void Promise.allSettled([this.#addsProtection, this.#comparison])
+  }
+
+  /** Returns every change, or undefined if they are unknown. Call it when the publication is otherwise complete. */
+  fileChanges(): Promise<FileChange[] | undefined> {
+    return (this.#fileChanges ??= within(realClock, graceMs, this.#comparison))
+  }
+
+  async describe(): Promise<Replacement> {
+    const [changes, undoArgs] = await Promise.all([this.fileChanges(), this.#undoArgs()])
+    return { ...(changes && { changes: summarizeChanges(changes) }), ...(undoArgs && { undoArgs }) }
+  }
+
+  [Symbol.dispose](): void {
+    this.#isEnded = true
+  }
+
+  get #isSame(): boolean {
+    return this.#name.contenthash === contenthashOf(this.#next.root)
+  }
+
+  readonly #get: GetBlock = async cid => {
+    const known = this.#blocks.get(formatCid(cid))
+    if (known !== undefined) return known
+    if (this.#isEnded || this.#blocks.size >= blocksMax || this.#bytes >= bytesMax)
+      throw new Fault('bytes/too-large', 'the versions differ in too many folders')
+    const reading = this.#getStored(cid)
+    this.#blocks.set(formatCid(cid), reading)
+    const block = await reading
+    this.#bytes += block.length
+    return block
+  }
+
+  async #compareFiles(): Promise<FileChange[] | undefined> {
+    const [root, next] = [this.#root, this.#next]
+    if (this.#isSame) return []
+    if (root === undefined && this.#name.contenthash !== '0x') return undefined
+    // The files of an encrypted version are not those of its author.
+    if (await isEncrypted(next.root, next.get)) return undefined
+    if (root !== undefined && (await isEncrypted(root, this.#get))) return undefined
+    return compareVersions({ root, get: this.#get }, next)
+  }
+
+  async #compareProtection(): Promise<boolean> {
+    if (this.#root === undefined || this.#isSame) return false
+    const [before, after] = await Promise.all([
+      readProtection(this.#get, this.#root),
+      readProtection(this.#next.get, this.#next.root),
+    ])
+    return lostProtection(after, before).length > 0
+  }
+
+  async #undoArgs(): Promise<string[] | undefined> {
+    const { label, contenthash, isClearedFirst } = this.#name
+    if (this.#isSame || followsPins(contenthash)) return undefined
+    const consent = isClearedFirst ? ['--make-public'] : []
+    if (await within(realClock, graceMs, this.#addsProtection)) consent.push('--weaken-protection')
+    const source = followedSource(contenthash)
+    if (source !== undefined) return ['follow', label, source, ...consent]
+    if (this.#root === undefined) return ['unpublish', label]
+    // Without a number, a rollback from a version that was live before goes further back. Clearing counts as a version.
+    return ['rollback', label, isClearedFirst ? '2' : '1', ...consent]
+  }
+}
+
+export function summarizeChanges(changes: readonly FileChange[]): ChangeSummary {
+  const counts = { added: 0, changed: 0, removed: 0 }
+  for (const { change } of changes) counts[change]++
+  return { ...counts, files: changes.slice(0, filesListed) }
+}
