@@ -30,6 +30,8 @@ export interface RequestContext {
   readonly password?: string | undefined
   /** Ids of the rules with a password or forward auth that the request has passed. */
   readonly logins?: readonly string[] | undefined
+  /** Whether a sign-in service decides about the request. */
+  readonly hasAuthService?: boolean | undefined
   /** Set by `fileOrRedirect`. */
   readonly file?: SiteFile | undefined
   /** Set by `chooseCompression`. A compressed representation has its bytes in `variant`. */
@@ -51,6 +53,7 @@ export function contextOf(request: IngressRequest, target: Target, authority: Au
     rules: undefined,
     password: undefined,
     logins: undefined,
+    hasAuthService: undefined,
     file: undefined,
     representation: undefined,
     variant: undefined,

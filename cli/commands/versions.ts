@@ -251,7 +251,8 @@ export async function diff(
     const containsOther = isPath(other) && `${resolve(other)}${sep}`.startsWith(`${resolve(text)}${sep}`)
     if (isPath(text) || (!containsOther && (await isFolder(text)))) {
       const site = await siteIn(text)
-      return localTree(await hashFiles(await scanFolder(site.folder, site)))
+      const { withTrailingSlashes } = await import('../../client/site-checks/trailing-slashes.ts')
+      return localTree(await hashFiles(await withTrailingSlashes(await scanFolder(site.folder, site))))
     }
     return { root: await liveRoot(await siteLabel(text), options), get }
   }

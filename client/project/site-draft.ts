@@ -10,6 +10,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseHeaders } from '../../edge/sites/headers.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
+import { type UrlStyle, urlStyleLines } from '../../edge/sites/url-style.ts'
 
 export interface Unsupported {
   readonly what: string
@@ -90,6 +91,14 @@ export class SiteDraft {
     const { errors, notes } = parseHeaders(lines.join('\n'))
     if (this.#accepts(source, [...errors, ...notes.filter(({ line }) => line === 1)]))
       this.headers.push(...lines)
+  }
+
+  /** Sets the style of all pages, except where the folder's own `_headers` has another. */
+  setUrlStyle(style: Partial<UrlStyle>): void {
+    const own = parseHeaders(this.headers.join('\n')).headers
+    const lines = urlStyleLines('/*', style)
+    // At the end, the block leaves the line numbers in messages as they are.
+    this.headers = own.setsTrailingSlash ? [...lines, ...this.headers] : [...this.headers, ...lines]
   }
 
   #accepts(source: string, [problem]: readonly { readonly what: string }[]): boolean {

@@ -14,6 +14,7 @@ const rules = <Entries extends v.ObjectEntries>(more: Entries) =>
 
 export const ruleSchemas = {
   cleanUrls: v.optional(v.boolean()),
+  trailingSlash: v.optional(v.boolean()),
   redirects: rules({
     destination: v.string(),
     permanent: v.optional(v.boolean(), true),
@@ -47,8 +48,7 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
     for (const { from, fill } of convert(what, source, false))
       draft.addRedirect(`${from} ${fill(destination)} ${statusCode ?? (permanent ? 308 : 307)}!`, what)
   }
-  if (config.cleanUrls)
-    draft.redirects.push('/index.html / 308!', '/*/index.html /:splat/ 308!', '/*.html /:splat 308!')
+  addUrlStyle(draft, config)
   const headers: FunctionHeaders[] = []
   for (const one of usable('headers')) {
     const what = `vercel.json: the headers for ${one.source}`
@@ -63,6 +63,15 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
     if (converted.length > 0) headers.push({ source: routing.sourceToRegex(one.source).src, fields })
   }
   return { headers, rewrites: addRewrites(draft, routing, usable('rewrites'), hasFunctions) }
+}
+
+function addUrlStyle(draft: SiteDraft, { cleanUrls, trailingSlash }: Rules): void {
+  if (trailingSlash !== undefined) draft.setUrlStyle({ trailingSlash: trailingSlash ? 'always' : 'never' })
+  if (!cleanUrls) return
+  // Vercel redirects these paths even if they have no file.
+  const folder = trailingSlash === false ? '/:splat' : '/:splat/'
+  const page = trailingSlash === true ? '/:splat/' : '/:splat'
+  draft.redirects.push('/index.html / 308!', `/*/index.html ${folder} 308!`, `/*.html ${page} 308!`)
 }
 
 /** Edges apply their rules before they ask the program. So it gets every rewrite after one that may match any path. */

@@ -22,7 +22,6 @@ const schema = v.looseObject({
   ...ruleSchemas,
   buildCommand: v.nullish(v.string()),
   outputDirectory: v.nullish(v.string()),
-  trailingSlash: v.optional(v.boolean()),
   env: variables,
   build: v.optional(v.looseObject({ env: variables })),
   functions: v.optional(
@@ -105,10 +104,6 @@ export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: bool
         `vercel.json: the runtime ${runtime} of ${glob}`,
         'Functions are JavaScript or TypeScript.',
       )
-  if (config.trailingSlash !== undefined)
-    draft.notes.push(
-      'vercel.json: "trailingSlash" has no effect; only the address of a folder ends in a slash',
-    )
   if (existsSync(join(draft.root, 'vercel.ts'))) draft.refuse('vercel.ts', 'Write its result to vercel.json.')
   const middleware = firstExisting(draft.root, ['middleware.ts', 'middleware.js'])
   if (middleware !== undefined) {

@@ -186,6 +186,15 @@ function withHeaders(response, url) {
   for (const [name, value] of added) changed.headers.set(name, value)
   return changed
 }
+// A rewrite shows its target, whichever way the site treats the final slash.
+async function fetchPage(request, env) {
+  const response = await env.ASSETS.fetch(request)
+  if (response.status !== 301 || request.body) return response
+  const other = new URL(request.url)
+  other.pathname = other.pathname.endsWith('/') ? other.pathname.slice(0, -1) : other.pathname + '/'
+  const page = await env.ASSETS.fetch(new Request(other, request))
+  return page.status === 301 ? response : page
+}
 export default {
   async fetch(request, env, ctx) {
     const url = new URL(request.url)
@@ -196,7 +205,7 @@ export default {
     for (const [name, value] of url.searchParams) target.searchParams.append(name, value)
     const passed = new Request(target, request)
     if (!isOwn) passed.headers.delete('host')
-    return withHeaders(await (isOwn ? env.ASSETS.fetch(passed) : fetch(passed, { redirect: 'manual' })), url)
+    return withHeaders(await (isOwn ? fetchPage(passed, env) : fetch(passed, { redirect: 'manual' })), url)
   },
   async scheduled({ cron }, env, ctx) {
     for (const { path, position } of ${JSON.stringify(runs)}.filter(run => run.cron === cron)) {

@@ -26,6 +26,7 @@ import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
+import type { SiteCheckOptions } from '../site-checks/check-site.ts'
 import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
 import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
 import { refuseServerCode } from './server-code.ts'
@@ -70,18 +71,21 @@ export interface ImportedSite extends Imported {
 export async function importSite(
   folder: string,
   selection: SelectionOptions &
-    PrivateValueOptions & { readonly isTemporary?: boolean; readonly sender?: string | undefined },
+    PrivateValueOptions &
+    SiteCheckOptions & { readonly sender?: string | undefined },
   steps: Steps,
   isCodePrivate: () => Promise<boolean> = async () => false,
   isTeam?: () => Promise<boolean>,
 ): Promise<ImportedSite> {
-  const plain = await scanFolder(folder, selection)
-  if (plain.files.size === 0) {
+  const scanned = await scanFolder(folder, selection)
+  if (scanned.files.size === 0) {
     throw new Fault('input/invalid', `${folder} contains no files to publish`, {
       hint: 'Specify the folder that contains your site.',
     })
   }
-  const rules = await checkRules(folder, new Set(plain.files.keys()), selection.generated, isTeam)
+  const rules = await checkRules(folder, new Set(scanned.files.keys()), selection.generated, isTeam)
+  const { checkSite } = await import('../site-checks/check-site.ts')
+  const plain = await checkSite(folder, scanned, selection)
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const { errors } = parseNamedPaths(Buffer.from((await bytesOfFile(plain, smokeTestFile)) ?? []).toString())

@@ -151,15 +151,22 @@ class StoredVersion {
   ): Promise<{ imported: Imported; key?: Uint8Array }> {
     const root = this.#root
     const scan = await scanFolder(folder, { ...this.#request, include })
-    const imported = await hashFiles(scan)
-    if (formatCid(imported.root) === root) return { imported }
+    const { withTrailingSlashes } = await import('../site-checks/trailing-slashes.ts')
+    let found = ''
+    // Release 0.5.0 added no rules for final slashes.
+    for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
+      const imported = await hashFiles(files)
+      found = formatCid(imported.root)
+      if (found === root) return { imported }
+      if (!scan.files.has(optionsFile)) continue
+      const encrypted = await sealPrivateFiles(files)
+      const again = await hashFiles(encrypted.scan)
+      if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
+    }
     if (!scan.files.has(optionsFile))
-      throw new Fault('input/invalid', `${folder} contains ${formatCid(imported.root)}, not ${root}`, {
+      throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
         hint: 'Check out the files of that version first.',
       })
-    const encrypted = await sealPrivateFiles(scan)
-    const again = await hashFiles(encrypted.scan)
-    if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
     // Release 0.4.0 published them as files.
     const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))
     if (migrations.some(path => !include.includes(path)))

@@ -32,7 +32,9 @@ export function fileOrRedirect(
     const requested = requestedAddress(context)
     const version = versions.versionOf(site)
     const resolve = (path: string) => versions.resolve(site.root, path, request)
-    return andThen(locate({ rules, resolve }, requested), located => {
+    // A sign-in service has rules of its own, and may guard "/admin/" but not "/admin".
+    const hasDefaultStyle = context.hasAuthService
+    return andThen(locate({ rules, resolve, hasDefaultStyle }, requested), located => {
       if (located.kind === 'origin')
         return context.isInert ? missing(404, required(context, 'target')) : pull(context, located)
       if (located.kind === 'unfit') return unfitPath(located.why)
@@ -62,7 +64,8 @@ function addressOf(context: RequestContext): string {
   const { redirects, headers } = required(context, 'rules')
   const host = redirects.isByDomain || headers.isByDomain ? required(context, 'authority').host : ''
   const ignored = redirects.isByQuery ? 0 : required(context, 'target').query.length
-  return `${secure ? 'https' : 'http'} ${host} ${target.slice(0, target.length - ignored)}`
+  const style = context.hasAuthService ? 'default-style ' : ''
+  return `${style}${secure ? 'https' : 'http'} ${host} ${target.slice(0, target.length - ignored)}`
 }
 
 const titles = {

@@ -144,7 +144,8 @@ export class AccessGuard {
     if (upgrade !== undefined && !set.isOfVersion) return upgrade
     const onward: Next = admitted =>
       this.#logIn({ ...admitted, logins: [...(context.logins ?? []), rule.id] }, set, others, next)
-    if (effect.action === 'auth') return forwardAuth(this.sources.pull, effect)(context, onward)
+    if (effect.action === 'auth')
+      return forwardAuth(this.sources.pull, effect)({ ...context, hasAuthService: true }, onward)
     assert(effect.action === 'password', 'a login is a password or forward auth')
     const password = context.password ?? fieldValue(request.fields, 'authorization')
     return this.#checkPassword(context, effect.secret, password).then(refusal => {

@@ -35,6 +35,8 @@ const rules = `
 const rows: [address: string, expected: string][] = [
   ['/', '200 index.html'],
   ['/index.html', '200 index.html'],
+  ['/index', '200 index.html'],
+  ['/folder/index/', '301 /folder/index'],
   ['/page', '200 page.html'],
   ['/page.html', '200 page.html'],
   ['/page/', '301 /page'],
@@ -85,6 +87,43 @@ test('forced rule, file, other rule, nearest error page', async () => {
       address,
     )
   }
+})
+
+const styled: [address: string, always: string, never: string, optional: string][] = [
+  ['/', '200 index.html', '200 index.html', '200 index.html'],
+  ['/index.html', '301 /', '301 /', '301 /'],
+  ['/page', '301 /page/', '200 page.html', '200 page.html'],
+  ['/page/?q', '200 page.html', '301 /page?q', '200 page.html'],
+  ['/page.html', '301 /page/', '301 /page', '301 /page'],
+  ['/folder', '301 /folder/', '200 folder/index.html', '200 folder/index.html'],
+  ['/folder/', '200 folder/index.html', '301 /folder', '200 folder/index.html'],
+  ['/folder/index', '301 /folder/', '301 /folder', '301 /folder/'],
+  ['/both', '200 both.html', '200 both.html', '200 both.html'],
+  ['/both/', '200 both/index.html', '200 both/index.html', '200 both/index.html'],
+  ['/exact.html', '301 /exact/', '200 exact.html', '200 exact.html'],
+  ['/app/start.html', '200 app/start.html', '200 app/start.html', '200 app/start.html'],
+  ['/style.css', '200 style.css', '200 style.css', '200 style.css'],
+  ['/style.css/', '404 404.html', '404 404.html', '404 404.html'],
+]
+
+test('a URL style redirects once, and never to another page or into a rule', async () => {
+  const { signal } = new AbortController()
+  for (const [i, style] of ['always', 'never', 'optional'].entries()) {
+    const { rules } = readRules({
+      _headers: Buffer.from(`/*\n X-Inxt-Trailing-Slash: ${style}\n X-Inxt-Html-Extension: never`),
+      _redirects: Buffer.from('/app/start /app/start.html 301!'),
+    })
+    assert.equal(rules.headers.find({ segments: ['page'] }), undefined)
+    const visit = (address: string) =>
+      locate({ rules, resolve: path => content.resolve('r', path, signal) }, parseTarget('GET', address))
+    for (const [address, ...expected] of styled) {
+      const found = await visit(address)
+      assert.equal(describe(found), expected[i], `${style} ${address}`)
+      if (found.kind === 'redirect') assert.match(describe(await visit(found.location)), /^200/)
+    }
+  }
+  const [error] = readRules({ _headers: Buffer.from('/*\n X-Inxt-Trailing-Slash: false') }).errors
+  assert.equal(error?.what, 'X-Inxt-Trailing-Slash must be one of auto, always, never, optional')
 })
 
 function describe(located: Located): string {

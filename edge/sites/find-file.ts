@@ -2,7 +2,8 @@
 //
 // Order: a forced rule, the file of that path, any other rule, the nearest 404.html towards the root. '/about' is
 // served by 'about', 'about.html' or 'about/index.html'. A page requested with a missing or extra final slash is
-// redirected, because relative links depend on it. '/about.html' is served directly. Folders are never listed.
+// redirected, because relative links depend on it. '/about.html' is served directly. A site can change both
+// (url-style.ts). Folders are never listed.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
@@ -16,6 +17,7 @@ import {
   type RuleStatus,
 } from './redirects.ts'
 import { ruleFiles, type SiteRules } from './rule-files.ts'
+import { cleanUrlOf, defaultUrlStyle, isPage } from './url-style.ts'
 
 export type Located =
   | { readonly kind: 'file'; readonly file: FoundFile }
@@ -36,15 +38,15 @@ export interface FoundFile {
 
 export interface SiteVersion {
   readonly rules: SiteRules
+  /** Whether the site's own URL style is ignored. */
+  readonly hasDefaultStyle?: boolean | undefined
   /** `path` is the decoded segments joined by '/'. */
   resolve(path: string): Resolved | Promise<Resolved>
 }
 
 type Found = Omit<FoundFile, 'status'>
 
-/** The file of a path, and whether its canonical URL ends in a slash. */
-type Page = { readonly file: Found; readonly slash: boolean }
-type MaybePage = Page | undefined | Promise<Page | undefined>
+type MaybePage = Found | undefined | Promise<Found | undefined>
 
 /** Deeper paths only try the root's 404.html. */
 const levelsMax = 8
@@ -66,15 +68,42 @@ export function locate(site: SiteVersion, address: RequestedAddress): Located | 
 
 function pageOrRule(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
   const found = orElse(findPage(site, address), () => findOtherForm(site, address))
-  return andThen(found, (page): Located | Promise<Located> => {
-    if (page === undefined) return ruleOrError(site, address)
-    if (page.slash === hasSlash(address)) return { kind: 'file', file: withStatus(page.file, 200) }
-    return {
-      kind: 'redirect',
-      status: 301,
-      location: `${formatPath(address.segments, page.slash)}${address.query}`,
-    }
+  return andThen(found, page =>
+    page === undefined ? ruleOrError(site, address) : fileOrCanonicalUrl(site, address, page),
+  )
+}
+
+function fileOrCanonicalUrl(
+  site: SiteVersion,
+  address: RequestedAddress,
+  found: Found,
+): Located | Promise<Located> {
+  const served: Located = { kind: 'file', file: withStatus(found, 200) }
+  if (!isPage(found.segments.at(-1)!)) return served
+  const clean = { ...address, ...cleanUrlOf(found.segments) }
+  const style = site.hasDefaultStyle ? defaultUrlStyle : site.rules.headers.urlStyle(clean)
+  const redirectTo = (segments: readonly string[], directory: boolean): Located => ({
+    kind: 'redirect',
+    status: 301,
+    location: `${formatPath(segments, directory)}${address.query}`,
   })
+  const directory = style.trailingSlash === 'always' || (style.trailingSlash !== 'never' && clean.directory)
+  const isClean = address.segments.join('/').normalize() === clean.segments.join('/').normalize()
+  const canonical = { ...(isClean ? address : clean), directory }
+  if (isClean) {
+    if (style.trailingSlash === 'optional' || hasSlash(canonical) === hasSlash(address)) return served
+    if (directory === clean.directory) return redirectTo(address.segments, directory)
+  } else if (style.htmlExtension === 'optional') {
+    // "/index/" has found "index.html".
+    return address.directory ? redirectTo(address.segments, false) : served
+  }
+  // A rule or another file may answer at that URL, and then this one is the only way to the page.
+  if (site.rules.redirects.find(canonical, true) !== undefined) return served
+  return andThen(findPage(site, { ...clean, directory }), other =>
+    other?.segments.join('/') === found.segments.join('/')
+      ? redirectTo(canonical.segments, directory)
+      : served,
+  )
 }
 
 function orElse(first: MaybePage, second: () => MaybePage): MaybePage {
@@ -108,21 +137,21 @@ function applyRule(
   if (outcome.kind !== 'rewrite') return outcome
   const { status, target } = outcome
   return andThen(findPage(site, target), (found): Located | Promise<Located> => {
-    if (found !== undefined) return { kind: 'file', file: withStatus(found.file, status) }
+    if (found !== undefined) return { kind: 'file', file: withStatus(found, status) }
     return status === 200 ? notFound(site, address) : { kind: 'missing', status }
   })
 }
 
 function findPage(site: SiteVersion, address: Pick<RequestedAddress, 'segments' | 'directory'>): MaybePage {
   const { segments } = address
-  const one = (path: readonly string[], slash: boolean): MaybePage =>
-    andThen(resolveFile(site, path), file => (typeof file === 'object' ? { file, slash } : undefined))
-  const asFolder = () => one([...segments, 'index.html'], true)
-  const asPage = () => one([...segments.slice(0, -1), `${segments.at(-1)}.html`], false)
+  const one = (path: readonly string[]): MaybePage =>
+    andThen(resolveFile(site, path), file => (typeof file === 'object' ? file : undefined))
+  const asFolder = () => one([...segments, 'index.html'])
+  const asPage = () => one([...segments.slice(0, -1), `${segments.at(-1)}.html`])
   if (segments.length === 0) return asFolder()
   if (hasSlash(address)) return orElse(asFolder(), asPage)
   return andThen(resolveFile(site, segments), exact => {
-    if (typeof exact === 'object') return { file: exact, slash: false }
+    if (typeof exact === 'object') return exact
     return exact === 'directory' ? orElse(asPage(), asFolder) : asPage()
   })
 }

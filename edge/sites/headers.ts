@@ -19,10 +19,12 @@ import {
 } from './path-pattern.ts'
 import type { LineError } from './redirects.ts'
 import { linesOf } from './redirects.ts'
+import { defaultUrlStyle, parseUrlStyle, type UrlStyle } from './url-style.ts'
 
 interface Block extends Source {
   readonly line: number
   readonly changes: readonly Change[]
+  readonly style: Partial<UrlStyle>
 }
 
 /** Undefined removes the field. */
@@ -45,6 +47,9 @@ export interface Headers {
   overlaps(): readonly LineError[]
   /** Undefined if no block matches the path. */
   find(requested: Requested): FieldChanges | undefined
+  readonly setsTrailingSlash: boolean
+  /** Returns the style of the page with this clean URL. */
+  urlStyle(requested: Requested): UrlStyle
 }
 
 export const headersBytesMax = 64 * 1024
@@ -75,11 +80,11 @@ export function parseHeaders(text: string): {
   /** Skipped lines. */
   notes: readonly LineError[]
 } {
-  const blocks: (Block & { changes: Change[] })[] = []
+  const blocks: Block[] = []
   const errors: LineError[] = []
   const notes: LineError[] = []
   // The fields of a block with an invalid path are also checked, so that all errors are reported at once.
-  let current: Change[] | undefined
+  let current: { changes: Change[]; style: Partial<UrlStyle> } | undefined
   for (const [i, whole] of linesOf(text).entries()) {
     const report = (what: string): unknown => errors.push({ line: i + 1, what })
     const skip = ({ skipped }: Skipped): unknown => notes.push({ line: i + 1, what: `skipped: ${skipped}` })
@@ -91,12 +96,13 @@ export function parseHeaders(text: string): {
       if (typeof change === 'string') report(change)
       else if ('skipped' in change) skip(change)
       else if (current === undefined) report('a header appears before the first path')
-      else current.push(change)
+      else if ('style' in change) Object.assign(current.style, change.style)
+      else current.changes.push(change)
     } else {
-      current = []
+      current = { changes: [], style: {} }
       const source = parseSource(line)
       if (typeof source === 'object' && 'skipped' in source) skip(source)
-      else if (typeof source === 'object') blocks.push({ ...source, line: i + 1, changes: current })
+      else if (typeof source === 'object') blocks.push({ ...source, line: i + 1, ...current })
       else report(source)
     }
   }
@@ -118,10 +124,18 @@ function isField(line: string, isIndented: boolean): boolean {
 
 function createHeaders(blocks: readonly Block[]): Headers {
   const matches = createMatcher(blocks)
+  const hasStyles = blocks.some(({ style }) => Object.keys(style).length > 0)
   return {
     blocks: blocks.length,
     isByDomain: blocks.some(({ origin }) => origin !== undefined),
     overlaps: () => overlaps(blocks),
+    setsTrailingSlash: blocks.some(({ style }) => style.trailingSlash !== undefined),
+    urlStyle(requested) {
+      if (!hasStyles) return defaultUrlStyle
+      const style = { ...defaultUrlStyle }
+      for (const { index } of matches(requested)) Object.assign(style, blocks[index]!.style)
+      return style
+    },
     find(requested) {
       if (blocks.length === 0) return undefined
       const set = new Map<string, Field>()
@@ -154,7 +168,7 @@ function filledIn(value: string, captures: Captures): string {
 
 export const noHeaders: Headers = createHeaders([])
 
-function parseChange(line: string): Change | Skipped | string {
+function parseChange(line: string): Change | Pick<Block, 'style'> | Skipped | string {
   const removed = /^!\s*(\S+)$/.exec(line)?.[1]
   const colon = line.indexOf(':')
   if (removed === undefined && colon === -1)
@@ -163,6 +177,9 @@ function parseChange(line: string): Change | Skipped | string {
   // RFC 9110 §5.6.2
   if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/.test(name))
     return `"${name.slice(0, 40)}" is not a valid field name`
+  const value = line.slice(colon + 1).trim()
+  const style = parseUrlStyle(name, value)
+  if (style !== undefined) return typeof style === 'string' ? style : { style }
   const key = name.toLowerCase()
   if (forbidden.has(key) || /^x-(inxt|ipfs)-/.test(key)) {
     const reason = reasons.get(key)
@@ -170,7 +187,6 @@ function parseChange(line: string): Change | Skipped | string {
   }
   if (removed !== undefined)
     return key === 'content-type' ? 'Content-Type cannot be left out' : { name, value: undefined }
-  const value = line.slice(colon + 1).trim()
   if (value === '') return `${name} has no value`
   if (/\p{Cc}/u.test(value.replaceAll('\t', ''))) return `the value of ${name} has a control character`
   if (key === 'content-encoding' && !/^(br|gzip|zstd|deflate)$/i.test(value))

@@ -1,0 +1,21 @@
+// Looks at the pages of a folder before it is hashed. Nothing here uses the network.
+
+import { type FolderScan, requireFolder } from '../../content/io/scan-folder.ts'
+import { withTrailingSlashes } from './trailing-slashes.ts'
+
+export interface SiteCheckOptions {
+  readonly isTemporary?: boolean
+  readonly onWarning?: ((text: string) => void) | undefined
+}
+
+/** Returns the files to publish. Fault config/unreadable. */
+export async function checkSite(
+  folder: string,
+  scan: FolderScan,
+  { isTemporary, onWarning }: SiteCheckOptions,
+): Promise<FolderScan> {
+  return await withTrailingSlashes(scan, {
+    folder: isTemporary ? undefined : requireFolder(folder),
+    onWarning,
+  })
+}
