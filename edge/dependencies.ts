@@ -110,9 +110,11 @@ export interface Site {
   readonly sequence: number
   /** The functions of a preview have secrets and values of their own. */
   readonly isPreview?: boolean | undefined
+  /** First label of the host of a preview's branch. */
+  readonly branchLabel?: string
 }
 
-export type FunctionVersion = Omit<Site, 'sequence'>
+export type FunctionVersion = Omit<Site, 'sequence' | 'branchLabel'>
 
 /** Programs of sites that answer requests. */
 export interface SiteFunctions {

@@ -166,7 +166,7 @@ export function createIngress(options: IngressOptions): Handler {
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes, options.findDashboard),
       tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
-      previewLinks(options.privacy, suffixes, guard),
+      previewLinks(options.privacy, sites, suffixes, guard),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
       ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),

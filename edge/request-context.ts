@@ -18,6 +18,8 @@ export interface RequestContext {
   /** Set by `validateRequest`. */
   readonly target?: Target
   readonly authority?: Authority
+  /** Set by `previewLinks`: host label of the version to serve at the host of its branch. */
+  readonly pinnedLabel?: string | undefined
   /** Set by `findSite`. */
   readonly site?: Site | undefined
   /** Set by `versionHosts` at the host of a preview or an earlier version. */

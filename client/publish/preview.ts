@@ -1,11 +1,15 @@
 // Publishes a folder under addresses of its own. The site of the name stays as it is.
 
-import { Fault } from '../../base/fault.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { versionFiles } from '../smoke-test/version-files.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
+import type { Imported } from './hash-folder.ts'
 import { cidOf } from './point-name.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
+import { localTree } from './read-local-folder.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
 import { branchHost, readNotes, sendNote, versionHost } from './version-notes.ts'
@@ -43,10 +47,12 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   const usesLiveData = needsSite && (await isKept(session, name, cid))
   const branchName = request.source?.branch ?? (usesLiveData ? defaultBranch : undefined)
   const branch = branchHost(branchName, name, suffix)
-  const ownHost = usesLiveData ? branch : versionHost(cid, name, suffix)
   const isPrivate = await keepsPrivate(chain)
+  // Browsers refuse fonts, modules and manifests of another origin. In a team, the edge redirects to that host.
+  const needsBranch = !isPrivate && branch !== undefined && (await startPageNames(imported, branch))
+  const ownHost = usesLiveData || needsBranch ? branch : versionHost(cid, name, suffix)
   // A team serves no version with access rules under its CID.
-  const isByHash = !needsSite && !(isPrivate && ownHost !== undefined)
+  const isByHash = !needsSite && !needsBranch && !(isPrivate && ownHost !== undefined)
   const linksTo = async (urls: string[]) => (isPrivate ? withLinkTokens(chain, wallet, name, urls) : urls)
   if (needsSite && ownHost === undefined)
     throw new Fault(
@@ -76,6 +82,14 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
       edges: edges.map(({ address }) => address),
     }
   })
+}
+
+/** Ignores the suffix, which is `localhost` in a build for a devnet. */
+async function startPageNames(imported: Imported, host: string): Promise<boolean> {
+  const page = await versionFiles(localTree(imported).get, imported.root)
+    .read('index.html')
+    .catch(withoutFault)
+  return (page && fromUtf8(page))?.includes(`//${host.split('.')[0]}.ipfs.`) === true
 }
 
 /** Whether the version is live, or one of the earlier ones that the site keeps. */

@@ -26,6 +26,7 @@ import {
 export interface FoundVersion {
   readonly root: string
   readonly isPreview: boolean
+  readonly branchLabel?: string
 }
 
 export interface KeptVersionsOptions extends NoteRules {
@@ -170,11 +171,14 @@ export class KeptVersions {
     return this.notesOf(label).flatMap(note => {
       const { versions, isPreview } = note
       const branch = isPreview ? branchOf(note) : undefined
-      const isOfBranch = branch !== undefined && branchLabel(branch, label) === hostLabel
-      const version = isOfBranch
-        ? versions[0]
-        : versions.find(({ root }) => versionLabel(root, label) === hostLabel)
-      return version === undefined ? [] : { root: version.root, isPreview }
+      const ofBranch = branch === undefined ? undefined : branchLabel(branch, label)
+      const version =
+        ofBranch === hostLabel
+          ? versions[0]
+          : versions.find(({ root }) => versionLabel(root, label) === hostLabel)
+      return version === undefined
+        ? []
+        : { root: version.root, isPreview, ...(ofBranch && { branchLabel: ofBranch }) }
     })
   }
 }

@@ -42,7 +42,7 @@ export function versionHosts(
     const { host } = required(context, 'authority')
     const label = labelIn(host, suffixes)?.label
     if (label === undefined || splitVersionLabel(label) === undefined) return otherwise(context, next)
-    return andThen(sites.findVersion?.(label), site => {
+    return andThen(sites.findVersion?.(context.pinnedLabel ?? label), site => {
       if (site === undefined) return notKept(host)
       return (
         refusal(context, site.label, site.root) ??
