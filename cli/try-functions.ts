@@ -41,13 +41,13 @@ const thrownAtStart =
 const reachesEnv = /cloudflare:workers|node:process|\bprocess\.env\b/
 
 /**
- * Does nothing for a folder without functions, and only reads the code without their runtime. `isLive` tells
- * whether the site has a version, and so may have secrets. Faults: config/invalid, bytes/too-large, function/failed.
+ * Does nothing for a folder without functions, and only reads the code without their runtime.
+ * Faults: config/invalid, bytes/too-large, function/failed.
  */
 export async function tryFunctions(
   { folder, secretFolders = [folder, '.'], skipTrial, ...selection }: TriedFolder,
   terminal: Terminal,
-  isLive: () => Promise<boolean>,
+  mayHaveSecrets: () => Promise<boolean>,
 ): Promise<void> {
   if (!selection.generated?.has(optionsFile) && !existsSync(join(folder, optionsFile))) return
   const { signal } = new AbortController()
@@ -59,9 +59,9 @@ export async function tryFunctions(
   const startedAt = performance.now()
   const running = await startWithSecrets(program, secretFolders, terminal, skipTrial ? Infinity : startCpuMs)
   if (isFault(running)) {
-    if (!skipTrial && !(await isLive()))
+    if (!skipTrial && !(await mayHaveSecrets()))
       throw new Fault('function/failed', running.message, {
-        hint: 'Correct the error. If the code needs a secret to load, put a value into .dev.vars, or add --skip-trial.',
+        hint: 'Correct the error. If the code needs a secret to load, run `inxt secret set`, put a value into .dev.vars, or add --skip-trial.',
       })
     return printNote(
       terminal,

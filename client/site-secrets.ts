@@ -21,6 +21,7 @@ import { secretsRoot } from '../registry-contract/signed/upload-grant.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { admittedEdges } from './edges-of-site.ts'
 import { PrivateEdges } from './io/private-edges.ts'
+import { type ApproveSite, createSite, requireCreatable } from './names/site-for-secrets.ts'
 import { cidOf } from './publish/point-name.ts'
 import { openChainOf } from './publish/publication-session.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
@@ -39,6 +40,8 @@ export interface SecretRequest extends SignedRequest {
 export interface SetSecretsRequest extends SecretRequest {
   /** The values by their names in `env`. A function is called only if the secret can be sent. */
   readonly values: Readonly<Record<string, string | (() => Promise<string>)>>
+  /** Registers the name if it is new, so that secrets can precede the first publication. A function is asked first. */
+  readonly create?: ApproveSite | false | undefined
 }
 
 export interface ListedSecret {
@@ -100,7 +103,7 @@ export async function setSecrets(request: SetSecretsRequest): Promise<void> {
 /** Deletes a secret, if it exists. Faults as `setSecrets`. */
 export async function deleteSecret(request: SecretRequest & { readonly key: string }): Promise<void> {
   requireKey(request.key)
-  await change(await labelOf(request.site), request, async () => [[request.key, null]])
+  await change(await labelOf(request.site), { ...request, create: false }, async () => [[request.key, null]])
 }
 
 async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): Promise<void> {
@@ -135,16 +138,18 @@ type Change = readonly [key: string, value: string | null]
 
 async function change(
   name: string,
-  request: SecretRequest,
+  request: SecretRequest & Pick<SetSecretsRequest, 'create'>,
   changesFor: (hasStrangers: boolean) => Promise<readonly Change[]>,
 ): Promise<void> {
   const { edges: live } = request.network
   await using chain = await openChainOf(request, live)
-  const [{ zonehash }, wallet] = await Promise.all([
+  const [{ zonehash, expiresAt }, wallet] = await Promise.all([
     readName(chain.reader, chain.addresses, name),
     chain.openWallet(),
   ])
-  await requireRight(chain, wallet.address, 'secrets', name)
+  const create = expiresAt === 0 && request.create
+  if (create) await requireCreatable(chain, wallet.address, name, create)
+  else await requireRight(chain, wallet.address, 'secrets', name)
   await using channel = await PrivateEdges.open(chain)
   const admitted = await admittedEdges(chain, live, name, cidOf(zonehash))
   const { network } = channel.holder
@@ -161,7 +166,9 @@ async function change(
     })
   }
   const hasStrangers = admitted.isOpen && !isPrivateNetwork(chain.addresses)
-  for (const [key, value] of await changesFor(hasStrangers))
+  const changes = await changesFor(hasStrangers)
+  if (create) await createSite(chain, request, name)
+  for (const [key, value] of changes)
     for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
       at = await send(request.isPreview ? previewMark + key : key, value, at).then(
         () => undefined,

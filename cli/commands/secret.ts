@@ -3,24 +3,53 @@
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { parseSecretFile } from '../../base/text/secret-file.ts'
-import { deleteSecret, listSecrets, type SecretRequest, setSecrets } from '../../client/site-secrets.ts'
+import type { NewSite } from '../../client/names/site-for-secrets.ts'
+import { deleteSecret, listSecrets, type SetSecretsRequest, setSecrets } from '../../client/site-secrets.ts'
 import { previewMark } from '../../registry-contract/signed/site-secret.ts'
+import { askerFor, askYesOrNo } from '../cost-confirmation.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
-import { siteLabel } from '../project.ts'
+import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { canAsk, readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
-type SecretOptions = AccountOptions & { json: boolean; yes?: boolean; preview?: boolean; copies?: number }
+type SecretOptions = AccountOptions & {
+  json: boolean
+  yes?: boolean
+  preview?: boolean
+  copies?: number
+  create?: boolean
+}
 
 const readersOf = (name: string, { preview }: SecretOptions): string =>
   `the ${preview ? 'previews' : 'functions'} of ${name}`
 
-async function secretRequest(site: string, options: SecretOptions): Promise<SecretRequest> {
-  // A script cannot answer a question, so it only gets the warning.
-  const request = await requestFor({ ...options, yes: options.yes || !canAsk() })
-  return { ...request, site, isPreview: options.preview, copies: options.copies }
+async function secretRequest(
+  site: string,
+  options: SecretOptions,
+): Promise<Omit<SetSecretsRequest, 'values'>> {
+  return {
+    ...(await requestFor(options)),
+    // A script cannot answer a question, so it only gets the warning. A cost still needs --yes.
+    ask: askerFor({ ...options, yes: options.yes || !canAsk() }),
+    site,
+    isPreview: options.preview,
+    copies: options.copies,
+    create: options.create || (newSite => approveSite(newSite, options)),
+  }
+}
+
+/** Keeps a mistyped name from costing money, or from taking the secret that a live site should get. */
+async function approveSite({ name, similar, hasRent }: NewSite, { yes }: SecretOptions): Promise<boolean> {
+  if ((await readProject()).name === name) return true
+  if (canAsk() && !yes)
+    return askYesOrNo(
+      `The site ${name} does not exist${similar ? `, but ${similar} does` : ''}. Create ${name}?`,
+    )
+  if (hasRent || similar !== undefined) return false
+  printWarning(`The site ${name} does not exist yet, and will be created.`)
+  return true
 }
 
 /** The value comes from standard input, or from a prompt on a terminal: as an argument, other users could see it. */

@@ -93,8 +93,12 @@ function addValues(program: Command): void {
 function addSecrets(program: Command): void {
   const secret = program.command('secret').description('set secrets for the functions of a site')
   const keyWords = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
-  const yes = ['--yes', 'do not ask if the operators of all edges can read the secret'] as const
+  const yes = [
+    '--yes',
+    'accept the cost of a new name, and that the operators of all edges can read the secret',
+  ] as const
   const preview = ['--preview', 'for previews, which do not get the secrets of the live site', false] as const
+  const create = ['--create', 'create the site if it does not exist yet'] as const
   const load = () => import('../commands/secret.ts')
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
@@ -104,6 +108,7 @@ function addSecrets(program: Command): void {
     .option(...yes)
     .option(...preview)
     .option(...changeCopiesOption)
+    .option(...create)
     .action(async (key, name, options) => (await load()).secretSet(key, name, options))
 
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
@@ -113,6 +118,7 @@ function addSecrets(program: Command): void {
     .option(...yes)
     .option(...preview)
     .option(...changeCopiesOption)
+    .option(...create)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
   example(granting(secret.command('list')), 'inxt secret list mysite')
