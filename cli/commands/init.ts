@@ -7,20 +7,31 @@ import { Project } from '../../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../../client/project/project-file.ts'
 import { siteLabel } from '../project.ts'
 import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
+import {
+  extendProject,
+  type GitOptions,
+  printWorkflow,
+  productionBranchFor,
+  writeWorkflow,
+} from './init-git.ts'
 
-interface InitOptions {
+interface InitOptions extends GitOptions {
   folder?: string
   build?: string
   env?: string
   network?: string
-  force: boolean
-  json: boolean
 }
 
 export async function init(typed: string | undefined, options: InitOptions): Promise<void> {
+  const describesSite =
+    (typed ?? options.folder ?? options.build ?? options.env ?? options.network) !== undefined
+  const isForGit = (options.workflow ?? options.productionBranch) !== undefined
+  if (existsSync(projectFileName) && isForGit && !describesSite) return extendProject(options)
   if (existsSync(projectFileName) && !options.force) {
     throw new Fault('input/invalid', `${projectFileName} exists already`, {
-      hint: 'Edit the file, or replace it with --force.',
+      hint: isForGit
+        ? 'To keep the file, give only --workflow or --production-branch.'
+        : 'Edit the file, or replace it with --force.',
     })
   }
   const found = await Project.open('.', { env: options.env })
@@ -35,6 +46,7 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
   const build =
     options.build ?? (options.folder === undefined && step === undefined ? found.build : undefined)
   const name = typed === undefined ? nameFrom(found.name) : await siteLabel(typed)
+  const productionBranch = await productionBranchFor(options)
   const project: ProjectFile = {
     name,
     ...(folder !== undefined && { folder }),
@@ -42,13 +54,22 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
     ...(options.env !== undefined && { env: options.env }),
     ...(folder === '.' && { ignore: [projectFileName] }),
     ...(options.network !== undefined && { network: options.network }),
+    ...(productionBranch !== undefined && { productionBranch }),
   }
+  const workflow = await writeWorkflow(found, project, options)
   await writeWhole(projectFileName, `${JSON.stringify(project, null, 2)}\n`)
   if (step !== undefined) printNote(noticeTerminal(options), step)
-  if (options.json) return printJson(project)
+  if (options.json) printJson(project)
+  else printProject(found, project)
+  printWorkflow(workflow, options)
+}
+
+function printProject(found: Project, { productionBranch, ...project }: ProjectFile): void {
   const terminal = createTerminal()
   terminal.line(`\n  ${found.kind ?? 'Finished pages'}: ${projectFileName} is written`)
   for (const [key, value] of Object.entries(project)) terminal.line(`  ${key.padEnd(8)} ${value}`)
+  if (productionBranch !== undefined)
+    terminal.line(`  branch   ${productionBranch} goes live, and others become previews`)
   terminal.line('\n  inxt dev        shows the site on this machine')
   terminal.line('  inxt publish    publishes it\n')
 }

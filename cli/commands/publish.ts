@@ -1,7 +1,7 @@
 // `inxt publish`: publishes a folder and prints the result, or one JSON object for scripts.
 
 import { setFlagsFromString } from 'node:v8'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { openToRead } from '../../client/open-to-read.ts'
 import { type PreparedSite, requireClearChoice } from '../../client/publish/prepared-site.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -9,15 +9,17 @@ import { findEdges } from '../open-chain.ts'
 import { noticeTerminal, printNote, resultTerminal } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import { sessionOptions } from './publication-options.ts'
+import { withTarget } from './publish-target.ts'
 import { PublishCommand } from './run-publication.ts'
 import { isImport, type PublishOptions, siteOf } from './site-to-publish.ts'
 
 export async function publish(
   typedFolder: string | undefined,
   typedName: string | undefined,
-  options: PublishOptions,
+  typedOptions: PublishOptions,
 ): Promise<void> {
   const startedAt = performance.now()
+  const options = await withTarget(typedName, typedOptions)
   const { encrypt, notes, builtFor, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && !options.encrypt && options.makePublic)
     throw new Fault('input/invalid', '--make-public conflicts with "encrypt" in inxt.json')
@@ -53,11 +55,17 @@ export async function publish(
     skipsMigrations: Boolean(options.print),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  if (!encrypt) await tryFunctions(request, terminal, () => hasVersion(request))
+  if (!encrypt) await tryFunctions(request, terminal, () => mayHaveSecrets(request))
   await new PublishCommand(request, options, terminal).run(startedAt)
 }
 
-async function hasVersion(site: PreparedSite): Promise<boolean> {
+async function mayHaveSecrets(site: PreparedSite): Promise<boolean> {
   await using chain = await openToRead(site.network)
-  return (await readName(chain.reader, chain.addresses, site.name)).contenthash !== '0x'
+  const { contenthash, expiresAt } = await readName(chain.reader, chain.addresses, site.name)
+  if (contenthash !== '0x') return true
+  if (expiresAt === 0) return false
+  const { listSecrets } = await import('../../client/site-secrets.ts')
+  // An API token may lack the right to list them.
+  const secrets = await listSecrets({ ...site, site: site.name }).catch(withoutFault)
+  return secrets === undefined || secrets.length > 0
 }

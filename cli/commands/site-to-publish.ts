@@ -20,6 +20,7 @@ export interface PublishOptions extends PublishingOptions, ImportOptions {
   skipUnsupported: boolean
   hidden: boolean
   preview: boolean
+  production?: boolean
   dryRun: boolean
   build: boolean
   encrypt: boolean

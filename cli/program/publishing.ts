@@ -52,6 +52,7 @@ export function addPublishing(program: Command): void {
   const publish = program
     .command('publish')
     .option('--preview', 'publish under an address of its own; the site stays as it is', false)
+    .option('--production', 'go live even if this is not the production branch of inxt.json')
     .option('--dry-run', 'show what would change and what it would cost, and do nothing', false)
     .option('--no-build', 'do not run the build command of inxt.json')
     .option(...envOption)
@@ -108,7 +109,15 @@ export function addPublishing(program: Command): void {
     .option('--build <command>', 'command that builds the folder (default: that of the generator)')
     .option(...envOption)
     .option('--network <name>', 'network of the project')
-    .option('--force', 'replace an existing inxt.json', false)
+    .option(
+      '--production-branch <name>',
+      'git branch that goes live; others become previews (default: the default branch)',
+    )
+    .option(
+      '--workflow <service>',
+      'also write a CI workflow with previews of pull requests: github or gitlab',
+    )
+    .option('--force', 'replace an existing inxt.json or workflow', false)
     .action(async (name, options) => (await import('../commands/init.ts')).init(name, options))
 
   example(program.command('dev'), 'inxt dev ./site')

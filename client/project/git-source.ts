@@ -1,18 +1,12 @@
 // The git commit and branch from which a version is published.
 
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import type { GitSource } from '../publish/version-notes.ts'
+import { currentBranch } from './git-checkout.ts'
+import { git } from './run-git.ts'
 
 /** Build servers check out a commit without its branch, and name the branch in one of these. */
 const branchVariables = ['GITHUB_HEAD_REF', 'GITHUB_REF_NAME', 'CI_COMMIT_REF_NAME']
-
-/** Returns undefined if git is missing, or the folder is not in a repository. */
-async function git(folder: string, ...words: string[]): Promise<string | undefined> {
-  const ran = promisify(execFile)('git', ['--no-optional-locks', ...words], { cwd: folder, timeout: 10_000 })
-  return (await ran.catch(() => undefined))?.stdout.trim()
-}
 
 /** Unlike `git status`, this runs no program that the configuration of the repository names. */
 export async function gitBranch(folder: string): Promise<string | undefined> {
@@ -21,7 +15,7 @@ export async function gitBranch(folder: string): Promise<string | undefined> {
 }
 
 async function branchOf(folder: string): Promise<string | undefined> {
-  const own = await git(folder, 'symbolic-ref', '--short', 'HEAD')
+  const own = await currentBranch(folder)
   return own ?? branchVariables.map(name => process.env[name]).find(Boolean)
 }
 

@@ -1,5 +1,6 @@
 // `inxt.json`: what a project publishes, and where, so that `inxt publish` needs no arguments.
 
+import stripJsonComments from 'strip-json-comments'
 import { Fault } from '../../base/fault.ts'
 import { parseNamedPaths } from '../../base/smoke-test-paths.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
@@ -10,6 +11,8 @@ export interface ProjectFile {
   readonly name?: string
   /** Shell command that creates the folder. */
   readonly build?: string
+  /** Git branch that goes live. Any other checkout becomes a preview. */
+  readonly productionBranch?: string
   /** Default for --env. */
   readonly env?: string
   /** Patterns in .gitignore syntax. */
@@ -27,7 +30,7 @@ export interface ProjectFile {
 }
 
 export const projectFileName = 'inxt.json'
-const texts = ['folder', 'name', 'build', 'env', 'network', 'suffix'] as const
+const texts = ['folder', 'name', 'build', 'env', 'network', 'suffix', 'productionBranch'] as const
 const patternsMax = 1000
 
 /** `source` is the path, for errors. Fault config/invalid with a line for each error. */
@@ -49,6 +52,8 @@ export function parseProject(text: string, source: string): ProjectFile {
     if (key === '$schema') return []
     if (key === 'ignore' || key === 'publicValues') return listErrors(key, value)
     if (key === 'smokeTest') return pathErrors(value)
+    if (key === 'productionBranch' && typeof value === 'string' && !isBranchName(value))
+      return ['"productionBranch" must be the name of one git branch, such as "main"']
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
       return [
@@ -61,6 +66,24 @@ export function parseProject(text: string, source: string): ProjectFile {
   if (repeated !== undefined) errors.push(`"${repeated}" is given twice`)
   if (JSON.stringify(json).includes('\ufffd')) errors.push('it is not in UTF-8')
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
+}
+
+/** Sets the branch in the text of a valid file, and keeps its comments and layout. */
+export function withProductionBranch(text: string, branch: string): string {
+  // Comments become spaces, so positions stay.
+  const plain = stripJsonComments(text)
+  const entry = `"productionBranch": ${JSON.stringify(branch)}`
+  const present = /"productionBranch"\s*:\s*"(?:[^"\\]|\\.)*"/.exec(plain)
+  if (present !== null)
+    return text.slice(0, present.index) + entry + text.slice(present.index + present[0].length)
+  const start = plain.indexOf('{') + 1
+  const indent = /\r?\n[ \t]*/.exec(text.slice(start))?.[0] ?? ''
+  return text.slice(0, start) + indent + entry + (plain.includes('"') ? ',' : '') + text.slice(start)
+}
+
+/** Refuses patterns, full refs and the characters that git forbids, none of which could ever match. */
+export function isBranchName(text: string): boolean {
+  return /^(?!refs\/|-)[^\p{Cc}\s~^:?*[\\]{1,255}$/u.test(text)
 }
 
 function pathErrors(value: unknown): string[] {

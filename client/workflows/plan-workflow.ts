@@ -1,0 +1,106 @@
+// Chooses the file and the content of a project's CI workflow, and lists what its author must still set up.
+
+import { join, posix } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { readOptionalText } from '../../base/io/file.ts'
+import type { Project } from '../project/project.ts'
+import type { ProjectFile } from '../project/project-file.ts'
+import { git } from '../project/run-git.ts'
+import { installCommands } from './install-commands.ts'
+import { githubWorkflow, gitlabWorkflow } from './workflow-text.ts'
+
+export interface Workflow {
+  /** Relative to the project. */
+  readonly path: string
+  readonly text: string
+  /** What the author must do before the first run. */
+  readonly steps: readonly string[]
+  readonly notes: readonly string[]
+}
+
+const gitlabFile = '.gitlab-ci.yml'
+
+/** `name` is the normalised label of the site. Fault input/invalid. */
+export async function planWorkflow(
+  service: string,
+  project: Project,
+  file: ProjectFile,
+  name: string,
+): Promise<Workflow> {
+  if (service !== 'github' && service !== 'gitlab')
+    throw new Fault('input/invalid', `--workflow takes github or gitlab, not ${JSON.stringify(service)}`)
+  if (file.encrypt)
+    throw new Fault('input/invalid', 'a workflow would print the key of this encrypted site in its log', {
+      hint: 'Write your own, with --reader-passphrase-file.',
+    })
+  const { productionBranch } = file
+  const prefix = await git(project.root, 'rev-parse', '--show-prefix')
+  if (prefix === undefined || productionBranch === undefined)
+    throw new Fault('input/invalid', 'a workflow needs a git repository and a production branch', {
+      hint: 'Run `git init`, or add --production-branch NAME.',
+    })
+  const folder = prefix.replace(/\/$/, '')
+  const build = file.build ?? project.build
+  const buildFolder = /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.'
+  for (const text of [productionBranch, folder, buildFolder]) requirePlain(text)
+  const { commands, notes } = await installCommands({
+    root: project.root,
+    folders: foldersUpToRoot(folder, buildFolder),
+    description: build === undefined ? '' : `${project.kind} ${build}`,
+    variables: project.buildStep(build ?? '').variables,
+  })
+  if (build !== undefined && commands.length === 0)
+    notes.push(`the workflow installs nothing for \`${build}\`: add the tools that it needs`)
+  const plan = { name, productionBranch, folder, install: commands }
+  const repository = posix.relative(`/${folder}`, '/')
+  if (service === 'github') {
+    const steps = setUpSteps(name, {
+      live: `the secret INXT_KEY of the environment "production", and limit that to ${productionBranch}`,
+      preview: 'the repository secret INXT_PREVIEW_KEY',
+    })
+    return {
+      path: join(repository, '.github', 'workflows', `inxt-${name}.yml`),
+      text: githubWorkflow(plan),
+      steps,
+      notes,
+    }
+  }
+  const steps = setUpSteps(name, {
+    live: 'the masked, protected variable INXT_KEY for the environment "production"',
+    preview: 'the masked, unprotected variable INXT_KEY for the environments "preview/*"',
+  })
+  const text = gitlabWorkflow(plan)
+  const pipeline = await readOptionalText(join(project.root, repository, gitlabFile))
+  // An existing pipeline may have other jobs, so it is never replaced.
+  const path = pipeline === undefined || pipeline === text ? gitlabFile : `.gitlab/inxt-${name}.yml`
+  if (path !== gitlabFile)
+    steps.push(`Add ${path} to "include" in ${gitlabFile}, which needs the stage "deploy".`)
+  return { path: join(repository, path), text, steps, notes }
+}
+
+function setUpSteps(name: string, places: { readonly live: string; readonly preview: string }): string[] {
+  const newKey = (role: string, scope: string): string =>
+    `inxt key new ${name.slice(0, 20)}-${role} --site ${name} --scope ${scope} --expires 365d`
+  return [
+    'Upload the npm package of INXT, and put its URL in the variable INXT_PACKAGE_URL.',
+    `${newKey('ci', 'publish')}\nStore the token as ${places.live}.`,
+    `${newKey('previews', 'publish-previews')}\nStore the token as ${places.preview}.`,
+  ]
+}
+
+/** Lists the folder of the build and its parents within the repository, relative to the project. */
+function foldersUpToRoot(projectFolder: string, buildFolder: string): string[] {
+  const folders: string[] = []
+  for (let path = posix.join('/', projectFolder, buildFolder); ; path = posix.dirname(path)) {
+    folders.push(posix.relative(`/${projectFolder}`, path))
+    if (path === '/') return folders
+  }
+}
+
+/** Other characters have a meaning in the shell, or in the patterns and expressions of a CI service. */
+function requirePlain(text: string): void {
+  if (/^[\p{L}\p{M}\p{N} _./@-]*$/u.test(text)) return
+  throw new Fault('input/invalid', `${JSON.stringify(text)} cannot be written into a workflow`, {
+    hint: 'Name the branch and the folder with letters, digits and the characters _ . / @ -',
+  })
+}
