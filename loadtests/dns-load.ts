@@ -15,6 +15,7 @@ import { stopProcess } from '../test/harness/processes.ts'
 import { type DnsServer, dnsServers } from './dns-servers.ts'
 import { cookieOf, type DnsRun, type DnsTarget, drive, latencies } from './dnsperf.ts'
 import { dohLatencies, driveDoh } from './doh-client.ts'
+import { median } from './median.ts'
 import { isInstalled, residentMb, startOn, whenAnswering } from './server-process.ts'
 
 const { values: flags } = parseArgs({
@@ -67,10 +68,6 @@ interface Result {
   /** Answers a second, and CPU time for an answer, divided by those of the best other server. */
   readonly ratio: number | undefined
   readonly cpuRatio: number | undefined
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1]!
 }
 
 async function measure(

@@ -15,6 +15,7 @@ import { delay } from '../base/io/clock.ts'
 import { stopProcess } from '../test/harness/processes.ts'
 import { curl, type HttpClient, type HttpRun, h2load, wrk, wrkVaried } from './http-clients.ts'
 import { cachingServers, type HttpServer, httpServers, originServer } from './http-servers.ts'
+import { median } from './median.ts'
 import { cpuTimeUs, isInstalled, residentMb, startOn } from './server-process.ts'
 
 const { values: flags } = parseArgs({
@@ -128,10 +129,6 @@ async function measure(all: readonly Running[], name: string, scratch: string): 
     memoryMb: Math.round(residentMb(child)),
     failed: own.reduce((sum, { failed }) => sum + failed, 0),
   }))
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1]!
 }
 
 /** Ratios to the best other server: of the rate, and of the CPU time for a request. */

@@ -72,12 +72,18 @@ export function engineTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + timeOf(thread), 0)
 }
 
-/** proc(5): fields 14 and 15, in hundredths of a second. */
-function cpuTimeIn(statFile: string): number {
+/** CPU time of the child processes that have ended. */
+export function endedChildrenTimeUs({ pid }: Pick<ChildProcess, 'pid'>): number {
+  return cpuTimeIn(`/proc/${pid}/stat`, 'children')
+}
+
+/** proc(5): fields 14 and 15, or 16 and 17 for children, in hundredths of a second. */
+function cpuTimeIn(statFile: string, whose: 'own' | 'children' = 'own'): number {
   const fields = readFileSync(statFile, 'utf8')
     .replace(/^.*\) /, '')
     .split(' ')
-  return (Number(fields[11]) + Number(fields[12])) * 10_000
+  const [user, system] = fields.slice(whose === 'own' ? 11 : 13)
+  return (Number(user) + Number(system)) * 10_000
 }
 
 export function residentMb({ pid }: Pick<ChildProcess, 'pid'>): number {

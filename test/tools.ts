@@ -47,6 +47,7 @@ const packages = {
   // The same program as redis-server, which its name decides.
   'redis-check-rdb': 'redis-tools',
   restic: 'restic',
+  rsync: 'rsync',
   // It works with both versions of control groups.
   runc: 'runc',
   slowhttptest: 'slowhttptest',
