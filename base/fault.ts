@@ -207,7 +207,7 @@ export const faultCodes = {
   ],
   'publish/too-few-copies': [
     'The name was not changed, because the site would be lost if one edge failed.',
-    'Run the command again when more edges are available. --copies 1 accepts a single copy.',
+    'Run the command again when more edges are available.',
   ],
   'publish/conflict': [
     'Another publication changed the name at the same time.',

@@ -17,6 +17,7 @@ import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import type { AccountOptions } from './open-chain.ts'
 import { canAsk } from './standard-streams.ts'
+import { pauseStatusLine } from './status-line.ts'
 import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
 /** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
@@ -111,7 +112,14 @@ export function askerFor({ json = false, yes, weakenProtection }: ConsentOptions
   }
 }
 
+/** Returns undefined unless a person would see the question. Some build servers run their jobs in a terminal. */
+export function askerAtTerminal(options: ConsentOptions & AccountOptions): Ask<ConsentQuestion> | undefined {
+  const isAttended = canAsk() && process.stderr.isTTY && !process.env['CI']
+  return isAttended && !options.yes && !options.print ? askerFor(options) : undefined
+}
+
 export async function askYesOrNo(question: string): Promise<boolean> {
+  using _ = pauseStatusLine()
   using input = createInterface({ input: process.stdin, output: process.stderr })
   return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
 }

@@ -7,6 +7,7 @@ import { Fault } from '../base/fault.ts'
 import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
 import { requireLongPassphrase } from '../registry-contract/io/wallet/keystore.ts'
+import { pauseStatusLine } from './status-line.ts'
 
 const otherSources = `Specify a file with --passphrase-file, or set ${passphraseVariable}.`
 
@@ -39,6 +40,7 @@ async function prompt(question: string, instead = otherSources): Promise<string>
     const what = `${question.replace(/: $/, '')}: standard input is not a terminal, so no prompt is possible.`
     throw new Fault('wallet/locked', what, { hint: instead })
   }
+  using _ = pauseStatusLine()
   const noEcho = new Writable({ write: (_chunk, _encoding, done) => done() })
   const input = createInterface({ input: process.stdin, output: noEcho, terminal: true })
   process.stderr.write(question)

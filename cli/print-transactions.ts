@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline'
 import { Fault } from '../base/fault.ts'
 import type { OpenWallet } from '../client/wallet/chain-access.ts'
 import type { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
+import { pauseStatusLine } from './status-line.ts'
 import { createTerminal, printJson } from './terminal.ts'
 
 export interface PrintOptions {
@@ -49,6 +50,7 @@ export function printingWallet(
 }
 
 async function ask(account: string, text: string): Promise<string> {
+  using _ = pauseStatusLine()
   process.stderr.write(`\n  Sign this message with ${account}, and paste the signature:\n\n${text}\n\n`)
   using input = createInterface({ input: process.stdin })
   for await (const line of input) return line.trim()

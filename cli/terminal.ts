@@ -8,6 +8,7 @@ import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
 import { durationText } from '../client/duration-text.ts'
 import { createSteps, type OnProgress, type Steps } from '../client/progress.ts'
+import { clearStatusLine, type Status, showStatus } from './status-line.ts'
 
 type Style = Parameters<typeof styleText>[0]
 
@@ -19,15 +20,13 @@ export interface Terminal extends Steps {
   paint(style: Style, text: string): string
 }
 
-const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']
-const frameMs = 80
-const clearLine = '\r\x1b[2K'
 const titleColumns = 56
 
 export function createTerminal(stream: NodeJS.WriteStream = process.stdout): Terminal {
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
   const hasStyles = paint('dim', '-') !== '-'
   const line = (text = ''): void => {
+    clearStatusLine()
     stream.write(`${withStyles(text, hasStyles, printableLines)}\n`)
   }
   const onProgress = stepPrinter(stream, paint)
@@ -45,32 +44,28 @@ export function createTerminal(stream: NodeJS.WriteStream = process.stdout): Ter
 
 interface RunningStep {
   readonly startedAt: number
-  readonly spinner: NodeJS.Timeout | undefined
-  text: string
+  readonly status: Status
+  readonly spinner: Disposable
 }
 
 function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnProgress {
   const running = new Map<number, RunningStep>()
   const start = (): RunningStep => {
-    let frame = 0
-    const draw = (): void => {
-      stream.write(`${clearLine}  ${paint('cyan', frames[frame++ % frames.length]!)} ${step.text}`)
-    }
-    const spinner = stream.isTTY && process.env['TERM'] !== 'dumb' ? setInterval(draw, frameMs) : undefined
-    const step: RunningStep = { startedAt: performance.now(), spinner, text: '' }
-    return step
+    const status = { title: '' }
+    return { startedAt: performance.now(), status, spinner: showStatus(stream, status) }
   }
   return ({ step: id, title, state, share }) => {
     const step = running.get(id) ?? start()
     running.set(id, step)
-    const text = printableText(title)
-    step.text = share === undefined ? text : `${text} ${barText(share)}`
+    step.status.title = printableText(title)
+    step.status.share = share
     if (state === 'running') return
     running.delete(id)
-    clearInterval(step.spinner)
+    step.spinner[Symbol.dispose]()
     const mark = state === 'done' ? paint('green', '✔') : paint('red', '✖')
     const duration = paint('dim', durationText(performance.now() - step.startedAt))
-    stream.write(`${stream.isTTY ? clearLine : ''}  ${mark} ${pad(text, titleColumns)} ${duration}\n`)
+    clearStatusLine()
+    stream.write(`  ${mark} ${pad(step.status.title, titleColumns)} ${duration}\n`)
   }
 }
 
@@ -85,12 +80,6 @@ function withStyles(text: string, hasStyles: boolean, visible: (text: string) =>
     .split(styles)
     .map((part, i) => (i % 2 === 1 ? part : visible(part)))
     .join('')
-}
-
-/** Twenty cells and a percentage. */
-function barText(share: number): string {
-  const filled = Math.round(20 * share)
-  return `${'█'.repeat(filled)}${'░'.repeat(20 - filled)} ${String(Math.floor(100 * share)).padStart(3)} %`
 }
 
 /** Prints nothing: for `--json`. */
@@ -136,13 +125,17 @@ export function faultLines(error: unknown): string[] {
 export function printFault(error: unknown, stream: NodeJS.WriteStream = process.stderr): void {
   const [what, meaning, hint] = faultLines(error).map(printableLines)
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
+  clearStatusLine()
   stream.write(`${paint('red', 'error')}: ${what}\n${meaning}\n${paint('cyan', hint!)}\n`)
 }
 
 /** Prints to standard error, so that the output of `--json` stays valid. */
 export function printWarning(text: string): void {
-  const { line, paint } = createTerminal(process.stderr)
-  line(`${paint('yellow', 'warning')}: ${text}`)
+  warnOn(createTerminal(process.stderr), text)
+}
+
+export function warnOn({ line, paint }: Terminal, text: string): void {
+  line(`${paint(['bold', 'yellow'], 'warning')}: ${text}`)
 }
 
 export function printNote(terminal: Terminal, text: string): void {

@@ -31,6 +31,8 @@ interface TriedFolder extends SelectionOptions {
   readonly folder: string
   readonly secretFolders?: readonly string[]
   readonly skipTrial?: boolean | undefined
+  /** Leaves out the table of limits. */
+  readonly isBrief?: boolean
 }
 
 const mib = 1024 * 1024
@@ -45,7 +47,7 @@ const reachesEnv = /cloudflare:workers|node:process|\bprocess\.env\b/
  * Faults: config/invalid, bytes/too-large, function/failed.
  */
 export async function tryFunctions(
-  { folder, secretFolders = [folder, '.'], skipTrial, ...selection }: TriedFolder,
+  { folder, secretFolders = [folder, '.'], skipTrial, isBrief, ...selection }: TriedFolder,
   terminal: Terminal,
   mayHaveSecrets: () => Promise<boolean>,
 ): Promise<void> {
@@ -74,6 +76,7 @@ export async function tryFunctions(
   const usage = running.usage()
   running.end()
   await running.ended
+  if (isBrief) return
   let codeBytes = 0
   for (const { length } of program.modules.values()) codeBytes += length
   const limit = (name: 'functions.processorMs' | 'functions.answerMs' | 'functions.memoryBytesMax'): number =>

@@ -110,7 +110,7 @@ export const unpublish = lazy(names, 'unpublish')
 export const renewName = lazy(names, 'renewName')
 export const handOver = lazy(() => import('./names/hand-over.ts'), 'handOver')
 export const transferName = lazy(names, 'transferName')
-export type { ChangedName, RenewRequest, TransferRequest } from './names/change-name.ts'
+export type { ChangedName, RenewRequest, TransferRequest, UnpublishedSite } from './names/change-name.ts'
 export type { HandOver } from './names/hand-over.ts'
 export type { ProvenName } from './names/prove-name.ts'
 export type { RegisterRequest } from './names/register-name.ts'
@@ -119,6 +119,7 @@ export type { FileChange } from './publish/compare-versions.ts'
 export type { SwitchedVersion } from './publish/promote-or-rollback.ts'
 export type { SiteHistory, VersionRequest } from './publish/site-versions.ts'
 export type { DescribedVersion, SitePreview } from './publish/version-history.ts'
+export type { AsksFirst } from './question.ts'
 export type { SiteRequest } from './site-request.ts'
 
 // ## Traffic, logs and origins

@@ -22,6 +22,13 @@ export interface Steps {
   note(text: string): Promise<void>
 }
 
+const notePrefix = 'note: '
+
+/** Returns the remark in the title of a step, or undefined for an ordinary step. */
+export function noteIn(title: string): string | undefined {
+  return title.startsWith(notePrefix) ? title.slice(notePrefix.length) : undefined
+}
+
 let steps = 0
 
 export function createSteps(onProgress: OnProgress = () => {}): Steps {
@@ -47,7 +54,7 @@ export function createSteps(onProgress: OnProgress = () => {}): Steps {
   }
   return {
     step: (title, action) => run(title, update => action(next => update(next))),
-    note: text => run(`note: ${text}`, async () => {}),
+    note: text => run(notePrefix + text, async () => {}),
     bar: (title, total, action) =>
       run(title, update => {
         let completed = 0

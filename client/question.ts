@@ -25,3 +25,8 @@ export type Question = CostQuestion | ConsentQuestion
 
 /** Resolves with true for yes. */
 export type Ask<Asked = Question> = (question: Asked) => Promise<boolean>
+
+export interface AsksFirst {
+  /** Called before a site goes offline, or loses its origin. Both can be undone, so without it the answer is yes. */
+  readonly askFirst?: Ask<ConsentQuestion> | undefined
+}

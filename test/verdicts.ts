@@ -357,7 +357,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     )
     const files = [{ path: 'index.html', bytes: Buffer.from('last') }]
     const folder = await writeSite({ name: site.name, files }, network.folder)
-    const output = await publisher.run(['publish', folder, site.name, '--yes'])
+    const output = await publisher.run(['publish', folder, site.name, '--yes', '--verbose'])
     assert.match(output, /live on 2 edges/)
     assert.doesNotMatch(output, /:8080/)
   })

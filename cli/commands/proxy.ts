@@ -15,6 +15,7 @@ import { printHealth } from '../print-health.ts'
 import { siteLabel } from '../project.ts'
 import { readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
+import { commandText } from './print-outcome.ts'
 import {
   type PublishingOptions,
   printAddresses,
@@ -91,7 +92,8 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const health = await readOriginHealth(request, { isNew: hasCheck || options.url !== undefined, hasCheck })
   if (options.json) return printJson({ ...published, health })
   printHealth(terminal, health)
-  terminal.line(`\n  The settings of ${name} are live. To undo this: inxt rollback ${name}\n`)
+  const undo = published.undoArgs ? ` To undo this: ${commandText(published.undoArgs, options)}` : ''
+  terminal.line(`\n  The settings of ${name} are live.${undo}\n`)
 }
 
 function namesCheck(rules: string): boolean {

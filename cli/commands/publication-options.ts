@@ -3,7 +3,7 @@
 import type { Network } from '../../client/network-profile.ts'
 import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
 import { bestUrl, safestUrls } from '../../client/publish/site-urls.ts'
-import { askerFor, confirmCost } from '../cost-confirmation.ts'
+import { askerAtTerminal, askerFor, confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
 import { noticeTerminal, printWarning, type Terminal } from '../terminal.ts'
@@ -13,6 +13,7 @@ export interface PublishingOptions extends AccountOptions {
   timeout: number
   copies?: number
   json: boolean
+  verbose?: boolean
   makePublic?: boolean
   weakenProtection?: boolean
   dropEarlier?: boolean
@@ -41,6 +42,7 @@ export function sessionOptions(
     skipTrial: options.skipTrial,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
     ask: askerFor(options),
+    askFirst: askerAtTerminal(options),
   }
 }
 

@@ -5,8 +5,9 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { openToRead } from '../../client/open-to-read.ts'
 import { type PreparedSite, requireClearChoice } from '../../client/publish/prepared-site.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { startProgress } from '../brief-progress.ts'
 import { findEdges } from '../open-chain.ts'
-import { noticeTerminal, printNote, resultTerminal } from '../terminal.ts'
+import { noticeTerminal, printNote } from '../terminal.ts'
 import { tryFunctions } from '../try-functions.ts'
 import { sessionOptions } from './publication-options.ts'
 import { withTarget } from './publish-target.ts'
@@ -28,8 +29,8 @@ export async function publish(
   const network = await findEdges(options)
   // V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files.
   setFlagsFromString('--semi-space-growth-factor=1')
-  const terminal = resultTerminal(options)
-  terminal.line()
+  const verbose = options.verbose || options.dryRun
+  using terminal = startProgress(`Publishing ${site.name}`, { ...options, verbose })
   for (const note of notes) printNote(noticeTerminal(options), note)
   await using stack = new AsyncDisposableStack()
   const imported = isImport(typedFolder)
@@ -55,7 +56,7 @@ export async function publish(
     skipsMigrations: Boolean(options.print),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  if (!encrypt) await tryFunctions(request, terminal, () => mayHaveSecrets(request))
+  if (!encrypt) await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   await new PublishCommand(request, options, terminal).run(startedAt)
 }
 

@@ -3,10 +3,10 @@
 import { join } from 'node:path'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { writeWhole } from '../../base/io/file.ts'
-import { counted, listed } from '../../base/text/counted.ts'
+import { counted } from '../../base/text/counted.ts'
 import { type Receipts, readReceipts, verifyReceipts } from '../../client/publish/receipts.ts'
 import { findNetwork, type NetworkOptions } from '../open-chain.ts'
-import { createTerminal, printJson, type Terminal } from '../terminal.ts'
+import { createTerminal, printJson } from '../terminal.ts'
 import { timeText } from './publication-options.ts'
 
 type Published = Receipts & { readonly name: string; readonly root: string }
@@ -23,20 +23,6 @@ export async function keepReceipts(
     () => file,
     () => null,
   )
-}
-
-export function printReceipts(
-  terminal: Terminal,
-  { receipts, withoutReceipt, refusedBy }: Receipts,
-  file: string | null,
-): void {
-  const count = receipts.length + withoutReceipt.length
-  terminal.line(`  ${receipts.length} of ${counted(count, 'edge')} signed that they serve it`)
-  const note = (text: string): void => terminal.line(`  ${terminal.paint('yellow', 'note')} ${text}`)
-  const silent = withoutReceipt.filter(address => !refusedBy.includes(address))
-  if (silent.length > 0) note(`not signed by ${listed(silent)}`)
-  if (refusedBy.length > 0) note(`refused by the operator of ${listed(refusedBy)}`)
-  if (file !== null) terminal.line(`  receipts  ${file}`)
 }
 
 /** Exits with 1 if a receipt is invalid. */

@@ -16,16 +16,11 @@ import type { Publication } from '../../client/publish/publish.ts'
 import { findFaultyFronts, type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
 import { canBeIncluded, skipText } from '../../content/io/scan-folder.ts'
 import { markFailed } from '../standard-streams.ts'
-import { printJson, printNote, type Terminal } from '../terminal.ts'
-import { printChanges } from './print-file-changes.ts'
-import {
-  browserUrl,
-  type PublishingOptions,
-  printAddresses,
-  servingCount,
-  timeText,
-} from './publication-options.ts'
-import { keepReceipts, printReceipts } from './receipt.ts'
+import { printJson, printNote, type Terminal, warnOn } from '../terminal.ts'
+import { printChangedFiles, printChanges } from './print-file-changes.ts'
+import { changesText, commandText, printLiveOutcome, printOutcome } from './print-outcome.ts'
+import { browserUrl, type PublishingOptions, printAddresses, timeText } from './publication-options.ts'
+import { keepReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface RunOptions extends PublishingOptions {
@@ -37,7 +32,7 @@ const changesShown = 20
 const notesShown = 20
 
 const readerTexts = {
-  everybody: 'is public: anyone who knows the root can download it',
+  everybody: 'is public: anyone who knows the CID can download it',
   'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
   'admitted edges':
     'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
@@ -68,59 +63,58 @@ export class PublishCommand {
     const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
     const pages = await requestPages(this.#request, { ...done, unnamedEdges })
     if (this.#options.json) return printJson({ ...done, receiptFile, ...pages, faultyFronts })
-    const { line, paint, table } = this.#terminal
-    const storedAt = (address: string): string => {
-      if (done.refusedBy.includes(address)) return 'refuses the site'
-      return done.holders.includes(address) ? 'all of it' : ''
-    }
-    this.#printNotes(done, done.failedEdges)
-    line()
-    table(
-      ['edge', 'resolves after', 'stores'],
-      done.edges.map(({ address, resolvedMs }) => [address, durationText(resolvedMs), storedAt(address)]),
-    )
-    const duration = durationText(performance.now() - startedAt)
-    line(
-      `\n  ${sizeOf(done)}, live on ${counted(servingCount(done) - faultyFronts.length, 'edge')} in ${duration}`,
-    )
-    for (const { address, fault } of faultyFronts)
-      line(`  ${paint('yellow', 'warning')} ${frontFaultText(fault, address, done.name)}`)
-    if (faultyFronts.length > 0)
-      line(`  Its operator must correct the proxy. To see whether DNS still lists it: inxt why ${done.name}`)
-    if (done.unnamedEdges.length > 0)
-      line(`  DNS does not list ${listed(done.unnamedEdges)}. For the reason: inxt why ${done.name}`)
-    line(`  root  ${done.root}`)
-    printReceipts(this.#terminal, done, receiptFile)
+    const terminal = this.#terminal
+    this.#printNotes(done)
     this.#printServerCode(done)
     this.#printPages(pages, done.name)
-    this.#printAddresses(done.urls, 'this version', done.versionUrls)
-    if (done.droppedEarlier) line('  The earlier versions are no longer served at their own addresses.')
-    line()
+    for (const { address, fault } of faultyFronts) warnOn(terminal, frontFaultText(fault, address, done.name))
+    if (faultyFronts.length > 0)
+      terminal.line(
+        `  Its operator must correct the proxy. To see whether DNS still lists it: inxt why ${done.name}`,
+      )
+    if (this.#options.verbose) terminal.line(`  ${sizeOf(done)} in all`)
+    const duration = durationText(performance.now() - startedAt)
+    printLiveOutcome(terminal, network, this.#options, {
+      version: done,
+      headline: `Published ${done.name} in ${duration}: ${contentText(done)}`,
+      receiptFile,
+      faultyEdges: faultyFronts.map(({ address }) => address),
+    })
   }
 
   async #preview(): Promise<void> {
     const { branchLinks, ...preview } = await previewPrepared(this.#request)
-    const { name, urls, expiresAt } = preview
-    const { builtFor } = this.#request
+    const { name, cid, urls, expiresAt, isPrivate } = preview
+    const { builtFor, network } = this.#request
     const pages = await requestPages(this.#request, preview)
     if (this.#options.json) return printJson({ ...preview, ...pages })
-    const { line } = this.#terminal
+    const terminal = this.#terminal
     this.#printNotes(preview)
-    line(`\n  ${sizeOf(preview)}, as a preview until ${timeText(expiresAt)}`)
     this.#printServerCode(preview)
-    if (preview.isPrivate)
-      line(`  Only those who have a link can see it. To revoke all links: inxt preview-link ${name} --revoke`)
-    else if (preview.serverCode?.guardedFiles)
-      line('  Anyone can find a preview, and it has only the secrets that were set with --preview.')
     this.#printPages(pages, name)
-    this.#printAddresses(urls, 'this branch', branchLinks)
-    if (builtFor !== undefined && builtFor !== 'production')
-      return line(
-        `\n  ${name} is unchanged. This build is for ${builtFor}; \`inxt publish\` builds the live version.\n`,
-      )
-    const who = preview.isPrivate ? ', somebody with the right to publish runs' : ''
-    line(`\n  ${name} is unchanged. To make the preview its live version${who}:`)
-    line(`  inxt promote ${name}\n`)
+    if (this.#options.verbose) {
+      if (preview.changes) printChangedFiles(terminal, preview.changes)
+      terminal.line(`  ${sizeOf(preview)} in all\n  CID  ${cid}`)
+      printAddresses(terminal, urls, network)
+      if (isPrivate)
+        terminal.line(
+          `  Only those who have a link can see it. To revoke all links: inxt preview-link ${name} --revoke`,
+        )
+    }
+    if (!isPrivate && preview.serverCode?.guardedFiles)
+      warnOn(terminal, 'Anyone can find a preview, and it has only the secrets that were set with --preview.')
+    const others = network.edges.map(({ address }) => address).filter(one => !preview.edges.includes(one))
+    if (others.length > 0) warnOn(terminal, `${listed(others)} did not confirm this preview.`)
+    const canGoLive = builtFor === undefined || builtFor === 'production'
+    if (!canGoLive)
+      printNote(terminal, `this build is for ${builtFor}, so the live site needs one of its own`)
+    const until = Number.isFinite(expiresAt) ? `, until ${timeText(expiresAt)}` : ''
+    printOutcome(terminal, `Published a preview of ${name}${until}: ${contentText(preview)}`, {
+      Preview: browserUrl(urls, network),
+      Branch: browserUrl(branchLinks, network),
+      // Without the CID, the command works only on this machine, and only until the next preview.
+      'Go live': canGoLive ? commandText(['promote', name, cid], this.#options) : undefined,
+    })
   }
 
   async #dryRun(): Promise<void> {
@@ -147,16 +141,11 @@ export class PublishCommand {
     line('  Nothing was uploaded or sent.\n')
   }
 
-  #printNotes(
-    { skipped, foldersWithoutIndex }: Pick<Publication, 'skipped' | 'foldersWithoutIndex'>,
-    failedEdges: readonly string[] = [],
-  ): void {
+  #printNotes({ skipped, foldersWithoutIndex }: Pick<Publication, 'skipped' | 'foldersWithoutIndex'>): void {
     const { line } = this.#terminal
     const notes = skipped.map(entry => `not published: ${skipText(entry)}`)
     if (foldersWithoutIndex.length > 0)
       notes.push(`not found without an index.html: ${listed(foldersWithoutIndex)}`)
-    notes.push(...failedEdges.map(address => `edge ${address} failed during the publication`))
-    if (notes.length > 0) line()
     for (const note of notes.slice(0, notesShown)) printNote(this.#terminal, note)
     if (notes.length > notesShown) line(`  and ${notes.length - notesShown} more; --json lists all`)
     if (skipped.some(canBeIncluded))
@@ -169,30 +158,30 @@ export class PublishCommand {
     if (serverCode === undefined) return
     const { readers, guardedFiles } = serverCode
     const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
-    this.#terminal.line(`  the server code${guarded} ${readerTexts[readers]}`)
+    const text = `the server code${guarded} ${readerTexts[readers]}`
+    const areStrangers = readers === 'all edges' && this.#request.network.addresses?.builtIn === undefined
+    if (readers === 'everybody') warnOn(this.#terminal, text)
+    else if (areStrangers || this.#options.verbose) printNote(this.#terminal, text)
   }
 
   #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {
-    const { line, paint } = this.#terminal
-    if (noRuntime) line(`  ${paint('yellow', 'warning')} ${noRuntime.what}\n  ${noRuntime.hint}`)
+    const { line } = this.#terminal
+    if (noRuntime) warnOn(this.#terminal, `${noRuntime.what}\n  ${noRuntime.hint}`)
     if (guardedPage?.status === 200) {
       const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
       printNote(this.#terminal, what)
     }
     if (page === undefined) return
     const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
-    if (page.status !== null && page.status < 400) line(`  start page  ${text}`)
-    else line(`  ${paint('yellow', 'warning')} the start page answers ${text}`)
+    if (page.status === null || page.status >= 400) warnOn(this.#terminal, `the start page answers ${text}`)
+    else if (this.#options.verbose) line(`  start page  ${text}`)
     if (page.status !== null && page.status >= 500 && !page.isMaintenance)
       line(`  \`inxt logs ${name}\` shows the errors of functions`)
   }
+}
 
-  /** Prints all of `urls`, and one of `others` under a title. */
-  #printAddresses(urls: readonly string[], title: string, others: readonly string[]): void {
-    printAddresses(this.#terminal, urls, this.#request.network)
-    const other = browserUrl(others, this.#request.network)
-    if (other !== undefined) this.#terminal.line(`  ${title}: ${other}`)
-  }
+function contentText(version: Pick<Publication, 'files' | 'bytes' | 'changes'>): string {
+  return version.changes === undefined ? sizeOf(version) : changesText(version.changes)
 }
 
 function sizeOf({ files, bytes }: Pick<Publication, 'files' | 'bytes'>): string {

@@ -7,7 +7,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { neverExpires } from '../../base/text/name-expiry.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
-import { siteStateWords } from '../../client/health/site-state.ts'
+import { type SiteHealth, siteStateWords } from '../../client/health/site-state.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
@@ -25,19 +25,15 @@ import { listSites } from '../../client/team/team-requests.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { startProgress } from '../brief-progress.ts'
 import { type AccountOptions, findEdges, type NetworkOptions, openChainFor } from '../open-chain.ts'
 import { openProject, siteLabel } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
-import { createTerminal, printJson, resultTerminal } from '../terminal.ts'
+import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { printChanges } from './print-file-changes.ts'
-import {
-  browserUrl,
-  type PublishingOptions,
-  printAddresses,
-  sessionOptions,
-  timeText,
-} from './publication-options.ts'
-import { keepReceipts, printReceipts } from './receipt.ts'
+import { changesText, printLiveOutcome } from './print-outcome.ts'
+import { browserUrl, type PublishingOptions, sessionOptions, timeText } from './publication-options.ts'
+import { keepReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface SwitchOptions extends PublishingOptions {
@@ -84,8 +80,12 @@ async function promoteTo(
   network: Network,
   options: SwitchOptions,
 ): Promise<void> {
-  const changed = await operations.promote({ ...(await switchRequest(name, network, options)), version })
-  await printSwitch(changed, network, options, { done: 'is live' })
+  using terminal = startProgress(`Promoting a preview of ${name}`, options)
+  const changed = await operations.promote({
+    ...(await switchRequest(name, network, options, terminal)),
+    version,
+  })
+  await printSwitch(changed, network, options, `Promoted the preview of ${name}`)
 }
 
 /** `version` is a number in the history, a CID, or the address of a version. */
@@ -96,16 +96,13 @@ export async function rollback(
 ): Promise<void> {
   const name = await siteLabel(typed)
   const network = await findEdges(options)
+  using terminal = startProgress(`Rolling ${name} back`, options)
   const { first, ...changed } = await operations.rollback({
-    ...(await switchRequest(name, network, options)),
+    ...(await switchRequest(name, network, options, terminal)),
     version: /^\d{1,4}$/.test(version ?? '') ? Number(version) : version,
   })
   const about = first && [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
-  await printSwitch(changed, network, options, {
-    done: 'is live again',
-    undo: `inxt rollback ${name} 1`,
-    about,
-  })
+  await printSwitch(changed, network, options, `Rolled ${name} back${about ? ` to ${about}` : ''}`)
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
@@ -126,32 +123,22 @@ async function siteIn(typed: string) {
   return { ...(await prepareFolder(project, folder, { skipUnsupported: true })), ignore: file.ignore ?? [] }
 }
 
-async function switchRequest(site: string, network: Network, options: SwitchOptions) {
-  const terminal = resultTerminal(options)
-  terminal.line()
+async function switchRequest(site: string, network: Network, options: SwitchOptions, terminal: Terminal) {
   const files = options.folder !== undefined && (await siteIn(options.folder))
   return { ...sessionOptions(options, network, terminal), site, ...files }
 }
 
-/** `about` says when the version was first published, and from what. */
 async function printSwitch(
-  changed: SwitchedVersion,
+  version: SwitchedVersion,
   network: Network,
   options: SwitchOptions,
-  { done, undo, about }: { done: string; undo?: string; about?: string | undefined },
+  done: string,
 ): Promise<void> {
-  const { name, root } = changed
-  const terminal = resultTerminal(options)
-  warnOfExpiry(name, changed)
-  const receiptFile = await keepReceipts(changed, network.suffix)
-  if (options.json) return printJson({ ...changed, receiptFile })
-  const { transaction, urls } = changed
-  terminal.line(`\n  ${name}: version ${root} ${transaction === undefined ? 'was live already' : done}`)
-  if (about !== undefined) terminal.line(`  published ${about}`)
-  if (transaction !== undefined && undo !== undefined) terminal.line(`  To undo this: ${undo}`)
-  printReceipts(terminal, changed, receiptFile)
-  printAddresses(terminal, urls, network)
-  terminal.line()
+  warnOfExpiry(version.name, version)
+  const receiptFile = await keepReceipts(version, network.suffix)
+  if (options.json) return printJson({ ...version, receiptFile })
+  const headline = version.changes === undefined ? done : `${done}: ${changesText(version.changes)}`
+  printLiveOutcome(createTerminal(), network, options, { version, headline, receiptFile })
 }
 
 export async function history(
@@ -224,7 +211,7 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
     ['site', 'state', 'address', 'version', 'domains', 'role', ...(hasTerms ? ['expires'] : [])],
     all.map(({ name, url, cid, follows, domains, isOwner, role, expiresAt, health }) => [
       name,
-      health === undefined ? '' : siteStateWords[health.state].toLowerCase(),
+      (cid ?? follows) ? stateText(health) : 'offline',
       url ?? '',
       cid ?? follows ?? 'no site',
       domains.join(' '),
@@ -235,6 +222,10 @@ export async function sites(options: AccountOptions & { json: boolean }): Promis
   const reasons = all.flatMap(({ name, health }) => (health?.reason ? `  ${name}: ${health.reason}` : []))
   for (const line of reasons.length === 0 ? [] : ['', ...reasons]) terminal.line(line)
   terminal.line()
+}
+
+function stateText(health: Pick<SiteHealth, 'state'> | undefined): string {
+  return health === undefined ? '' : siteStateWords[health.state].toLowerCase()
 }
 
 /** Each side is a CID, the address of a preview, the name of a site, or a folder on this machine. */

@@ -34,8 +34,11 @@ export function publishing(command: Command): Command {
     .option(...timeoutOption, 120)
 }
 
+const verboseOption = ['--verbose', 'print every step, and the details of the result', false] as const
+
 function selecting(command: Command): Command {
   return command
+    .option(...verboseOption)
     .option('--drop-earlier', 'stop serving the earlier versions at their own addresses', false)
     .option('--hidden', 'include names that begin with a dot, except those that may contain secrets', false)
     .option(...repeatable('--include <path>', 'always publish this file or folder'))
@@ -161,6 +164,7 @@ function addVersions(program: Command): void {
     .action(async (name, version, options) => (await versions()).rollback(name, version, options))
 
   example(spending(program.command('unpublish')), 'inxt unpublish mysite')
+    .option(...verboseOption)
     .description('take a site off the network; the name and its history remain')
     .argument(...siteWords)
     .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))

@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
+import { followedSource } from '../../content/ipfs/content-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { revertOf } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../registry-contract/io/wallet/encode-name-calls.ts'
@@ -10,9 +11,12 @@ import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.t
 import { type NormalizedLabel, normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
+import { followsPins } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import type { Replacement } from '../publish/replaced-version.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
 import { warnOfSource } from '../publish/source-warning.ts'
+import type { AsksFirst } from '../question.ts'
 import { requireRight } from '../rights.ts'
 import type { SiteRequest } from '../site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -163,13 +167,31 @@ function receiverOr(error: unknown, to: string): unknown {
   })
 }
 
-/** Takes a site offline. Its name and its history stay. Faults: input/invalid, wallet/*, chain/*. */
-export function unpublish(request: SiteRequest): Promise<ChangedName> {
-  return changeName(request, async session => {
+export interface UnpublishedSite extends ChangedName, Pick<Replacement, 'undoArgs'> {
+  readonly wasLive: boolean
+}
+
+/** Takes a site offline. Its name and its history stay. Faults: input/*, wallet/*, chain/*. */
+export async function unpublish(request: SiteRequest & AsksFirst): Promise<UnpublishedSite> {
+  let before = '0x'
+  const changed = await changeName(request, async session => {
+    const { label } = session.name
     await requireHolder(session)
-    const call = await session.registrar.calls.setContenthash(session.name.label, '0x')
-    return session.send([{ what: 'set content', done: `${session.name.label} is unpublished`, call }])
+    before = (await session.registrar.record(label)).contenthash
+    const call = await session.registrar.calls.setContenthash(label, '0x')
+    const details = [
+      `Visitors will no longer reach ${label}, at any of its domains, nor its earlier versions.`,
+    ]
+    const question = { kind: 'consent', details, text: `Take ${label} offline?` } as const
+    if (before !== '0x' && request.askFirst && !(await request.askFirst(question)))
+      throw new Fault('input/declined', 'Nothing was changed.')
+    return session.send([{ what: `take ${label} offline`, done: `${label} is unpublished`, call }])
   })
+  const wasLive = before !== '0x'
+  if (!wasLive || followsPins(before)) return { ...changed, wasLive }
+  const source = followedSource(before)
+  const undoArgs = source === undefined ? ['rollback', changed.name] : ['follow', changed.name, source]
+  return { ...changed, wasLive, undoArgs }
 }
 
 /**

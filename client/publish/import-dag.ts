@@ -5,6 +5,7 @@
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
+import { typedLine } from '../../base/io/shell.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
@@ -125,9 +126,10 @@ function refuseSecrets(paths: readonly string[], include: DagImportOptions['incl
   if (include === 'all') return
   const secrets = paths.filter(path => isSecretName(path.split('/').at(-1)!) && !include.includes(path))
   if (secrets.length === 0) return
+  const options = secrets.slice(0, shownMax).flatMap(path => ['--include', path])
   throw new Fault('publish/discloses', `the site contains ${secrets.slice(0, shownMax).join(', ')}`, {
     meaning: 'Such files usually hold secrets, and an import cannot leave them out. Nothing was sent.',
-    hint: `Add the site to IPFS again without them. If everybody may read them, add --include ${secrets[0]}.`,
+    hint: `Add the site to IPFS again without them. If everybody may read them, add ${typedLine(options)}.`,
   })
 }
 

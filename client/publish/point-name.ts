@@ -152,7 +152,7 @@ export async function ownName(
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
   const allowed = roster
-    ? `${rights.nameOf(wallet.address)} has the right to ${name}`
+    ? `${rights.nameOf(wallet.address)} may publish the site ${name}`
     : `${name} ${role} this ${signer}`
   const isNew = await steps.step(allowed, async rename => {
     if (!isFree) return false

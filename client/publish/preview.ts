@@ -3,6 +3,7 @@
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
 import type { Imported } from './hash-folder.ts'
@@ -10,11 +11,16 @@ import { cidOf } from './point-name.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
 import { localTree } from './read-local-folder.ts'
+import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
 import type { StoredSite } from './store-copies.ts'
 import { branchHost, readNotes, sendNote, versionHost } from './version-notes.ts'
 
-export interface Preview extends Omit<FolderSummary, 'root'>, StoredSite, StoredCode {
+export interface Preview
+  extends Omit<FolderSummary, 'root'>,
+    StoredSite,
+    StoredCode,
+    Pick<Replacement, 'changes'> {
   /** HTTPS URL if the edges listen on the standard port, otherwise HTTP. */
   readonly url: string
   readonly cid: string
@@ -35,7 +41,9 @@ const defaultBranch = 'preview'
 /** Faults as those of `publishFolder`. */
 export async function previewFolder(request: FolderRequest): Promise<Preview> {
   await using stack = new AsyncDisposableStack()
-  const { session, imported, upload } = await prepareUpload(request, false, stack)
+  const { session, owned, imported, upload } = await prepareUpload(request, false, stack)
+  using stored = readBlocksFrom(session.monitor.live(), session.account.chain)
+  using live = new ReplacedVersion(owned, stored.get, { ...localTree(imported), root: imported.root })
   const { root: cid, ...summary } = await upload()
   const { name } = summary
   await request.onStored?.({ name, root: cid })
@@ -71,12 +79,14 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
     if (others.length > 0)
       rename(`${edges.length} of ${edges.length + others.length} edges serve the preview`)
     const urls = await linksTo(siteUrls(isByHash ? `${cid}.ipfs.${suffix}` : ownHost!, edges))
+    const { changes } = await live.describe()
     return {
       url: bestUrl(urls)!,
       cid,
       ...summary,
       urls,
       branchUrls: branch === undefined ? [] : await linksTo(siteUrls(branch, edges)),
+      ...(changes && { changes }),
       isPrivate,
       expiresAt: expiresAt ?? Number.POSITIVE_INFINITY,
       edges: edges.map(({ address }) => address),

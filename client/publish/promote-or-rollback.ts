@@ -70,10 +70,12 @@ export async function switchVersion(
   // Its own connections, so that many folders do not delay the smoke test.
   using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, compared.get, cid)
+  const originWarning = await replaced.keepOrigin(request)
   const goLive = () => session.goLive(owned, cid, { dropEarlier: request.dropEarlier })
   const live = test
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }
+  if (originWarning !== undefined) request.onWarning?.(originWarning)
   return { name, root, ...stored, ...live, ...(await replaced.describe()) }
 }
 

@@ -11,7 +11,7 @@ import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
-import type { Ask, ConsentQuestion } from '../question.ts'
+import type { Ask, AsksFirst, ConsentQuestion } from '../question.ts'
 import { keepProtection } from '../rules/keep-protection.ts'
 import { type ChainOptions, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
@@ -30,7 +30,7 @@ import { siteUrls } from './site-urls.ts'
 import { copiesNeeded, type Delivery } from './store-copies.ts'
 import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
 
-export interface SessionOptions {
+export interface SessionOptions extends AsksFirst {
   readonly network: Network
   /** Timeout for each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number

@@ -27,6 +27,7 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   using stored = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, stored.get, { ...localTree(imported), root })
   using test = new PublicationTest(session, request, next)
+  const originWarning = await replaced.keepOrigin(request)
   const summary = await upload()
   const live = await test.deploy({
     holders: summary.holders,
@@ -34,5 +35,6 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
     goLive: () => session.goLive(owned, root, { source, dropEarlier: dropEarlier || newKey }),
   })
+  if (originWarning !== undefined) request.onWarning?.(originWarning)
   return { ...summary, ...live, ...(await replaced.describe()) }
 }

@@ -10,6 +10,8 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { keepOrigin } from '../proxy/keep-origin.ts'
+import type { AsksFirst } from '../question.ts'
 import { readProtection } from '../rules/keep-protection.ts'
 import { lostProtection } from '../rules/lost-protection.ts'
 import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
@@ -67,6 +69,12 @@ export class ReplacedVersion implements Disposable {
     return (this.#fileChanges ??= within(realClock, graceMs, this.#comparison))
   }
 
+  /** Returns the warning to give when the next version is live. Fault input/declined. */
+  async keepOrigin(caller: AsksFirst): Promise<string | undefined> {
+    if (this.#root === undefined || this.#isSame) return undefined
+    return keepOrigin(caller, this.#name.label, { root: this.#root, get: this.#get }, this.#next)
+  }
+
   async describe(): Promise<Replacement> {
     const [changes, undoArgs] = await Promise.all([this.fileChanges(), this.#undoArgs()])
     return { ...(changes && { changes: summarizeChanges(changes) }), ...(undoArgs && { undoArgs }) }
@@ -83,13 +91,17 @@ export class ReplacedVersion implements Disposable {
   readonly #get: GetBlock = async cid => {
     const known = this.#blocks.get(formatCid(cid))
     if (known !== undefined) return known
-    if (this.#isEnded || this.#blocks.size >= blocksMax || this.#bytes >= bytesMax)
-      throw new Fault('bytes/too-large', 'the versions differ in too many folders')
     const reading = this.#getStored(cid)
     this.#blocks.set(formatCid(cid), reading)
     const block = await reading
     this.#bytes += block.length
     return block
+  }
+
+  readonly #getWithinLimits: GetBlock = async cid => {
+    if (this.#isEnded || this.#blocks.size >= blocksMax || this.#bytes >= bytesMax)
+      throw new Fault('bytes/too-large', 'the versions differ in too many folders')
+    return this.#get(cid)
   }
 
   async #compareFiles(): Promise<FileChange[] | undefined> {
@@ -99,7 +111,11 @@ export class ReplacedVersion implements Disposable {
     // The files of an encrypted version are not those of its author.
     if (await isEncrypted(next.root, next.get)) return undefined
     if (root !== undefined && (await isEncrypted(root, this.#get))) return undefined
-    return compareVersions({ root, get: this.#get }, next)
+    const isStored = next.get === this.#get
+    return compareVersions(
+      { root, get: this.#getWithinLimits },
+      isStored ? { ...next, get: this.#getWithinLimits } : next,
+    )
   }
 
   async #compareProtection(): Promise<boolean> {
@@ -124,8 +140,8 @@ export class ReplacedVersion implements Disposable {
   }
 }
 
-export function summarizeChanges(changes: readonly FileChange[]): ChangeSummary {
+export function summarizeChanges(changes: readonly FileChange[], listedMax = filesListed): ChangeSummary {
   const counts = { added: 0, changed: 0, removed: 0 }
   for (const { change } of changes) counts[change]++
-  return { ...counts, files: changes.slice(0, filesListed) }
+  return { ...counts, files: changes.slice(0, listedMax) }
 }

@@ -22,5 +22,5 @@ export function safestUrls(urls: readonly string[]): readonly string[] {
 
 /** Prefers HTTPS at the usual port. */
 export function bestUrl(urls: readonly string[]): string | undefined {
-  return urls.find(url => /^https:\/\/[^:]+\/(\?|$)/.test(url)) ?? urls[0]
+  return urls.find(url => /^https:\/\/[^:]+\/([?#]|$)/.test(url)) ?? urls[0]
 }

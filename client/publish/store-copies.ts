@@ -11,6 +11,8 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import type { EdgeMonitor } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
+import { edgeReports } from '../status.ts'
+import { copiesHint } from './copies-hint.ts'
 
 /** The edges of one publication, and how long it waits for how many of them. */
 export interface Delivery {
@@ -85,7 +87,9 @@ export async function storeCopies(
   const reasons =
     failures.length > 0 ? failures.map(({ message }) => message) : ['the other edges cannot be reached']
   const what = `only ${copies.holders().length} of ${delivery.copies} edges store ${root}`
-  throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'))
+  const statuses = (await edgeReports({ edges: monitor.live() })).flatMap(({ status }) => status ?? [])
+  const hint = copiesHint(statuses, copies.holders().length)
+  throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'), { hint })
 }
 
 const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')

@@ -201,7 +201,7 @@ export class PublicationTest implements Disposable {
       undo: async () => {
         serving = this.#servingEdges(await this.#undo())
       },
-      undoCommand: `inxt rollback ${this.#next.name.label}`,
+      undoCommand: `inxt rollback ${this.#next.name.label} 1`,
       onWarning: text => this.#warn(text),
       onPassed: ({ missing }) => {
         this.#missing = missing

@@ -182,12 +182,13 @@ async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey>
 }
 
 function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions {
+  const { ask } = dialogWith(context.page)
   return {
     network: context.network,
     onProgress: context.page.onProgress,
     openWallet: walletOf(context),
     confirm: confirmShownCost(context.page, shownCost),
     // Callers of earlier releases send no cost, and would never answer.
-    ...(shownCost !== undefined && { ask: dialogWith(context.page).ask }),
+    ...(shownCost !== undefined && { ask, askFirst: ask }),
   }
 }

@@ -77,9 +77,9 @@ function notKnown(host: string): IngressResponse {
 function notPublished(host: string, label: string): IngressResponse {
   return errorPage({
     status: 404,
-    title: 'This name has no site yet',
+    title: 'This site is offline',
     what: `The request was for ${host}.`,
-    meaning: 'The name is registered, but nothing has been published under it.',
+    meaning: 'Its owner has taken it offline, or has not published it yet.',
     hint: `If you own it: inxt publish <folder> ${label}`,
   })
 }

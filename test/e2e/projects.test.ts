@@ -68,7 +68,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
 
   test('previews have functions, values and secrets of their own, and the address of their branch', async () => {
     await requestFor('club', club('one'))
-    const printed = await succeed('publish -m First')
+    const printed = await succeed('publish -m First --verbose')
     assert.match(
       printed,
       /1 guarded file, is encrypted: .* all edges.*before \/members\/, and answers.*start page +200 Club/s,
@@ -131,7 +131,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     assert.equal(await read('http://club.inxt/assets/index-3f9a1c7e.js'), '200 old script')
     assert.match(await read(`${old.versionUrls[0]}count`), /^200 three /)
     for (const version of ['three', 'b']) {
-      assert.match(await succeed('rollback'), /is live again/)
+      assert.match(await succeed('rollback'), /Rolled club back/)
       assert.match(await read('http://club.inxt/count'), new RegExp(`^200 ${version} `))
     }
     assert.match(await succeed('history'), /live .*--club\.ipfs.*rollback.*First.*fix-menu--club/s)

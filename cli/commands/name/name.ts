@@ -14,12 +14,14 @@ import type { SiteRequest } from '../../../client/site-request.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
-import type { SendingOptions } from '../../cost-confirmation.ts'
+import { startProgress } from '../../brief-progress.ts'
+import { askerAtTerminal, type SendingOptions } from '../../cost-confirmation.ts'
 import { findNetwork, openChainFor } from '../../open-chain.ts'
 import { siteLabel } from '../../project.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
+import { commandText, printOutcome } from '../print-outcome.ts'
 
 export type NameOptions = SendingOptions
 
@@ -43,7 +45,7 @@ async function nameRequest(
   return { ...request, site: label }
 }
 
-function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions, summary?: string): void {
+function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions): void {
   warnOfLateEdges(applied ?? {})
   if (json) {
     printJson({ ...changed, unconfirmedEdges: applied?.unconfirmedEdges })
@@ -52,7 +54,7 @@ function printChange({ applied, ...changed }: ChangedName, { json }: NameOptions
   const { name, owner, expiresAt, sequence, transaction } = changed
   const { line } = createTerminal()
   const until = neverExpires(expiresAt) ? '' : `, until ${dayText(expiresAt)}`
-  line(`\n  ${summary ?? `${name}: ${owner}${until}, change ${sequence}`}`)
+  line(`\n  ${name}: ${owner}${until}, change ${sequence}`)
   line(transaction === null ? '  No change was necessary.\n' : `  transaction ${transaction}\n`)
 }
 
@@ -91,11 +93,24 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
   printChange(await transferName({ ...request, to, onAllowed }), options)
 }
 
-/** Takes a site offline; `inxt rollback` restores it. */
-export async function unpublishSite(typed: string | undefined, options: NameOptions): Promise<void> {
+export async function unpublishSite(
+  typed: string | undefined,
+  options: NameOptions & { verbose?: boolean },
+): Promise<void> {
   const label = await siteLabel(typed)
-  const summary = `The name stays registered, and \`inxt history ${label}\` lists its versions.`
-  printChange(await unpublish(await nameRequest(label, options)), options, summary)
+  const request = await nameRequest(label, options)
+  using terminal = startProgress(`Taking ${label} offline`, options)
+  const done = await unpublish({
+    ...request,
+    onProgress: terminal.onProgress,
+    askFirst: askerAtTerminal(options),
+  })
+  if (options.json) return printJson(done)
+  if (options.verbose) terminal.line(`  transaction ${done.transaction}`)
+  const headline = done.wasLive
+    ? `Took ${label} offline. Its name and its history remain.`
+    : `${label} was offline already`
+  printOutcome(terminal, headline, { Undo: done.undoArgs && commandText(done.undoArgs, options) })
 }
 
 export async function nameSet(

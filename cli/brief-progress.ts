@@ -1,0 +1,40 @@
+// Shows the steps of a command on one line that disappears. Only notes and failed steps stay on the screen.
+
+import { printableText } from '../base/text/printable-text.ts'
+import { createSteps, noteIn, type OnProgress } from '../client/progress.ts'
+import { canRedraw, type Status, showStatus, statusText } from './status-line.ts'
+import { createTerminal, printNote, quiet, type Terminal } from './terminal.ts'
+
+/** Disposal ends the progress. Lines can still be printed. */
+export interface ProgressTerminal extends Terminal, Disposable {}
+
+/** A log gets a line this often, because build servers end jobs that stay silent. */
+const logIntervalMs = 30_000
+const logColumns = 120
+
+/** `activity` is like "Publishing mysite". */
+export function startProgress(
+  activity: string,
+  { json, verbose }: { readonly json: boolean; readonly verbose?: boolean | undefined },
+  stream: NodeJS.WriteStream = process.stdout,
+): ProgressTerminal {
+  const terminal = json ? quiet : createTerminal(stream)
+  if (json || verbose) return { ...terminal, [Symbol.dispose]() {} }
+  const status: Status = { title: activity }
+  const stack = new DisposableStack()
+  if (canRedraw(stream)) stack.use(showStatus(stream, status))
+  else stack.use(setInterval(() => terminal.line(`  ${statusText(status, logColumns)}`), logIntervalMs))
+  const running = new Map<number, Status>()
+  const onProgress: OnProgress = ({ step, state, share, ...event }) => {
+    const title = printableText(event.title)
+    const note = noteIn(title)
+    if (state === 'running') running.set(step, { title, share })
+    else running.delete(step)
+    if (state === 'done' && note !== undefined) printNote(terminal, note)
+    if (state === 'failed') terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
+    const newest = [...running.values()].at(-1)
+    status.title = newest === undefined ? activity : `${activity}: ${newest.title}`
+    status.share = newest?.share
+  }
+  return { ...terminal, ...createSteps(onProgress), onProgress, [Symbol.dispose]: () => stack.dispose() }
+}
