@@ -45,3 +45,11 @@ test('equal folders are not read, and a missing side has no files', async () => 
   const all = await compareVersions({ ...before, root: undefined }, after)
   assert.deepEqual([all.length, new Set(all.map(({ change }) => change)).size], [51, 1])
 })
+
+test('equal shards of a large folder are not read', async () => {
+  const site = Object.fromEntries(Array.from({ length: 2000 }, (_, i) => [`${i}`.padEnd(120, 'x'), `${i}`]))
+  const [before, after] = [await treeOf({ ...site, a: '1', b: '' }), await treeOf({ ...site, a: '2', c: '' })]
+  const changes = (await compareVersions(before, after)).map(({ path, change }) => `${path} ${change}`)
+  assert.deepEqual(changes, ['a changed', 'b removed', 'c added'])
+  assert.ok(before.reads.length > 2 && before.reads.length < 10, `${before.reads.length}`)
+})

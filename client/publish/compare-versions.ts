@@ -4,7 +4,7 @@
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, rawCodec } from '../../content/dag/cid.ts'
-import { decodeNode } from '../../content/dag/decode-node.ts'
+import { decodeNode, type Link as NamedLink } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 
@@ -31,8 +31,15 @@ interface Link {
   readonly totalBytes: number
 }
 
-/** A file has a size, a folder has entries. */
-type Entry = { readonly sizeBytes: number } | { readonly entries: ReadonlyMap<string, Link> }
+interface Folder {
+  readonly cid: CID
+  /** Undefined unless the folder is sharded. */
+  readonly fanout?: number
+  /** Links of its top node. */
+  readonly links: readonly NamedLink[]
+}
+
+type Entry = { readonly sizeBytes: number } | Folder
 
 /** A few folders that link to each other repeatedly can expand to a practically unlimited number of paths. */
 const entriesMax = 1_000_000
@@ -49,12 +56,23 @@ async function read(
   const node = decodeNode(cid, await get(cid))
   // A root that is a file is served as the start page.
   if (node.kind === 'file' && path === '')
-    return { entries: new Map([['index.html', { cid, totalBytes: node.sizeBytes }]]) }
+    return { cid, links: [{ name: 'index.html', cid, totalBytes: node.sizeBytes }] }
   if (node.kind === 'file') return { sizeBytes: node.sizeBytes }
   if (node.kind === 'symlink') return { sizeBytes: 0 }
+  return { cid, links: node.links, ...(node.kind === 'shard' && { fanout: node.fanout }) }
+}
+
+/** Leaves out the shards that `other` has too, because a large folder has hundreds. */
+async function entriesOf(get: GetBlock, folder?: Folder, other?: Folder): Promise<Map<string, Link>> {
+  if (folder?.fanout === undefined) return new Map(folder?.links.map(link => [link.name, link]))
+  const ofOther = new Map(
+    other?.fanout === folder.fanout ? other.links.map(link => [link.name, link.cid]) : [],
+  )
+  const skips = ({ name, cid }: NamedLink): boolean => cid.equals(ofOther.get(name))
   const entries = new Map<string, Link>()
-  for await (const entry of listDirectory(get, cid, { entriesMax })) entries.set(entry.name, entry)
-  return { entries }
+  for await (const entry of listDirectory(get, folder.cid, { entriesMax, skips }))
+    entries.set(entry.name, entry)
+  return entries
 }
 
 /** Returns the changes by path. Faults: content/unsupported, bytes/too-large, and those of `get`. */
@@ -71,15 +89,17 @@ export async function compareVersions(before: SiteTree, after: SiteTree): Promis
         entry !== undefined && 'sizeBytes' in entry ? entry.sizeBytes : 0
       changes.push({ path, change, bytes: sizeOf(right), bytesBefore: sizeOf(left) })
     }
-    const [old, current] = [left, right].map(entry =>
-      entry !== undefined && 'entries' in entry ? entry.entries : new Map<string, Link>(),
-    )
-    const names = new Set([...old!.keys(), ...current!.keys()])
+    const [oldFolder, newFolder] = [left, right].map(entry => (entry && 'links' in entry ? entry : undefined))
+    const [old, current] = await Promise.all([
+      entriesOf(before.get, oldFolder, newFolder),
+      entriesOf(after.get, newFolder, oldFolder),
+    ])
+    const names = new Set([...old.keys(), ...current.keys()])
     entries += names.size
     if (entries > entriesMax)
       throw new Fault('bytes/too-large', `the versions differ in more than ${entriesMax} paths`)
     const below = (name: string): string => (path === '' ? name : `${path}/${name}`)
-    await Promise.all([...names].map(name => compare(below(name), old!.get(name), current!.get(name))))
+    await Promise.all([...names].map(name => compare(below(name), old.get(name), current.get(name))))
   }
   const linkTo = (root: CID | undefined): Link | undefined => root && { cid: root, totalBytes: 0 }
   await compare('', linkTo(before.root), linkTo(after.root))

@@ -10,18 +10,21 @@ import { labelLength, levelsOf } from './sharded-directory.ts'
 /**
  * Entries of a basic directory in the order of their names, of a sharded one in the order of its slots. Throws
  * `content/unsupported` unless `cid` is a directory, `bytes/too-large` after `entriesMax`, and what `get` throws.
+ * `skips` leaves out links of the top node: entries, or whole shards.
  */
 export async function* listDirectory(
   get: GetBlock,
   cid: CID,
-  options: { entriesMax: number },
+  options: { entriesMax: number; skips?: (link: Link) => boolean },
 ): AsyncGenerator<Link> {
   const node = decodeNode(cid, await get(cid))
   if (node.kind !== 'directory' && node.kind !== 'shard') {
     throw new Fault('content/unsupported', `${formatCid(cid)} is not a directory`)
   }
+  const { skips } = options
+  const links = skips === undefined ? node.links : node.links.filter(link => !skips(link))
   let count = 0
-  for await (const entry of node.kind === 'directory' ? node.links : shardEntries(get, node, 0)) {
+  for await (const entry of node.kind === 'directory' ? links : shardEntries(get, { ...node, links }, 0)) {
     if (++count > options.entriesMax) {
       throw new Fault('bytes/too-large', `more than ${options.entriesMax} entries in ${formatCid(cid)}`)
     }

@@ -62,8 +62,8 @@ export async function openCertificates(
   const { settings } = context
   const { domains, subdomains, zones, carriersOf } = sources
   const suffix = settings['edge.suffix']
-  const hasContent = (label: string | undefined): boolean => {
-    const name = label === undefined ? undefined : network.name(label)
+  const hasContent = (label: string): boolean => {
+    const name = network.name(label)
     return name !== undefined && network.rootOf(name) !== undefined
   }
   switch (settings['certificates.authority']) {
@@ -78,7 +78,8 @@ export async function openCertificates(
         host =>
           host === suffix ||
           carriersOf(host).length > 0 ||
-          hasContent(labelBelow(suffix, host)) ||
+          // Visitors of a site that is offline get a page that says so.
+          network.name(labelBelow(suffix, host) ?? '') !== undefined ||
           subdomains?.isHost(host) === true,
       )
     default: {

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict'
+import { PassThrough } from 'node:stream'
+import { test } from 'node:test'
+import { startProgress } from './brief-progress.ts'
+import { statusText } from './status-line.ts'
+
+test('a log gets notes and failed steps, and no other step', async () => {
+  const stream = new PassThrough({ encoding: 'utf8' })
+  using terminal = startProgress('Publishing shop', { json: false }, stream as unknown as NodeJS.WriteStream)
+  await terminal.step('hashed', async () => {})
+  await terminal.note('a rule has no effect')
+  await terminal.step('tested', async rename => rename('note: not tested'))
+  await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
+  assert.equal(stream.read(), '  note a rule has no effect\n  note not tested\n  ✖ stored\n')
+})
+
+test('a narrow terminal keeps the percentage', () => {
+  const status = { title: 'Publishing shop', share: 0.5 }
+  assert.equal(statusText(status, 42), 'Publishing shop ██████████░░░░░░░░░░  50 %')
+  assert.equal(statusText(status, 41), 'Publishing shop  50 %')
+  assert.equal(statusText(status, 14), 'Publish…  50 %')
+})

@@ -1,0 +1,105 @@
+// What the publishing commands print and ask on a private network of two edges, and that their advice works.
+
+import assert from 'node:assert/strict'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
+import { toolsMissing } from '../tools.ts'
+import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+
+describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
+  const stack = new AsyncDisposableStack()
+  let network: TeamNetwork
+
+  before(async () => {
+    network = await startTeamNetwork(2, stack)
+    await mkdir(join(network.folder, 'site'))
+    await succeed(`network join ${network.invitation} --as ada`)
+  })
+  after(() => stack.disposeAsync())
+
+  /** With an answer, the command runs at a terminal. */
+  function run(args: string, answer?: 'y' | 'n'): Promise<Ran> {
+    const command = `'${process.execPath}' '${inxtPath}' ${args}`
+    const line = answer === undefined ? command : `echo ${answer} | script -qec "${command}" /dev/null`
+    const variables = [`PATH=${process.env['PATH']}`, `HOME=${network.folder}/ada`, 'NO_COLOR=1']
+    return ran('env', ['-i', ...variables, 'sh', '-c', line], { cwd: network.folder })
+  }
+
+  const succeed = async (args: string, answer?: 'y'): Promise<string> =>
+    outputOf(await run(args, answer), args)
+  const write = (text: string): Promise<void> => writeFile(join(network.folder, 'site', 'index.html'), text)
+  const runAdvice = (output: string): Promise<string> =>
+    succeed(/(?:Undo|Go live) +inxt (.*)/.exec(output)![1]!)
+
+  async function publish(text: string, options = ''): Promise<string> {
+    await write(text)
+    return succeed(`publish site shop ${options}`)
+  }
+
+  async function page(): Promise<string> {
+    const { address, httpPort } = network.edges[0]!
+    return (await ran('curl', ['-sH', 'Host: shop.cdn.test', `http://${address}:${httpPort}`])).stdout
+  }
+
+  test('four lines, whose undo also works for a version that was live before', async () => {
+    assert.match(await publish('one'), /1 file added.*Undo +inxt unpublish shop\n$/s)
+    assert.match(
+      await publish('two'),
+      /^ +✔ Published shop in .*: 1 file changed \(index.html\)\n +Live +http:\/\/shop\.\S+\n +Version +http\S+\n +Undo .*\n$/,
+    )
+    assert.match(await runAdvice(await publish('one')), /Rolled shop back to .*: 1 file changed/)
+    assert.equal(await page(), 'two')
+    assert.match(await publish('two'), /No file changed.*\n +Live .*\n +Version .*\n$/)
+    assert.match(await publish('two', '--verbose'), /live on 2 edges, with 2 signed receipts\n +CID +baf/)
+  })
+
+  test('a preview names the command that makes it live', async () => {
+    const output = await publish('draft', '--preview')
+    assert.match(output, /preview of shop.*: 1 file changed/)
+    assert.match(await runAdvice(output), /Promoted the preview of shop: 1 file changed/)
+    assert.equal(await page(), 'draft')
+  })
+
+  test('unpublish asks only at a terminal, and can be undone', async () => {
+    const declined = await run('unpublish shop', 'n')
+    assert.match(declined.stdout, /Take shop offline\?.*Nothing was changed/s)
+    assert.deepEqual([declined.code, await page()], [1, 'draft'])
+    const output = await succeed('unpublish shop')
+    await until('the site is offline', 30_000, async () => (await page()).includes('is offline') || undefined)
+    assert.match(await succeed('sites'), /shop +offline/)
+    assert.match(await succeed('unpublish shop'), /offline already\n$/)
+    await runAdvice(output)
+    assert.equal(await page(), 'draft')
+  })
+
+  test('a folder replaces a proxied site after a question or with a warning', async () => {
+    const { address, httpPort } = network.edges[1]!
+    const origin = `http://${address}:${httpPort}`
+    await succeed(`proxy wiki ${origin} --check none`)
+    const origins = async (): Promise<string[]> => JSON.parse(await succeed('proxy wiki --json')).origins
+    assert.match(
+      (await run('publish site wiki', 'n')).stdout,
+      /Replace the proxied site\?.*Nothing was changed/s,
+    )
+    assert.deepEqual(await origins(), [origin])
+    const { stdout, stderr } = await run('publish site wiki')
+    assert.ok(
+      stderr.includes(`warning: wiki no longer forwards its requests to the origin ${origin}`),
+      stderr,
+    )
+    await runAdvice(stdout)
+    assert.deepEqual(await origins(), [origin])
+    await succeed('publish site wiki', 'y')
+    assert.deepEqual(await origins(), [])
+  })
+
+  test('with one of two edges down, the hint does not offer a single copy', async () => {
+    await network.kill(network.edges[1]!)
+    await write('alone')
+    const { code, stderr } = await run('publish site shop --timeout 3')
+    assert.equal(code, 2, stderr)
+    assert.doesNotMatch(stderr, /--copies/)
+  })
+})
