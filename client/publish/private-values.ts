@@ -60,10 +60,10 @@ export async function refusePrivateValues(
   const lines = findings.map(
     ({ path, value }) => `${path} contains the value of ${value.name} in ${value.file}`,
   )
-  const options = new Set(findings.map(({ value }) => `--public-value ${value.name}`))
+  const flags = new Set(findings.map(({ value }) => `--public-value ${value.name}`))
   throw new Fault('publish/discloses', lines.join('\n'), {
     meaning: 'Anyone could read the value, so nothing was sent.',
-    hint: `Use the value in server code only. If it is not secret, add ${[...options].join(' ')}.`,
+    hint: `Use the value in server code only. If it is not secret, add ${[...flags].join(' ')}.`,
   })
 }
 
