@@ -1,9 +1,8 @@
-// What the build of a framework leaves beside static files: a server, a single-page application, hashed names.
+// What the build of a framework leaves beside static files: a server or a single-page application.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { bundleWorker } from '../../content/io/bundle-functions.ts'
-import { isHashed, viteName } from '../../edge/sites/file-cache-control.ts'
 import { firstExisting } from './config-files.ts'
 import { type Framework, openNextStep } from './detect-framework.ts'
 import type { SiteDraft } from './site-draft.ts'
@@ -30,8 +29,6 @@ const applications = new Set(
     ' ',
   ),
 )
-/** `_headers` has room for this many paths beside those of the author. */
-const hashedNamesMax = 300
 
 export const adviceFor = ({ id = '' }: Framework): string =>
   adapters[id] ?? 'Build the project for Cloudflare Workers, or as static files.'
@@ -62,20 +59,4 @@ export function addApplicationFallback(draft: SiteDraft, { id = '' }: Framework)
   const pages = readdirSync(draft.folder).filter(name => name.endsWith('.html'))
   if (pages.includes('__spa-fallback.html')) draft.addFallback('/__spa-fallback.html')
   else if (pages.length === 1) draft.addFallback()
-}
-
-/** Edges recognise most of Vite's hashes. Here it is known which files are the author's own. */
-export function addHashedNames(draft: SiteDraft, { packages }: Framework): void {
-  if (
-    !packages.has('vite') ||
-    !draft.has('assets') ||
-    draft.headers.some(line => /cache-control/i.test(line))
-  )
-    return
-  const missed = readdirSync(join(draft.folder!, 'assets'))
-    .map(name => `assets/${name}`)
-    .filter(path => viteName.test(path) && /^[\w./-]+$/.test(path) && !isHashed(path.split('/')))
-    .filter(path => firstExisting(draft.root, [`public/${path}`, `static/${path}`]) === undefined)
-  for (const path of missed.slice(0, hashedNamesMax))
-    draft.headers.push(`/${path}`, '  Cache-Control: public, max-age=31536000, immutable')
 }

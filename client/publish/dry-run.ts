@@ -14,6 +14,7 @@ import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../rights.ts'
 import { describeWeakening } from '../rules/keep-protection.ts'
+import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { planRemovedPages } from '../smoke-test/plan-removed-pages.ts'
 import type { RemovedPage } from '../smoke-test/removed-pages.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -75,6 +76,7 @@ export async function planPublication(
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const isSearched = request.findsRemovedPages && isPointed && live !== undefined && !request.siteKey
   const next = { ...localTree(imported), root: imported.root }
+  if (isLive) await warnOfChangedImmutable(changes, next, request.onWarning)
   const removedPages = isSearched ? await planRemovedPages(request, edges, name, next) : []
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)

@@ -85,7 +85,7 @@ export async function importSite(
   }
   const rules = await checkRules(folder, new Set(scanned.files.keys()), selection.generated, isTeam)
   const { checkSite } = await import('../site-checks/check-site.ts')
-  const plain = await checkSite(folder, scanned, selection)
+  const plain = await checkSite(folder, scanned, rules, selection)
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const { errors } = parseNamedPaths(Buffer.from((await bytesOfFile(plain, smokeTestFile)) ?? []).toString())

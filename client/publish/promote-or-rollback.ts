@@ -13,6 +13,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { liveEdges } from '../status.ts'
 import { requireSupported } from './earlier-edges.ts'
@@ -76,6 +77,11 @@ export async function switchVersion(
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }
   if (originWarning !== undefined) request.onWarning?.(originWarning)
+  await warnOfChangedImmutable(
+    await replaced.fileChanges(),
+    { root: cid, get: blocks.get },
+    request.onWarning,
+  )
   return { name, root, ...stored, ...live, ...(await replaced.describe()) }
 }
 

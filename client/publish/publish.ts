@@ -4,6 +4,7 @@
 
 import type { DataChanges } from '../databases/data-changes.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
 import { localTree } from './read-local-folder.ts'
@@ -36,5 +37,6 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
     goLive: () => session.goLive(owned, root, { source, dropEarlier: dropEarlier || newKey }),
   })
   if (originWarning !== undefined) request.onWarning?.(originWarning)
+  await warnOfChangedImmutable(await replaced.fileChanges(), next, request.onWarning)
   return { ...summary, ...live, ...(await replaced.describe()) }
 }

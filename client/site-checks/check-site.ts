@@ -1,6 +1,8 @@
 // Looks at the pages of a folder before it is hashed. Nothing here uses the network.
 
 import { type FolderScan, requireFolder } from '../../content/io/scan-folder.ts'
+import type { SiteRules } from '../../edge/sites/rule-files.ts'
+import { missingAssetsWarning } from './missing-assets.ts'
 import { withTrailingSlashes } from './trailing-slashes.ts'
 
 export interface SiteCheckOptions {
@@ -12,8 +14,11 @@ export interface SiteCheckOptions {
 export async function checkSite(
   folder: string,
   scan: FolderScan,
+  rules: SiteRules,
   { isTemporary, onWarning }: SiteCheckOptions,
 ): Promise<FolderScan> {
+  const warning = onWarning && (await missingAssetsWarning(scan, rules))
+  if (warning) onWarning(warning)
   return await withTrailingSlashes(scan, {
     folder: isTemporary ? undefined : requireFolder(folder),
     onWarning,

@@ -3,7 +3,8 @@
 import { unescape as decode } from 'node:querystring'
 import { isFault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
-import { type FolderScan, textOf } from '../../content/io/scan-folder.ts'
+import { type FolderScan, isFile, textOf } from '../../content/io/scan-folder.ts'
+import type { Resolved } from '../../edge/dependencies.ts'
 import { FunctionRoutes, optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 
@@ -14,6 +15,19 @@ export const ownOrigin = 'https://site.invalid'
 export function pathOfLink(link: string, from = '/'): string | undefined {
   const path = URL.parse(link, ownOrigin + from)?.pathname
   return path?.includes('%') ? decode(path) : path
+}
+
+/** The files are not hashed yet, so their paths stand for the CIDs. */
+export function resolveIn({ root, files }: FolderScan, path: string): Resolved {
+  const file = files.get(path)
+  if (file !== undefined) return { kind: 'file', cid: path, sizeBytes: file.sizeBytes }
+  let folder = root
+  for (const name of path.split('/')) {
+    const entry = folder.entries.get(name)
+    if (entry === undefined || isFile(entry)) return { kind: 'missing' }
+    folder = entry
+  }
+  return { kind: 'directory', cid: path }
 }
 
 export interface FunctionPaths {

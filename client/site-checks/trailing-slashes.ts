@@ -15,6 +15,7 @@ import {
 } from '../../content/io/scan-folder.ts'
 import { formatPath } from '../../edge/semantics/request-target.ts'
 import { type Headers, headersBytesMax, parseHeaders } from '../../edge/sites/headers.ts'
+import { literalPattern } from '../../edge/sites/path-pattern.ts'
 import { cleanUrlOf, isPage, type UrlStyle, urlStyleLines } from '../../edge/sites/url-style.ts'
 import { functionPaths, pathOfLink } from './local-site.ts'
 import { type PageSummary, summarisePages } from './page-cache.ts'
@@ -212,7 +213,5 @@ function workingLinks({ files }: FolderScan, { segments, directory }: Page, { re
 }
 
 function rulesFor(pages: readonly Page[], trailingSlash: UrlStyle['trailingSlash']): string[] {
-  return pages.flatMap(({ segments }) =>
-    urlStyleLines(formatPath(segments, false).replaceAll('*', '%2A'), { trailingSlash }),
-  )
+  return pages.flatMap(({ segments }) => urlStyleLines(literalPattern(segments), { trailingSlash }))
 }

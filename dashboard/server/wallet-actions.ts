@@ -182,13 +182,13 @@ async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey>
 }
 
 function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions {
-  const { ask } = dialogWith(context.page)
+  const { ask, onWarning } = dialogWith(context.page)
   return {
     network: context.network,
     onProgress: context.page.onProgress,
     openWallet: walletOf(context),
     confirm: confirmShownCost(context.page, shownCost),
     // Callers of earlier releases send no cost, and would never answer.
-    ...(shownCost !== undefined && { ask, askFirst: ask }),
+    ...(shownCost !== undefined && { ask, askFirst: ask, onWarning }),
   }
 }

@@ -135,3 +135,16 @@ test('invalid settings are refused', () => {
   for (const settings of [...urls.map(url => ({ url })), ...wrong])
     assert.throws(() => checkRule({ action: 'auth', url: 'app:sso', ...settings }), { code: 'input/invalid' })
 })
+
+test('a page behind the service gets no second URL, which the rules of the service may not cover', async t => {
+  const files = {
+    _redirects: '',
+    _headers: '/*\n X-Inxt-Trailing-Slash: optional',
+    'private.html': 'a',
+    'open.html': 'b',
+  }
+  const { send } = await start(t, {}, () => ({ files }))
+  assert.equal((await send('/open/')).text, 'b')
+  assert.equal((await send('/private/')).status, 401)
+  assert.equal((await send('/private/', { headers: { cookie: 'ann' } })).headers.location, '/private')
+})

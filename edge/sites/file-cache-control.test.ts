@@ -15,6 +15,12 @@ const hashed = [
   '_app/immutable/entry/start.BqX1.js',
   '_next/static/chunks/pages/index.js',
   '_astro/hoisted.Cx9x.js',
+  '_nuxt/DlAUqK2U.js',
+  'assets/guide.md.BqX1a9Zc.lean.js',
+  'assets/js/runtime~main.3f9a1c2b.js',
+  'assets/files/manual-5d41402abc4b2a76b9719d911017c592.pdf',
+  'static/media/logo.6ce24c58023cc2f8fd88.svg',
+  `css/main.min.${'3f9a1c2b'.repeat(16)}.css`,
 ]
 
 const named = [
@@ -42,6 +48,16 @@ const named = [
 
 test('names with a content hash', () => {
   for (const path of hashed) assert.equal(isHashed(path.split('/')), true, path)
+})
+
+test('names that people give, in any folder', () => {
+  const names = `Report-FY2025Q3.pdf price-list-2026Spring.pdf datasheet-STM32F407.pdf banner-Summer2x.png
+    chart-FY2025Q3.png data-FY2025Q3.js style-20250101a.css menu-01dec2025.jpg firmware-3f9a1c2b.bin
+    photo-DSC0042a.jpg logo-v2FinalB.svg hero-XL-2x-v2.webp shot-iPhone15.png form-W9a2B3c4.pdf
+    theme-Dark2Blue.css wall-1920x1080HD.jpg scan-123e4567-e89b-12d3-a456-4266141740ab.png`
+  for (const name of names.split(/\s+/))
+    for (const folder of [[], ['assets'], ['static', 'img']])
+      assert.equal(isHashed([...folder, name]), false, [...folder, name].join('/'))
 })
 
 test('names that only look like it', () => {

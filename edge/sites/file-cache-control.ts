@@ -1,8 +1,8 @@
 // Chooses Cache-Control for files: immutable for names that contain a content hash, else revalidation.
 //
 // Build tools put a hash into file names, so such a file never changes. A wrong guess would keep an old file in
-// browsers for a year, while a missed hash only costs a 304; so the test is strict. It is less so in the folder
-// `assets/`, where Vite puts its files. `inxt publish` names the rest of these in `_headers`.
+// browsers for a year, while a missed hash only costs a 304; so the hash, the type and the folder must all fit a build
+// tool. For a project, `inxt publish` corrects the result in `_headers`.
 
 /** A name may point at other content after every block of the chain. */
 export const revalidate = 'public, max-age=0, must-revalidate'
@@ -10,44 +10,76 @@ export const revalidate = 'public, max-age=0, must-revalidate'
 /** RFC 8246; one year is the usual maximum. */
 export const immutable = 'public, max-age=31536000, immutable'
 
-/** Folders in which every file name contains a hash: SvelteKit, Next.js, Astro. */
-const hashedFolders = ['_app/immutable/', '_next/static/', '_astro/']
+/** Folders in which every file name contains a hash: SvelteKit, Next.js, Astro, Nuxt. */
+const hashedFolder = /^(_app\/immutable|_next\/static|_astro|_nuxt)\/.*\.\w+$/
+/** Folders that bundlers share with authors. */
+const assetFolder = /(^|\/)(assets|static)\//
 
-/** Extensions of files that are requested by fixed names. */
-const neverImmutable = new Set(['html', 'htm', 'xhtml', 'webmanifest', 'json', 'xml', 'txt'])
+/** Files that are requested by fixed names. */
+const fixedName = /\.(html?|xhtml|webmanifest|json|xml|txt)$/i
+const media = /\.(png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm)$/
+const font = /\.(woff2?|[ot]tf|eot)$/
+const ending = /(\.(chunk|min|bundle|module|lean))?\.\w+(\.map)?$/
 
-/** Whether the file name contains a hash of the content; `segments` are decoded. */
+export const viteEntry = /^assets\/index-[\w-]{8}\.(js|css)$/
+
+export const isCode = (path: string): boolean => /\.([cm]?js|css|wasm)(\.map)?$/.test(path)
+
+/** Whether a build tool has put a hash of the content into the file name; `segments` are decoded. */
 export function isHashed(segments: readonly string[]): boolean {
-  const name = segments.at(-1) ?? ''
-  const match = /^(.+?)[.-]([A-Za-z0-9_]{8,64})((?:\.(?:chunk|min|bundle|module))?)\.(\w+)(?:\.map)?$/.exec(
-    name,
-  )
-  const extension = match?.[4] ?? /\.(\w+)$/.exec(name)?.[1]
-  if (extension === undefined || neverImmutable.has(extension.toLowerCase())) return false
   const path = segments.join('/')
-  if (hashedFolders.some(folder => path.startsWith(folder))) return true
-  return (match !== null && looksHashed(match[2]!)) || isOfVite(path)
+  if (fixedName.test(path)) return false
+  return hashedFolder.test(path) || hasHexHash(path) || hasShortHash(path)
 }
 
 /** Whether the name may contain a hash. A wrong guess here only lets an old file outlive its version. */
 export function mayBeHashed(segments: readonly string[]): boolean {
-  return isHashed(segments) || viteName.test(segments.join('/'))
+  const path = segments.join('/')
+  if (isHashed(segments) || viteHashOf(path) !== undefined) return true
+  const text = /[^/][.-](\w{8,64})$/.exec(stemOf(path))?.[1]
+  if (text === undefined || fixedName.test(path)) return false
+  return isHex(text) || (/[A-Z]/.test(text) && /\d[A-Za-z]/.test(text))
 }
 
-/** Vite ends a name with eight characters of base64url. */
-export const viteName = /^(?:.+\/)?assets\/.+-([\w-]{8})\.(?!html?$)\w+(?:\.map)?$/
+/** Returns the part of a name in which Vite or VitePress would have put a hash. */
+export function viteHashOf(path: string): string | undefined {
+  if (!/(^|\/)assets\//.test(path) || /\.html?$/.test(path)) return undefined
+  const text = shortHashOf(path)
+  // Only VitePress puts a dot before the hash, and so does "jquery.validate.js".
+  return text !== undefined && (path.includes(`-${text}.`) || /[A-Z]/.test(text)) ? text : undefined
+}
+
+const stemOf = (path: string): string => (ending.test(path) ? path.replace(ending, '') : '')
+const shortHashOf = (path: string): string | undefined => /[^/][.-]([\w-]{8})$/.exec(stemOf(path))?.[1]
+const isHex = (text: string): boolean => /^[\da-f]+$/.test(text) && /\d/.test(text) && /[a-f]/.test(text)
+
+/** The form of webpack, Docusaurus, Hugo, Parcel and others. */
+function hasHexHash(path: string): boolean {
+  const stem = stemOf(path)
+  const [, separator, text = ''] = /[^/]([.-])(\w{8,128})$/.exec(stem) ?? []
+  const isDate = /^((19|20)\d{5,12}[a-f]|(\d\d)?(feb|dec)\d+)$/.test(text)
+  const isUuid = /-[\da-f]{4}-[\da-f]{12}$/.test(stem)
+  if (!isHex(text) || isDate || isUuid) return false
+  if (isCode(path) || font.test(path)) return true
+  // Downloads are often named after a commit or an order.
+  return (separator === '.' || assetFolder.test(path)) && (media.test(path) || text.length >= 20)
+}
 
 /** People write words, capitals and numbers, in parts of two or more characters. A hash rarely divides so. */
-function isOfVite(path: string): boolean {
-  const text = viteName.exec(path)?.[1]
-  if (text === undefined || !/[a-z]/.test(text) || !/[A-Z]/.test(text)) return false
-  return (
-    !/^(?:[-_]?(?:[A-Z][a-z]+|[a-z]{2,}|[A-Z]{2,}|\d+))+[-_]?[A-Z]?$/.test(text) || !/[aeiouy]/.test(text)
-  )
-}
+const writtenParts = /^i?(?:[-_]?(?:[A-Z][a-z]+|[a-z]{2,}|[A-Z]{2,}|[vV]?\d+x?))+[-_]?[A-Z]?$/
+const word = /(?=[A-Za-z][a-z]{2})(?:[AEIOU]|.{0,2}[aeiouy])/
+const sizeOrVersion = /(19|20)\d\d|[-_].*[-_]|\dx$|v\d+$/
 
-/** Hexadecimal with digits and letters, or mixed case with a digit before a letter: no date, version or word. */
-function looksHashed(text: string): boolean {
-  if (/^[0-9a-f]+$/.test(text)) return /[0-9]/.test(text) && /[a-f]/.test(text)
-  return /[A-Z]/.test(text) && /[0-9][A-Za-z]/.test(text)
+/** Eight characters: base64url from Vite and Rollup, or base32 from esbuild. */
+function hasShortHash(path: string): boolean {
+  const text = shortHashOf(path)
+  if (text === undefined || !/[A-Z]/.test(text)) return false
+  if (viteEntry.test(path)) return true
+  if (sizeOrVersion.test(text)) return false
+  if (!/[a-z]/.test(text)) return isCode(path) && /^[A-Z2-7]+$/.test(text) && /\d[A-Z]/.test(text)
+  if (writtenParts.test(text) && word.test(text)) return false
+  const isOfVite = viteHashOf(path) !== undefined
+  if (isCode(path) || font.test(path)) return isOfVite || /\d[A-Za-z]/.test(text)
+  // People name many more images than scripts, so a number or one longer word is enough.
+  return isOfVite && media.test(path) && !/\d{3}|[A-Z](?=[a-z]{3})[a-z]?[aeiou]/.test(text)
 }

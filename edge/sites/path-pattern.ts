@@ -88,6 +88,11 @@ export function parsePattern(text: string): Pattern | string {
   }
 }
 
+/** Returns the text of a pattern that matches only this path. */
+export function literalPattern(segments: readonly string[]): string {
+  return `/${segments.map(encodeURIComponent).join('/').replaceAll('*', '%2A')}`
+}
+
 /** All names that a match captures. */
 export function namesOf({ before, star, after }: Pattern): string[] {
   const names = [...before, ...after].filter(({ kind }) => kind === 'name').map(({ text }) => text)

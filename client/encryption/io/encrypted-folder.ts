@@ -6,8 +6,10 @@ import { Fault } from '../../../base/fault.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, unreadable } from '../../../base/io/file.ts'
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
+import { noRules } from '../../../edge/sites/rule-files.ts'
 import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
+import { missingAssetsWarning } from '../../site-checks/missing-assets.ts'
 import { changedFile, type EncryptionFiles, encryptSite } from '../encrypt-site.ts'
 import { keyFromLink, keyFromPassphrase, type SiteKey } from '../site-key.ts'
 import { newSiteKey, storedSiteKey } from './stored-site-key.ts'
@@ -34,6 +36,8 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
   )
   if (scan.files.size === 0)
     throw new Fault('input/invalid', `${request.folder} contains no files to publish`)
+  const warning = await missingAssetsWarning(scan, noRules)
+  if (warning !== undefined) request.onWarning?.(warning)
   const selection = {
     hidden: false,
     include: [],
