@@ -1,17 +1,15 @@
 // The project in the working folder: its file `inxt.json`, and its build command.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { realpathSync } from 'node:fs'
-import { delimiter } from 'node:path'
+import { existsSync, realpathSync } from 'node:fs'
+import { relative, sep } from 'node:path'
 import { Fault } from '../base/fault.ts'
-import { keyVariable } from '../base/io/environment-variables.ts'
 import { readOptionalText } from '../base/io/file.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
-import type { BuildStep, BuildTarget, Project } from '../client/project/project.ts'
+import type { BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
 import { requireNotReserved } from '../client/publish/reserved-labels.ts'
 import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
+import { printBuildNote } from './build-note.ts'
 
 /** Returns an empty project if there is no file. Faults: config/invalid, config/unreadable. */
 export async function readProject(): Promise<ProjectFile> {
@@ -38,6 +36,8 @@ export interface OpenedProject {
   readonly project: Project | undefined
   /** Undefined if only known after the build. */
   readonly folder: string | undefined
+  /** Whether neither an argument nor `inxt.json` describes the project. */
+  readonly isGuessed?: boolean
   /** Undefined if there is nothing to build. Fault build/failed. */
   readonly build: ((deployment?: Deployment) => Promise<void>) | undefined
 }
@@ -49,7 +49,7 @@ export async function openProject(
   wanted: BuildTarget = {},
 ): Promise<OpenedProject> {
   const [file, { Project }] = await Promise.all([readProject(), import('../client/project/project.ts')])
-  const target = { ...wanted, liveEnv: file.env, toolsOf: realpathSync('.') }
+  const target = { ...wanted, liveEnv: file.env, url: file.url, toolsOf: realpathSync('.') }
   if (typed !== undefined)
     return {
       file,
@@ -57,38 +57,64 @@ export async function openProject(
       folder: typed,
       build: undefined,
     }
-  const project = withEnvironment(await Project.open('.', target), wanted)
+  const isGuessed = !existsSync(projectFileName)
+  const project = withEnvironment(
+    isGuessed ? await guessProject(target) : await Project.open(file.root ?? '.', target),
+    wanted,
+  )
   if (file.folder === undefined && file.name === undefined && project.kind === undefined)
     throw new Fault('input/invalid', 'the folder of the site is missing', {
       hint: `${hint}. Or describe the project once: inxt init`,
     })
   const found = file.folder === undefined ? project.build : undefined
   const command = file.build === undefined ? found : await project.commandFor(file.build)
-  const build =
-    command === undefined ? undefined : (at?: Deployment) => runBuild(project.buildStep(command, at))
-  return { file, project, folder: file.folder, build }
+  if (command === undefined) return { file, project, folder: file.folder, isGuessed, build: undefined }
+  const { runBuild } = await import('./run-build.ts')
+  return { file, project, folder: file.folder, isGuessed, build: at => runBuild(project, command, at) }
+}
+
+/** Finds the site of the repository, and says what it has found. Faults: input/invalid, config/*. */
+export async function guessProject(target: BuildTarget): Promise<Project> {
+  const { findProject } = await import('../client/project/find-project.ts')
+  const project = await findProject('.', { ...target, url: 'auto' })
+  const evidence = project.evidence.map(fromHere).join(' and ')
+  if (project.kind !== undefined) printBuildNote(`${project.kind}, recognised by ${evidence || 'its files'}`)
+  return project
+}
+
+/** Returns a path as `inxt.json` has it. */
+export function fromHere(path: string): string {
+  return relative(realpathSync('.'), path).replaceAll(sep, '/') || '.'
+}
+
+/** Returns the keys of a new `inxt.json` that say where the project is, and for which address it is built. */
+export function placeOf(project: Project): Pick<ProjectFile, 'root' | 'url'> {
+  const root = fromHere(project.root)
+  return { ...(root !== '.' && { root }), ...(project.addressedGenerator !== undefined && { url: 'auto' }) }
+}
+
+/** Says so if a project has a build that does not run, because its folder was named. */
+export async function noteSkippedBuild(
+  { file, project, folder, build }: OpenedProject,
+  isTyped: boolean,
+): Promise<void> {
+  if (build !== undefined || folder === undefined) return
+  const skipped = `no build runs, and ${folder} is published as it is`
+  if (!isTyped) {
+    if (project?.build !== undefined)
+      printBuildNote(
+        `${skipped}. To build it, add "build": ${JSON.stringify(project.build)} to ${projectFileName}`,
+      )
+    return
+  }
+  const { generatorAround } = await import('../client/project/generators/find-generator.ts')
+  const isOutput = file.folder !== undefined && relative(file.folder, folder) === ''
+  if ((isOutput && file.build) || project?.build || (await generatorAround(realpathSync(folder))))
+    printBuildNote(`${skipped}. Without a folder, \`inxt publish\` builds the project first`)
 }
 
 /** Fault input/invalid if `--env` would have no effect. */
 function withEnvironment<Found extends Project | undefined>(project: Found, { env }: BuildTarget): Found {
   if (env === undefined || project?.hasHost) return project
   throw new Fault('input/invalid', '--env is only for projects of Cloudflare, Netlify and Vercel')
-}
-
-/** The output goes to standard error, because standard output may be JSON. */
-async function runBuild({ command, variables, toolFolders }: BuildStep): Promise<void> {
-  process.stderr.write(`\n  $ ${command}\n`)
-  // Variable names are case-insensitive on Windows.
-  const path = Object.keys(process.env).find(name => name.toUpperCase() === 'PATH') ?? 'PATH'
-  const env = {
-    ...variables,
-    ...process.env,
-    // A bundler could copy the key into the site.
-    [keyVariable]: undefined,
-    [path]: [...toolFolders, process.env[path]].join(delimiter),
-  }
-  const child = spawn(command, { shell: true, env, stdio: ['ignore', process.stderr, process.stderr] })
-  const [code, signal] = await once(child, 'exit')
-  if (code !== 0)
-    throw new Fault('build/failed', `\`${command}\` ended with ${signal ?? `exit code ${code}`}`)
 }

@@ -48,7 +48,7 @@ async function withAccess<T>(typed: Typed, options: Options, use: (access: Datab
 
 /** Returns the databases of the project that --database means, by the name of a binding or of a database. */
 async function projectDatabases({ database, env }: Options): Promise<DatabaseOptions[]> {
-  const root = resolve('.')
+  const root = resolve((await readProject()).root ?? '.')
   const { databases = {} } = databaseOptionsOf(
     root,
     await readWrangler(root, { isBuilt: false, env: env ?? (await readProject()).env }),

@@ -41,8 +41,7 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     build,
   } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env })
   const url = `http://localhost:${options.port ?? firstPort}`
-  const deployment = project?.hasHost ? { url, siteUrl: url } : undefined
-  const rebuild = options.build && build ? () => build(deployment) : undefined
+  const rebuild = options.build && build ? () => build({ url, siteUrl: url }) : undefined
   const sources = project && (await ProjectSources.open(project.root, rebuild))
   const { settings } = await readSettings({ set: ['functions.sandbox=optional'] })
   const stopped = shutdownSignal()

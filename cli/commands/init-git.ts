@@ -43,7 +43,7 @@ export async function extendProject(options: GitOptions): Promise<void> {
   const branch = await productionBranchFor(options, present)
   const text = branch === undefined ? before : withProductionBranch(before, branch)
   const file = parseProject(text, projectFileName)
-  const workflow = await writeWorkflow(await Project.open('.', { env: file.env }), file, options)
+  const workflow = await writeWorkflow(await Project.open(file.root ?? '.', { env: file.env }), file, options)
   if (text !== before) await writeWhole(projectFileName, text)
   noticeTerminal(options).line(`\n  The branch ${branch} goes live, and others become previews.\n`)
   if (present !== undefined && present !== branch && workflow === undefined)

@@ -1,11 +1,14 @@
 // `inxt init`: writes `inxt.json` for the project in the working folder.
 
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { projectOfOutput } from '../../client/project/find-project.ts'
+import { guessName, labelFor } from '../../client/project/guess-name.ts'
 import { Project } from '../../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../../client/project/project-file.ts'
-import { siteLabel } from '../project.ts'
+import { fromHere, guessProject, placeOf, siteLabel } from '../project.ts'
 import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
 import {
   extendProject,
@@ -34,21 +37,24 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
         : 'Edit the file, or replace it with --force.',
     })
   }
-  const found = await Project.open('.', { env: options.env })
+  const found = await projectFor(options)
   // The step changes the build and its folder, so neither is written down.
   const step = options.folder === undefined ? found.missingStep : undefined
-  const folder = options.folder ?? (step === undefined ? found.fixedFolder() : undefined)
+  const fixed = step === undefined ? found.fixedFolder() : undefined
+  const folder = options.folder ?? (fixed && fromHere(resolve(found.root, fixed)))
   if (folder === undefined && found.kind === undefined && found.build === undefined) {
     throw new Fault('input/invalid', 'this folder contains neither a site nor a known generator', {
-      hint: 'Specify the folder with the built site: inxt init --folder PATH',
+      hint: 'Specify the folder of the site, and its build if it has one: inxt init --folder PATH --build COMMAND',
     })
   }
-  const build =
-    options.build ?? (options.folder === undefined && step === undefined ? found.build : undefined)
-  const name = typed === undefined ? nameFrom(found.name) : await siteLabel(typed)
+  const build = options.build ?? (step === undefined ? found.build : undefined)
+  const place = placeOf(found)
+  const guessed = place.root === undefined ? labelFor(found.name) : guessName(found, resolve())
+  const name = typed === undefined ? guessed : await siteLabel(typed)
   const productionBranch = await productionBranchFor(options)
   const project: ProjectFile = {
     name,
+    ...place,
     ...(folder !== undefined && { folder }),
     ...(build !== undefined && { build }),
     ...(options.env !== undefined && { env: options.env }),
@@ -68,18 +74,17 @@ function printProject(found: Project, { productionBranch, ...project }: ProjectF
   const terminal = createTerminal()
   terminal.line(`\n  ${found.kind ?? 'Finished pages'}: ${projectFileName} is written`)
   for (const [key, value] of Object.entries(project)) terminal.line(`  ${key.padEnd(8)} ${value}`)
+  if (project.build === undefined && project.folder !== undefined)
+    terminal.line('  build    none: the folder is published as it is')
   if (productionBranch !== undefined)
     terminal.line(`  branch   ${productionBranch} goes live, and others become previews`)
   terminal.line('\n  inxt dev        shows the site on this machine')
   terminal.line('  inxt publish    publishes it\n')
 }
 
-/** A label that resembles the name of the project. */
-function nameFrom(text: string): string {
-  const label = text
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/g, '-')
-    .slice(0, 63)
-    .replaceAll(/^-+|-+$/g, '')
-  return label === '' ? 'mysite' : label
+/** A typed command runs in the working folder, so no other project is looked for. */
+function projectFor({ folder, build, env }: InitOptions): Promise<Project> {
+  const target = { env, url: 'auto' }
+  if (build !== undefined) return Project.open('.', target)
+  return folder === undefined ? guessProject(target) : projectOfOutput('.', folder, target)
 }

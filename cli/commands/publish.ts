@@ -21,7 +21,7 @@ export async function publish(
 ): Promise<void> {
   const startedAt = performance.now()
   const options = await withTarget(typedName, typedOptions)
-  const { encrypt, notes, builtFor, ...site } = await siteOf(typedFolder, typedName, options)
+  const { encrypt, notes, builtFor, first, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && !options.encrypt && options.makePublic)
     throw new Fault('input/invalid', '--make-public conflicts with "encrypt" in inxt.json')
   requireClearChoice({ ...options, encrypt })
@@ -58,6 +58,7 @@ export async function publish(
   }
   if (!encrypt) await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   await new PublishCommand(request, options, terminal).run(startedAt)
+  await first?.remember()
 }
 
 async function mayHaveSecrets(site: PreparedSite): Promise<boolean> {

@@ -12,7 +12,7 @@ import type { ImportOptions } from '../../client/publish/import-site.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
 import { findNetwork } from '../open-chain.ts'
-import { type OpenedProject, openProject, siteLabel } from '../project.ts'
+import { noteSkippedBuild, type OpenedProject, openProject, siteLabel } from '../project.ts'
 import { browserUrl, type PublishingOptions } from './publication-options.ts'
 
 export interface PublishOptions extends PublishingOptions, ImportOptions {
@@ -68,21 +68,37 @@ export async function siteOf(
     if (options.encrypt)
       throw new Fault('input/invalid', '--encrypt would change the CID: publish the folder')
     const name = await siteLabel(typedName)
-    return { folder: typedFolder!, name, builtFor: undefined, encrypt: false, notes: [], source: typedSource }
+    return {
+      folder: typedFolder!,
+      name,
+      first: undefined,
+      builtFor: undefined,
+      encrypt: false,
+      notes: [],
+      source: typedSource,
+    }
   }
-  const { file, project, folder, build } = await openProject(
-    typedFolder,
-    'Name it with the site: inxt publish ./site mysite',
-    { env: options.env, isPreview: options.preview, branch },
-  )
-  const name = await siteLabel(typedName)
+  const opened = await openProject(typedFolder, 'Name it with the site: inxt publish ./site mysite', {
+    env: options.env,
+    isPreview: options.preview,
+    branch,
+  })
+  const { file, project, folder, build } = opened
+  if (options.build) await noteSkippedBuild(opened, typedFolder !== undefined)
+  const first =
+    project && opened.isGuessed
+      ? await (await import('./first-publication.ts')).FirstPublication.begin(project, options)
+      : undefined
+  const name = first?.name ?? (await siteLabel(typedName))
   const isOfProject = async () => file.name === undefined || name === (await siteLabel(undefined))
   const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
   const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
   const site = options.build && build && project && { name, encrypt, project, build }
-  const isBuilt = site ? site.project.hasHost : project?.isWorker
+  const isBuilt = site ? dependsOnAddress(site.project) : project?.isWorker
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
   const built = site ? await buildFor(site, options) : undefined
+  // Somebody may have registered the name during the build.
+  await first?.requireUnused()
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
     // Everybody can read the name of a branch.
@@ -94,12 +110,17 @@ export async function siteOf(
       generated: new Map(prepared.generated).set(smokeTestFile, utf8(`${namedPaths.join('\n')}\n`)),
     }),
     name,
+    first,
     encrypt,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
     source: { ...git, ...built?.source, ...typedSource },
     builtFor: project && isBuilt && options.preview ? environmentOf(project) : undefined,
   }
+}
+
+function dependsOnAddress(project: Project): boolean {
+  return project.hasHost || project.addressedGenerator?.takesHost === true
 }
 
 interface SiteBuild {
@@ -111,11 +132,12 @@ interface SiteBuild {
 
 /** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
 async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
-  if (!project.hasHost) return void (await build())
+  if (!project.hasHost && project.addressedGenerator === undefined) return void (await build())
   const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
   const urlOf = (host: string): string =>
     new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
-  const siteUrl = urlOf(`${name}.${network.suffix}`)
+  const { url = 'auto' } = project.target
+  const siteUrl = url === 'auto' ? urlOf(`${name}.${network.suffix}`) : new URL(url).origin
   const branch = options.branch || (encrypt ? undefined : git.branch) || 'preview'
   const host = options.preview ? branchHost(branch, name, network.suffix) : undefined
   await build({
@@ -124,5 +146,5 @@ async function buildFor({ name, encrypt, project, build }: SiteBuild, options: P
     siteUrl,
     url: host === undefined ? siteUrl : urlOf(host),
   })
-  return options.preview ? { source: { branch } } : undefined
+  return options.preview && dependsOnAddress(project) ? { source: { branch } } : undefined
 }

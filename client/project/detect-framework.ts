@@ -1,9 +1,14 @@
-// Recognises the framework of a project, with the library that Netlify uses for this.
+// Recognises the framework of a project. The library that Netlify uses for this finds those that `generators/` lacks.
 
 import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import * as v from 'valibot'
 import { firstExisting, readConfig } from './config-files.ts'
+import { findGenerator } from './generators/find-generator.ts'
+import type { Generator } from './generators/generator.ts'
+import { viteFiles } from './generators/node-generators.ts'
+import { findCall, findScript, outputOption, type Scripts } from './generators/scripts.ts'
+import { packageManagerOf } from './package-manager.ts'
 
 export interface Framework {
   /** Id from @netlify/build-info, such as `svelte-kit`; undefined without a framework. */
@@ -14,6 +19,10 @@ export interface Framework {
   readonly folder: string | undefined
   readonly packageName: string | undefined
   readonly packages: ReadonlySet<string>
+  readonly scripts: Scripts
+  readonly generator: Generator | undefined
+  /** False also for a tool that builds libraries as well. */
+  readonly isSite: boolean
   /** What the author must do before the project can be published. */
   readonly missingStep: string | undefined
 }
@@ -29,44 +38,35 @@ const packageJson = v.object({
   dependencies: names,
   devDependencies: names,
 })
-const byFiles = [
-  {
-    id: 'hugo',
-    name: 'Hugo',
-    build: { command: 'hugo --minify', directory: 'public' },
-    files: ['hugo.toml', 'hugo.yaml', 'hugo.yml', 'hugo.json', 'archetypes'],
-  },
-  {
-    id: 'vite',
-    name: 'Vite',
-    build: { command: 'vite build', directory: 'dist' },
-    files: ['js', 'mjs', 'ts', 'mts'].map(ending => `vite.config.${ending}`),
-  },
-]
+const plainVite = { id: 'vite', name: 'Vite', build: { command: 'vite build', directory: 'dist' } }
+/** The library finds these by the name of a file that other programs have too. */
+const unreliable = ['hugo', 'zola', 'jekyll']
+/** Packages that a generator's project or a library may depend on, without being built by them. */
+const inconclusive =
+  'astro docusaurus eleventy grunt gulp hono parcel solid-js svelte tanstack-router vite vitepress vue'.split(
+    ' ',
+  )
 
-/** Faults: config/invalid, config/unreadable. */
-export async function detectFramework(root: string): Promise<Framework> {
+/** `hostCommand` is the build command of a host's configuration. Faults: config/invalid, config/unreadable. */
+export async function detectFramework(root: string, hostCommand?: string): Promise<Framework> {
   const hasPackage = existsSync(join(root, 'package.json'))
   const own = hasPackage ? await readConfig(root, 'package.json', packageJson) : v.parse(packageJson, {})
-  const [{ Project }, { NodeFS, NoopLogger }] = await Promise.all([
-    import('@netlify/build-info'),
-    import('@netlify/build-info/node'),
-  ])
-  const files = new NodeFS()
-  files.logger = new NoopLogger()
-  // By default, the library would report its errors to Netlify.
-  const project = new Project(files, root, root).setReportFn(() => {})
-  await project.detectPackageManager()
   const packages = new Set(Object.keys({ ...own.dependencies, ...own.devDependencies }))
-  // The library takes every config.json for that of Hugo, and every vite.config.js for that of several frameworks.
-  const found = ((await project.detectFrameworksInPath(root)) ?? []).find(
-    ({ id, configFiles, npmDependencies }) => {
-      const usesVite = configFiles.some(file => file.startsWith('vite.config.'))
-      return id !== 'hugo' && (!usesVite || npmDependencies.some(name => packages.has(name)))
-    },
-  )
-  const framework = found ?? byFiles.find(({ files }) => firstExisting(root, files) !== undefined)
-  const script = project.getNpmScriptCommand('build')
+  const common = { packageName: own.name, packages, scripts: own.scripts }
+  const runner = `${packageManagerOf(root).name} run`
+  const generator = await findGenerator(root)
+  const found = generator === undefined || hasPackage ? await askLibrary(root, packages) : undefined
+  const isSite = found !== undefined && !inconclusive.includes(found.id)
+  if (generator !== undefined && !isSite) {
+    const script = findScript(generator, own.scripts) ?? opaqueScript(generator, own.scripts)
+    const build = script === undefined ? generator.command : `${runner} ${script}`
+    const call = findCall(hostCommand ?? build, generator, own.scripts) ?? ''
+    const folder = posix.join(outputOption(call, generator) ?? generator.output, '.')
+    const { id, name } = generator
+    return { ...common, id, name, build, folder, generator, isSite: true, missingStep: undefined }
+  }
+  const framework = found ?? (firstExisting(root, viteFiles) ? plainVite : undefined)
+  const script = `${runner} build`
   // A library for servers, such as Hono, has no build of its own.
   const hasBuild = framework !== undefined && ![script, 'npm run build'].includes(framework.build.command)
   const text = `${own.scripts['build']}`
@@ -81,9 +81,37 @@ export async function detectFramework(root: string): Promise<Framework> {
     name: framework?.name,
     build: hasOpenNext && !text.includes(openNextBuild) ? openNextBuild : isOnlyWrangler ? undefined : usual,
     folder: hasBuild ? framework.build.directory.replace(/\/$/, '') : undefined,
-    packageName: own.name,
-    packages,
+    ...common,
+    generator: undefined,
+    isSite,
   }
+}
+
+/** A script may run the generator through a program of its own. Beside documentation, it builds the product. */
+function opaqueScript({ id, installHint }: Generator, scripts: Scripts): string | undefined {
+  if (!('build' in scripts) || ['vitepress', 'mkdocs', 'sphinx'].includes(id)) return undefined
+  const isFromNpm = installHint === undefined
+  return isFromNpm || /\b(gulp|grunt|make|node|sh|bash|hugo|zola|jekyll)\b/.test(`${scripts['build']}`)
+    ? 'build'
+    : undefined
+}
+
+async function askLibrary(root: string, packages: ReadonlySet<string>) {
+  const [{ Project }, { NodeFS, NoopLogger }] = await Promise.all([
+    import('@netlify/build-info'),
+    import('@netlify/build-info/node'),
+  ])
+  const files = new NodeFS()
+  files.logger = new NoopLogger()
+  // By default, the library would report its errors to Netlify.
+  const project = new Project(files, root, root).setReportFn(() => {})
+  await project.detectPackageManager()
+  const found = (await project.detectFrameworksInPath(root)) ?? []
+  // The library takes every vite.config.js for that of several frameworks.
+  return found.find(({ id, configFiles, npmDependencies }) => {
+    const isAmbiguous = configFiles.some(file => file.startsWith('vite.config.'))
+    return !unreliable.includes(id) && (!isAmbiguous || npmDependencies.some(name => packages.has(name)))
+  })
 }
 
 function isNextExport(root: string, buildScript: string): boolean {

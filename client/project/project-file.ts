@@ -9,7 +9,11 @@ export interface ProjectFile {
   /** Relative to the project file. By default determined by the project's framework or host. */
   readonly folder?: string
   readonly name?: string
-  /** Shell command that creates the folder. */
+  /** Folder of the project in a monorepo, relative to the project file. */
+  readonly root?: string
+  /** Origin for which the site is built, or `auto` for its address in the network. */
+  readonly url?: string
+  /** Shell command that creates the folder, run in `root`. */
   readonly build?: string
   /** Git branch that goes live. Any other checkout becomes a preview. */
   readonly productionBranch?: string
@@ -30,7 +34,17 @@ export interface ProjectFile {
 }
 
 export const projectFileName = 'inxt.json'
-const texts = ['folder', 'name', 'build', 'env', 'network', 'suffix', 'productionBranch'] as const
+const texts = [
+  'folder',
+  'name',
+  'build',
+  'env',
+  'network',
+  'suffix',
+  'productionBranch',
+  'root',
+  'url',
+] as const
 const patternsMax = 1000
 
 /** `source` is the path, for errors. Fault config/invalid with a line for each error. */
@@ -54,6 +68,8 @@ export function parseProject(text: string, source: string): ProjectFile {
     if (key === 'smokeTest') return pathErrors(value)
     if (key === 'productionBranch' && typeof value === 'string' && !isBranchName(value))
       return ['"productionBranch" must be the name of one git branch, such as "main"']
+    if (key === 'url' && typeof value === 'string' && value !== 'auto' && !isOrigin(value))
+      return ['"url" must be "auto", or a URL without a path, such as "https://example.com"']
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
       return [
@@ -84,6 +100,11 @@ export function withProductionBranch(text: string, branch: string): string {
 /** Refuses patterns, full refs and the characters that git forbids, none of which could ever match. */
 export function isBranchName(text: string): boolean {
   return /^(?!refs\/|-)[^\p{Cc}\s~^:?*[\\]{1,255}$/u.test(text)
+}
+
+/** The origin becomes part of a shell command, and a URL's host may contain `$` and `&`. */
+function isOrigin(text: string): boolean {
+  return /^https?:\/\/[\w.-]+(:\d+)?\/$/.test(URL.parse(text)?.href ?? '')
 }
 
 function pathErrors(value: unknown): string[] {

@@ -18,23 +18,20 @@ import {
 import { addCloudflare, hasPagesWorker, pagesFunctionsOf } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
+import { builtFolders, findOutput, finishedFolder, type Hosts, unexpectedOutput } from './find-output.ts'
+import { addFormerBasePath } from './former-base-path.ts'
 import { addApplicationFallback, addServer, adviceFor } from './framework-output.ts'
+import type { Generator } from './generators/generator.ts'
 import { gitBranch } from './git-source.ts'
 import { addHashedNames } from './hashed-names.ts'
-import { addNetlify, type Netlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
+import { addNetlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
 import { projectFileName } from './project-file.ts'
+import { foldersUpFrom } from './repository.ts'
 import { findWrangler } from './run-wrangler.ts'
 import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
-import { addVercel, readVercel, type Vercel, vercelFiles, vercelScript } from './vercel.ts'
+import { addVercel, readVercel, vercelFiles, vercelScript } from './vercel.ts'
 import { addWebFunctions, type WebFunctions } from './web-functions.ts'
-import {
-  assetsFolderOf,
-  checkWrangler,
-  readWrangler,
-  redirectFile,
-  type Wrangler,
-  wranglerFiles,
-} from './wrangler-config.ts'
+import { checkWrangler, readWrangler, redirectFile, type Wrangler, wranglerFiles } from './wrangler-config.ts'
 
 export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'> {
   readonly folder: string
@@ -48,6 +45,8 @@ export interface BuildTarget {
   readonly env?: string | undefined
   /** Environment of the live site, and the default for `env`. */
   readonly liveEnv?: string | undefined
+  /** `url` of the project file. Without it, a generator keeps its configured address. */
+  readonly url?: string | undefined
   readonly isPreview?: boolean | undefined
   /** Netlify has a context for each branch. The default is the branch of git. */
   readonly branch?: string | undefined
@@ -67,17 +66,7 @@ export interface BuildStep {
   readonly toolFolders: readonly string[]
 }
 
-interface Hosts {
-  /** `package.json` script to run instead of `build`. */
-  readonly script?: string | undefined
-  readonly wrangler?: Wrangler | undefined
-  readonly netlify?: Netlify | undefined
-  readonly vercel?: Vercel | undefined
-}
-
 const hostFiles = [...wranglerFiles, redirectFile, netlifyFile, ...vercelFiles]
-const builtFolders = ['dist', 'build', 'out']
-const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
 /** Files excluded from a site in the project's own folder. */
 const toolFiles = [
   projectFileName,
@@ -99,16 +88,18 @@ function hasFunctionsFor(root: string, folder: string): boolean {
   return pagesFunctionsOf(root).some(path => isRelated || basename(path).startsWith('_middleware.'))
 }
 
+export const hasHostFile = (folder: string): boolean => firstExisting(folder, hostFiles) !== undefined
+
 export class Project {
   readonly root: string
   readonly target: BuildTarget
-  readonly #framework: Framework
+  readonly framework: Framework
   readonly #hosts: Hosts
 
   private constructor(root: string, target: BuildTarget, framework: Framework, hosts: Hosts) {
     this.root = root
     this.target = target
-    this.#framework = framework
+    this.framework = framework
     this.#hosts = hosts
   }
 
@@ -128,30 +119,28 @@ export class Project {
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
     const script = vercel && (await vercelScript(root))
     const base = resolve(root, `./${netlify?.build.base ?? ''}`)
-    return new Project(root, target, await detectFramework(requireFolder(base)), {
-      wrangler,
-      netlify,
-      vercel,
-      script,
-    })
+    const framework = await detectFramework(
+      requireFolder(base),
+      netlify?.build.command ?? vercel?.buildCommand ?? undefined,
+    )
+    return new Project(root, target, framework, { wrangler, netlify, vercel, script })
   }
 
   /** Returns the project that has `folder` as its root or as its output. Faults as those of `open`. */
   static async around(folder: string, target: BuildTarget = {}): Promise<Project | undefined> {
     const path = requireFolder(folder)
     if (existsSync(join(path, optionsFile))) return undefined
-    const isHosted = (root: string): boolean => firstExisting(root, hostFiles) !== undefined
     // Builds write a wrangler.json among their files, too.
     for (const root of [dirname(path), dirname(dirname(path))]) {
       const isOutput = /^(dist|build|out|\.output|\.svelte-kit)\b/.test(pathWithin(root, path)!)
       const hasServer = firstExisting(root, ['functions', netlifyFolder]) !== undefined
-      if (!isHosted(root) && !hasServer && !(isOutput && existsSync(join(root, 'package.json')))) continue
+      if (!hasHostFile(root) && !hasServer && !(isOutput && existsSync(join(root, 'package.json')))) continue
       const project = await Project.open(root, target)
-      const output = await project.#findOutput(await readWrangler(root))
+      const output = findOutput(project, { ...project.#hosts, wrangler: await readWrangler(root) })
       if (output !== undefined && pathWithin(path, output) !== undefined) return project
       if (output === undefined && hasFunctionsFor(root, path)) return project
     }
-    return isHosted(path) || hasPagesWorker(path) || pagesFunctionsOf(path).length > 0
+    return hasHostFile(path) || hasPagesWorker(path) || pagesFunctionsOf(path).length > 0
       ? Project.open(path, target)
       : undefined
   }
@@ -160,22 +149,55 @@ export class Project {
   get kind(): string | undefined {
     const { wrangler, netlify, vercel } = this.#hosts
     const host = wrangler ? 'Cloudflare' : netlify ? 'Netlify' : vercel ? 'Vercel' : undefined
-    const { name = host && 'A project' } = this.#framework
+    const { name = host && 'A project' } = this.framework
     return host === undefined ? name : `${name} for ${host}`
+  }
+
+  /** Absolute paths of the files that show the `kind`. */
+  get evidence(): string[] {
+    const { id, generator } = this.framework
+    const own = generator?.evidence ?? (id && firstExisting(this.base, ['package.json']))
+    const host = firstExisting(this.root, hostFiles)
+    return [own ? join(this.base, own) : [], host ? join(this.root, host) : []].flat()
   }
 
   /** What the author must do before the project can be published. */
   get missingStep(): string | undefined {
-    return this.#framework.missingStep
+    return this.framework.missingStep
   }
 
   get name(): string {
-    return this.#hosts.wrangler?.name ?? this.#framework.packageName ?? basename(this.root)
+    return this.#hosts.wrangler?.name ?? this.framework.packageName ?? basename(this.root)
   }
 
   /** Whether the project is for Cloudflare, Netlify or Vercel. */
   get hasHost(): boolean {
     return Object.values(this.#hosts).some(Boolean) || pagesFunctionsOf(this.root).length > 0
+  }
+
+  /** Absolute folder of the framework. */
+  get base(): string {
+    return resolve(this.root, `./${this.#hosts.netlify?.build.base ?? ''}`)
+  }
+
+  /** False for a folder that is more likely the root of a monorepo, or a library. */
+  get hasSite(): boolean {
+    const pages = ['.', 'src', 'public', 'dist', 'build', 'out'].map(folder => `${folder}/index.html`)
+    return this.hasHost || this.framework.isSite || firstExisting(this.root, pages) !== undefined
+  }
+
+  /** Whether a subfolder has the pages of this project. */
+  isBuiltFrom(folder: string): boolean {
+    const { netlify, vercel } = this.#hosts
+    const output = netlify?.build.publish ?? vercel?.outputDirectory
+    if (output && pathWithin(folder, join(this.root, output))) return true
+    return [this.base, resolve(this.base, this.framework.generator?.sources ?? '')].includes(folder)
+  }
+
+  /** The generator, if the build tells it the address of the site. */
+  get addressedGenerator(): Generator | undefined {
+    const hasServer = this.#hosts.wrangler?.main !== undefined
+    return this.target.url === undefined || hasServer ? undefined : this.framework.generator
   }
 
   get isWorker(): boolean {
@@ -185,7 +207,7 @@ export class Project {
 
   get build(): string | undefined {
     const { wrangler, netlify, vercel, script } = this.#hosts
-    const usual = this.#hasViteOnlyForTests ? undefined : this.#framework.build
+    const usual = this.#hasViteOnlyForTests ? undefined : this.framework.build
     const runner = /^(pnpm|yarn|bun) /.exec(usual ?? '')?.[1] ?? 'npm'
     const own = wrangler?.build?.command ?? netlify?.build.command ?? vercel?.buildCommand
     const command = own ?? (script === undefined ? usual : `${runner} run ${script}`)
@@ -196,7 +218,7 @@ export class Project {
   /** Vitest needs Vite, also in a Worker for which Vite has nothing to build. */
   get #hasViteOnlyForTests(): boolean {
     const { main, assets } = this.#hosts.wrangler ?? {}
-    const { id, build, packages } = this.#framework
+    const { id, build, packages } = this.framework
     if (main === undefined || id !== 'vite' || build !== 'vite build') return false
     const isOutput = (path = ''): boolean => builtFolders.some(folder => path.split('/').includes(folder))
     const hasInput = packages.has('@cloudflare/vite-plugin') || existsSync(join(this.root, 'index.html'))
@@ -216,7 +238,7 @@ export class Project {
    */
   async commandFor(named: string): Promise<string | undefined> {
     const { netlify, script } = this.#hosts
-    if (script !== undefined && named === this.#framework.build) return this.build
+    if (script !== undefined && named === this.framework.build) return this.build
     if (netlify === undefined || named === this.build) return named
     const plain = [await Project.open(this.root), await Project.open(this.root, { branch: '' })]
     return plain.some(({ build }) => build === named) ? this.build : named
@@ -225,36 +247,35 @@ export class Project {
   /** Without `deployment`, the build gets only the variables of the configuration. */
   buildStep(command: string, deployment?: Deployment): BuildStep {
     const { wrangler, netlify, vercel } = this.#hosts
-    const isNuxtServer = this.#framework.id === 'nuxt' && wrangler === undefined
+    const isNuxtServer = this.framework.id === 'nuxt' && wrangler === undefined
     const all = {
       ...(isNuxtServer && { NITRO_PRESET: 'cloudflare_pages' }),
-      ...(deployment && this.#hostVariables(deployment)),
+      ...(this.addressedGenerator?.id === 'jekyll' && { JEKYLL_ENV: 'production' }),
+      ...(deployment && this.hasHost && this.#hostVariables(deployment)),
       ...(netlify?.build.environment ?? vercel?.build?.env),
     }
     const given = Object.entries(all).flatMap(([name, value]) =>
       value === undefined ? [] : [[name, `${value}`]],
     )
-    const toolFolders: string[] = []
-    for (let folder = resolve(this.root, this.#workingFolder ?? ''); ; folder = dirname(folder)) {
-      toolFolders.push(join(folder, 'node_modules', '.bin'))
-      if (folder === dirname(folder)) return { command, variables: Object.fromEntries(given), toolFolders }
-    }
+    const folders = foldersUpFrom(resolve(this.root, this.#workingFolder ?? ''))
+    const toolFolders = folders.map(folder => join(folder, 'node_modules', '.bin'))
+    return { command, variables: Object.fromEntries(given), toolFolders }
   }
 
   #hostVariables(at: Deployment): Record<string, string | undefined> {
     const { netlify, vercel } = this.#hosts
     const { env, isPreview } = this.target
-    if (netlify) return netlifyVariables(netlify.context, at, this.#framework)
-    if (vercel) return vercelVariables(env ?? (isPreview ? 'preview' : 'production'), at, this.#framework)
+    if (netlify) return netlifyVariables(netlify.context, at, this.framework)
+    if (vercel) return vercelVariables(env ?? (isPreview ? 'preview' : 'production'), at, this.framework)
     return this.isWorker ? workerVariables(env, at) : pagesVariables(at)
   }
 
   /** Returns the folder of the site if no configuration of a host or adapter decides it, and it is known by now. */
   fixedFolder(): string | undefined {
-    const { id, folder, build } = this.#framework
+    const { id, folder, build } = this.framework
     if (Object.values(this.#hosts).some(Boolean) || id === 'svelte-kit' || id === 'nuxt') return undefined
     if (id === 'next') return 'out'
-    return folder ?? (build === undefined ? this.#finishedFolder() : undefined)
+    return folder ?? (build === undefined ? finishedFolder(this) : undefined)
   }
 
   /**
@@ -264,11 +285,14 @@ export class Project {
   async site(named?: string): Promise<ProjectSite> {
     const { root } = this
     const wrangler = await readWrangler(root, this.target)
-    const folder = await this.#folderOf(wrangler, named)
+    const folder = this.#folderOf(wrangler, named)
     const draft = await SiteDraft.open(root, folder)
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
     const functions = await this.#addRules(draft, true)
+    if (!this.hasHost) addFormerBasePath(draft, this.addressedGenerator)
+    // Jekyll copies every file of the project.
+    if (this.framework.id === 'jekyll') draft.omitted.push(`/${projectFileName}`)
     if (functions !== undefined) await addWebFunctions(draft, functions)
     const { toolsOf } = this.target
     const runsTools = toolsOf !== undefined && pathWithin(root, toolsOf) !== undefined
@@ -280,9 +304,9 @@ export class Project {
     )
       draft.notes.push(`the project's Wrangler bundles the Worker only if the command runs in ${root}`)
     if (!draft.has(optionsFile)) await addCloudflare(draft, wrangler, runsTools)
-    if (!draft.has(optionsFile)) await addServer(draft, this.#framework)
+    if (!draft.has(optionsFile)) await addServer(draft, this.framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
-      addApplicationFallback(draft, this.#framework)
+      addApplicationFallback(draft, this.framework)
     if (isOwnLayout && wrangler !== undefined)
       draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
     const unread = [
@@ -295,7 +319,7 @@ export class Project {
       if (existsSync(join(root, file)) && !draft.has(file))
         draft.notes.push(`${file} is not read: its rules have no effect`)
     if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
-    addHashedNames(draft, this.#framework)
+    addHashedNames(draft, this.framework)
     await draft.finish()
     const { generated, omitted, bundled, notes, unsupported } = draft
     return { folder: relative('.', folder ?? root) || '.', generated, omitted, bundled, notes, unsupported }
@@ -315,9 +339,13 @@ export class Project {
     return vercel && (await addVercel(draft, vercel, this.build !== undefined))
   }
 
-  async #folderOf(wrangler: Wrangler | undefined, named: string | undefined): Promise<string | undefined> {
-    const output = await this.#findOutput(wrangler)
+  #folderOf(wrangler: Wrangler | undefined, named: string | undefined): string | undefined {
+    const output = findOutput(this, { ...this.#hosts, wrangler })
     const given = named !== undefined && existsSync(named) ? realpathSync(named) : named && resolve(named)
+    const isGuessed =
+      this.framework.generator !== undefined && output !== undefined && (given ?? output) === output
+    const written = isGuessed ? unexpectedOutput(this.base, output, performance.timeOrigin) : undefined
+    if (written !== undefined) return realpathSync(written)
     const isHosted = (wrangler ?? this.#hosts.netlify ?? this.#hosts.vercel) !== undefined
     // The folder that contains the static files may contain the server as well.
     const containsOutput =
@@ -332,47 +360,15 @@ export class Project {
       output === undefined
         ? 'the project has no folder with a site'
         : `${relative('.', output)} does not exist`
+    const { id, generator } = this.framework
     const advice =
-      this.#framework.id === undefined
-        ? 'Name the folder: inxt init --folder PATH'
-        : adviceFor(this.#framework)
+      id === undefined || generator !== undefined
+        ? `If the site is in another folder, set "folder" in ${projectFileName}, which \`inxt init\` writes.`
+        : adviceFor(this.framework)
     throw new Fault('input/invalid', what, {
       meaning: 'There is nothing to publish.',
-      hint: this.build === undefined && output === undefined ? advice : `Build the project first. ${advice}`,
+      hint: this.build === undefined ? advice : `It is expected after \`${this.build}\`. ${advice}`,
     })
-  }
-
-  /** Returns an absolute path, which may not exist. */
-  async #findOutput(wrangler: Wrangler | undefined): Promise<string | undefined> {
-    const assets = wrangler && assetsFolderOf(wrangler)
-    if (assets !== undefined || wrangler?.main !== undefined) return assets
-    const { netlify, vercel } = this.#hosts
-    const base = resolve(this.root, `./${netlify?.build.base ?? ''}`)
-    const isNext = this.#framework.id === 'next'
-    const folder =
-      (isNext ? 'out' : (netlify?.build.publish ?? vercel?.outputDirectory)) ??
-      this.#frameworkFolder(base) ??
-      (vercel && (firstExisting(base, ['public']) ?? '.')) ??
-      this.#finishedFolder()
-    if (folder === undefined) return undefined
-    const output = resolve(base, `./${folder}`)
-    const hasServer =
-      this.#framework.id !== undefined && ['client', 'server'].every(name => existsSync(join(output, name)))
-    return hasServer ? join(output, 'client') : output
-  }
-
-  #frameworkFolder(base: string): string | undefined {
-    const { id, folder, packages } = this.#framework
-    if (id === 'svelte-kit' && packages.has('@sveltejs/adapter-cloudflare')) return '.svelte-kit/cloudflare'
-    if (id === 'nuxt' && !existsSync(join(base, 'dist', '_worker.js'))) return '.output/public'
-    return folder
-  }
-
-  #finishedFolder(): string | undefined {
-    const hasIndex = (folder: string): boolean => existsSync(join(this.root, folder, 'index.html'))
-    const built = this.build === undefined ? [] : builtFolders
-    const found = [...built, '.'].find(hasIndex) ?? firstExisting(this.root, finishedFolders)
-    return found ?? (this.build === undefined && hasPagesWorker(this.root) ? '.' : undefined)
   }
 }
 

@@ -1,6 +1,6 @@
 // Chooses the file and the content of a project's CI workflow, and lists what its author must still set up.
 
-import { join, posix } from 'node:path'
+import { join, posix, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import type { Project } from '../project/project.ts'
@@ -34,17 +34,19 @@ export async function planWorkflow(
       hint: 'Write your own, with --reader-passphrase-file.',
     })
   const { productionBranch } = file
-  const prefix = await git(project.root, 'rev-parse', '--show-prefix')
+  // A project file with `root` is in the working folder, and the jobs run there.
+  const home = file.root === undefined ? project.root : resolve()
+  const prefix = await git(home, 'rev-parse', '--show-prefix')
   if (prefix === undefined || productionBranch === undefined)
     throw new Fault('input/invalid', 'a workflow needs a git repository and a production branch', {
       hint: 'Run `git init`, or add --production-branch NAME.',
     })
   const folder = prefix.replace(/\/$/, '')
   const build = file.build ?? project.build
-  const buildFolder = /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.'
+  const buildFolder = posix.join(file.root ?? '.', /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.')
   for (const text of [productionBranch, folder, buildFolder]) requirePlain(text)
   const { commands, notes } = await installCommands({
-    root: project.root,
+    root: home,
     folders: foldersUpToRoot(folder, buildFolder),
     description: build === undefined ? '' : `${project.kind} ${build}`,
     variables: project.buildStep(build ?? '').variables,
@@ -70,7 +72,7 @@ export async function planWorkflow(
     preview: 'the masked, unprotected variable INXT_KEY for the environments "preview/*"',
   })
   const text = gitlabWorkflow(plan)
-  const pipeline = await readOptionalText(join(project.root, repository, gitlabFile))
+  const pipeline = await readOptionalText(join(home, repository, gitlabFile))
   // An existing pipeline may have other jobs, so it is never replaced.
   const path = pipeline === undefined || pipeline === text ? gitlabFile : `.gitlab/inxt-${name}.yml`
   if (path !== gitlabFile)

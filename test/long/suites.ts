@@ -293,6 +293,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     usualS: 63,
     covers: ['resolver', 'local-resolver'],
   },
+  repositories: {
+    summary: 'checkouts of static sites are published without an option, and have no broken asset or sitemap',
+    command: 'test/frameworks/repositories.ts',
+    covers: [],
+    needsArguments: true,
+  },
   templates: {
     summary: 'the templates in a checkout of cloudflare/templates pass their own browser tests',
     command: 'test/frameworks/templates.ts',

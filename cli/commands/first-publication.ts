@@ -1,0 +1,86 @@
+// `inxt publish` in a project without `inxt.json`: guesses a name, and writes the file once the site is published.
+
+import { realpathSync } from 'node:fs'
+import { Fault } from '../../base/fault.ts'
+import { writeWhole } from '../../base/io/file.ts'
+import { openToRead } from '../../client/open-to-read.ts'
+import { defaultBranch } from '../../client/project/git-checkout.ts'
+import { guessName } from '../../client/project/guess-name.ts'
+import type { Project } from '../../client/project/project.ts'
+import { type ProjectFile, projectFileName } from '../../client/project/project-file.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { printBuildNote } from '../build-note.ts'
+import { askYesOrNo } from '../cost-confirmation.ts'
+import { findNetwork } from '../open-chain.ts'
+import { placeOf, siteLabel } from '../project.ts'
+import { canAsk } from '../standard-streams.ts'
+import type { PublishingOptions } from './publication-options.ts'
+
+interface PublishOptions extends PublishingOptions {
+  readonly dryRun: boolean
+  readonly preview: boolean
+  readonly encrypt: boolean
+  readonly env?: string
+}
+
+export class FirstPublication {
+  readonly name: string
+  readonly #project: Project
+  readonly #options: PublishOptions
+  #mayReplace = false
+
+  private constructor(name: string, project: Project, options: PublishOptions) {
+    this.name = name
+    this.#project = project
+    this.#options = options
+  }
+
+  /** Faults: name/*, and those of `requireUnused`. */
+  static async begin(project: Project, options: PublishOptions): Promise<FirstPublication> {
+    const name = guessName(project, realpathSync('.'))
+    printBuildNote(
+      `the site is named ${name}, after the project, and gets an ${projectFileName}. For another name: inxt init NAME`,
+    )
+    const first = new FirstPublication(await siteLabel(name), project, options)
+    await first.requireUnused()
+    return first
+  }
+
+  /** `--yes` is no consent here, because build servers pass it with every command. Faults: input/invalid, chain/*. */
+  async requireUnused(): Promise<void> {
+    if (this.#mayReplace) return
+    const { name } = this
+    await using chain = await openToRead(await findNetwork(this.#options))
+    if ((await readName(chain.reader, chain.addresses, name)).owner === zeroAddress) return
+    this.#mayReplace =
+      !this.#options.yes &&
+      canAsk() &&
+      (await askYesOrNo(`  A site named ${name} exists already. Publish this project to it?`))
+    if (this.#mayReplace) return
+    throw new Fault('input/invalid', `a site named ${name} exists already`, {
+      meaning: 'The name was only guessed, so nothing was published.',
+      hint: `If that site is this project, run \`inxt init ${name}\`. Otherwise choose a name: inxt init NAME`,
+    })
+  }
+
+  /** Call it after the publication has succeeded. */
+  async remember(): Promise<void> {
+    const { dryRun, print, network, encrypt, env, preview } = this.#options
+    if (dryRun || print) return
+    const productionBranch = await defaultBranch('.')
+    const file: ProjectFile = {
+      name: this.name,
+      ...placeOf(this.#project),
+      ...(env !== undefined && !preview && { env }),
+      // Without a build, the site may be the folder that contains the file.
+      ...(this.#project.build === undefined && { ignore: [projectFileName] }),
+      ...(encrypt && { encrypt }),
+      ...(network !== undefined && { network }),
+      // In another network, the name may belong to another site.
+      suffix: (await findNetwork(this.#options)).suffix,
+      ...(productionBranch !== undefined && { productionBranch }),
+    }
+    await writeWhole(projectFileName, `${JSON.stringify(file, null, 2)}\n`)
+  }
+}

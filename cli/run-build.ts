@@ -1,0 +1,89 @@
+// Runs the build of a project. Its output goes to standard error, because standard output may be JSON.
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { delimiter, join, relative } from 'node:path'
+import { Fault } from '../base/fault.ts'
+import { keyVariable } from '../base/io/environment-variables.ts'
+import { printableLines } from '../base/text/printable-text.ts'
+import type { Deployment } from '../client/project/build-variables.ts'
+import { type BuildPlan, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
+import type { Project } from '../client/project/project.ts'
+import { projectFileName } from '../client/project/project-file.ts'
+import { printBuildNote } from './build-note.ts'
+
+/** Exit code of a POSIX shell for a program that it cannot find. */
+const notFound = 127
+
+/** Fault build/failed. */
+export async function runBuild(project: Project, command: string, at?: Deployment): Promise<void> {
+  const plan = await planBuild(project, command, at)
+  for (const note of plan.notes) printBuildNote(note)
+  if (plan.installer !== undefined) {
+    // With NODE_ENV=production, the generator would be left out as a development dependency.
+    const env = { ...environmentOf(plan), NODE_ENV: undefined }
+    await run(plan.installer.install, plan.installer.folder, env, () => [
+      'Install the packages yourself, and run this command again.',
+    ])
+  }
+  await using stack = new AsyncDisposableStack()
+  for (const [name, text] of Object.entries(plan.files)) {
+    const path = join(project.base, name)
+    // An interrupted build leaves the file behind, and a link in its place must not be followed.
+    await rm(path, { force: true })
+    await writeFile(path, text, { flag: 'wx' })
+    stack.defer(() => rm(path, { force: true }))
+  }
+  await run(plan.command, project.root, environmentOf(plan), () => [
+    ...prerequisitesOf(project),
+    `For another command, set "build" in ${projectFileName}, which \`inxt init\` writes.`,
+  ])
+}
+
+/** Variable names are case-insensitive on Windows. */
+const pathVariable = (): string =>
+  Object.keys(process.env).find(name => name.toUpperCase() === 'PATH') ?? 'PATH'
+
+function environmentOf({ variables, toolFolders }: BuildPlan): NodeJS.ProcessEnv {
+  const path = pathVariable()
+  return {
+    ...variables,
+    ...process.env,
+    // A bundler could copy the key into the site.
+    [keyVariable]: undefined,
+    [path]: [...toolFolders, process.env[path]].join(delimiter),
+  }
+}
+
+async function run(
+  command: string,
+  cwd: string,
+  env: NodeJS.ProcessEnv,
+  hints: () => string[],
+): Promise<void> {
+  const prompt = `${relative('.', cwd)} $`.trim()
+  process.stderr.write(`\n  ${printableLines(`${prompt} ${command}`)}\n`)
+  const child = spawn(command, { shell: true, cwd, env, stdio: ['ignore', process.stderr, process.stderr] })
+  const [code, signal] = await once(child, 'exit')
+  if (code === 0) return
+  const missing = code === notFound ? missingProgram(command, env) : undefined
+  if (missing === undefined) {
+    throw new Fault('build/failed', `\`${command}\` ended with ${signal ?? `exit code ${code}`}`, {
+      hint: ['Read its output above. Depending on the cause:', ...hints()].join('\n'),
+    })
+  }
+  const isManager = ['pnpm', 'yarn', 'bun'].includes(missing)
+  throw new Fault('build/failed', `${missing} is not installed`, {
+    meaning: 'The project is built with it, so nothing was published.',
+    hint: isManager ? `Install it: npm install --global ${missing}` : hints().join('\n'),
+  })
+}
+
+/** Returns the first program of a command, if it is not in the search path. */
+function missingProgram(command: string, env: NodeJS.ProcessEnv): string | undefined {
+  const program = /^(?:cd "[^"]*" && )?(?!cd |export |set |if |for )([\w-]+)( |$)/.exec(command)?.[1]
+  const folders = env[pathVariable()]!.split(delimiter)
+  return program === undefined || folders.some(one => existsSync(join(one, program))) ? undefined : program
+}

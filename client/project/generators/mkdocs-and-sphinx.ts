@@ -1,0 +1,75 @@
+// Recognises the documentation generators of Python.
+
+import { join, posix, relative } from 'node:path'
+import { firstExisting } from '../config-files.ts'
+import { foldersUpToRepository } from '../repository.ts'
+import type { Generator } from './generator.ts'
+import { asText, readSettings, textOf } from './settings.ts'
+
+const overrideFile = '.inxt-mkdocs.yml'
+const requirementFiles = [
+  'docs/requirements.txt',
+  'requirements/docs.txt',
+  'requirements-docs.txt',
+  'docs-requirements.txt',
+  'requirements.txt',
+  'pyproject.toml',
+]
+
+export async function findMkdocs(folder: string): Promise<Generator | undefined> {
+  const file = firstExisting(folder, ['mkdocs.yml', 'mkdocs.yaml'])
+  if (file === undefined) return undefined
+  const settings = await readSettings(join(folder, file))
+  return {
+    id: 'mkdocs',
+    name: 'MkDocs',
+    evidence: file,
+    command: 'mkdocs build',
+    invocation: /^mkdocs build\b/,
+    output: asText(settings['site_dir']) ?? 'site',
+    sources: asText(settings['docs_dir']) ?? 'docs',
+    address: asText(settings['site_url']),
+    takesHost: true,
+    needsNodePackages: false,
+    installHint: installHint(folder, 'mkdocs'),
+    override: origin => ({
+      options: { '--config-file': overrideFile },
+      files: { [overrideFile]: JSON.stringify({ INHERIT: file, site_url: `${origin}/` }) },
+    }),
+  }
+}
+
+export function findSphinx(folder: string): Generator | undefined {
+  const file = firstExisting(folder, ['conf.py', 'source/conf.py'])
+  if (file === undefined) return undefined
+  const sources = posix.dirname(file)
+  const code = textOf(join(folder, file))
+  const hasStartPage = firstExisting(join(folder, sources), ['index.rst', 'index.md', 'contents.rst'])
+  if (!hasStartPage && !/^(html_theme|master_doc|root_doc)\b/m.test(code)) return undefined
+  // The two layouts of sphinx-quickstart, whose build folders projects already ignore.
+  const build = sources === '.' ? '_build' : 'build'
+  return {
+    id: 'sphinx',
+    name: 'Sphinx',
+    evidence: file,
+    command: `sphinx-build -M html ${sources} ${build}`,
+    invocation: /^sphinx-build\b/,
+    output: `${build}/html`,
+    sources,
+    address: /^html_baseurl *= *["']([^"'\n]+)/m.exec(code)?.[1],
+    takesHost: true,
+    needsNodePackages: false,
+    installHint: installHint(folder, 'sphinx'),
+    override: origin => ({ options: { '-D html_baseurl=': `${origin}/` } }),
+  }
+}
+
+function installHint(folder: string, name: string): string {
+  const list = foldersUpToRepository(folder)
+    .flatMap(one => requirementFiles.map(file => join(one, file)))
+    .find(path => textOf(path).toLowerCase().includes(name))
+  if (list === undefined) return `Install the generator, its theme and its plugins: pip install ${name}`
+  return list.endsWith('.txt')
+    ? `Install the project's Python packages: pip install -r ${relative('.', list)}`
+    : `Install the Python packages that ${relative('.', list)} lists for the documentation.`
+}
