@@ -151,9 +151,13 @@ async function change(
   if (create) await requireCreatable(chain, wallet.address, name, create)
   else await requireRight(chain, wallet.address, 'secrets', name)
   await using channel = await PrivateEdges.open(chain)
-  const admitted = await admittedEdges(chain, live, name, cidOf(zonehash))
-  const { network } = channel.holder
   const copies = copiesNeeded(live.length, request.copies)
+  // A new site has no zone, and so admits all edges.
+  const known = create ? undefined : await admittedEdges(chain, live, name, cidOf(zonehash))
+  const changes = await changesFor((known?.isOpen ?? true) && !isPrivateNetwork(chain.addresses))
+  if (create) await createSite(chain, request, name)
+  const admitted = known ?? (await admittedEdges(chain, live, name, undefined))
+  const { network } = channel.holder
   const send = async (key: string, value: string | null, at: number): Promise<void> => {
     const secret = { key, value, at, network }
     const signature = await wallet.sign(secretText(name, secret))
@@ -165,9 +169,6 @@ async function change(
       return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })
   }
-  const hasStrangers = admitted.isOpen && !isPrivateNetwork(chain.addresses)
-  const changes = await changesFor(hasStrangers)
-  if (create) await createSite(chain, request, name)
   for (const [key, value] of changes)
     for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
       at = await send(request.isPreview ? previewMark + key : key, value, at).then(

@@ -82,7 +82,7 @@ export async function planWorkflow(
 
 function setUpSteps(name: string, places: { readonly live: string; readonly preview: string }): string[] {
   const newKey = (role: string, scope: string): string =>
-    `inxt key new ${name.slice(0, 20)}-${role} --site ${name} --scope ${scope} --expires 365d`
+    `inxt key new ${name.slice(0, 30)}-${role} --site ${name} --scope ${scope} --expires 365d`
   return [
     'Upload the npm package of INXT, and put its URL in the variable INXT_PACKAGE_URL.',
     `${newKey('ci', 'publish')}\nStore the token as ${places.live}.`,
