@@ -2,13 +2,18 @@
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { promisify } from 'node:util'
+import { requirementsWith } from '../project/generators/mkdocs-and-sphinx.ts'
+import { packageManagerOf } from '../project/package-manager.ts'
+import { foldersUpToRepository } from '../project/repository.ts'
+import { requirePlain } from './workflow-text.ts'
 
 export interface BuildNeeds {
-  readonly root: string
-  /** Folders that may list dependencies, relative to `root`, the nearest to the site first. */
-  readonly folders: readonly string[]
+  /** Absolute folder in which the commands run. */
+  readonly home: string
+  /** Absolute folder in which the build runs. */
+  readonly base: string
   /** Name of the generator and the build command, in which the tools are looked for. */
   readonly description: string
   /** Variables of the build, which may pin a version, as HUGO_VERSION does at Netlify. */
@@ -20,28 +25,7 @@ export interface Installation {
   readonly notes: string[]
 }
 
-const corepack = 'npm install -g --force corepack'
-const nodeInstallers = {
-  'pnpm-lock.yaml': `${corepack} && pnpm install --frozen-lockfile`,
-  'yarn.lock': `${corepack} && yarn install --frozen-lockfile`,
-  'bun.lock': 'npm install -g bun && bun install --frozen-lockfile',
-  'bun.lockb': 'npm install -g bun && bun install --frozen-lockfile',
-  'package-lock.json': 'npm ci',
-  'package.json': 'npm install',
-}
 const pip = 'pip install --break-system-packages --ignore-installed'
-const pythonInstallers = {
-  'uv.lock': `${pip} uv && uv export --frozen --all-groups --no-hashes -q -o /tmp/requirements.txt && ${pip} -r /tmp/requirements.txt`,
-  ...Object.fromEntries(
-    [
-      'docs/requirements.txt',
-      'doc/requirements.txt',
-      'requirements-docs.txt',
-      'requirements/docs.txt',
-      'requirements.txt',
-    ].map(file => [file, `${pip} -r ${file}`]),
-  ),
-}
 const releases = {
   hugo: {
     versionArg: 'version',
@@ -75,38 +59,53 @@ export async function installCommands(needs: BuildNeeds): Promise<Installation> 
     commands.push(`curl -fsSL ${url(version ?? fallback)} | tar -xz -C /usr/local/bin ${tool}`)
   }
   if (uses('hugo') && folderWith(needs, 'go.mod') !== undefined) commands.push(apt('golang-go'))
-  if (uses('jekyll') || uses('bundle')) {
-    const bundle = firstInstaller(needs, { Gemfile: 'bundle install' })
-    if (bundle === undefined)
-      notes.push("there is no Gemfile: add the site's theme and plugins to the workflow")
-    commands.push(...(bundle === undefined ? [apt('jekyll')] : [apt('ruby-dev bundler'), bundle]))
-  }
+  if (uses('jekyll') || uses('bundle')) commands.push(apt('ruby-dev bundler'), gemCommand(needs))
   const pythonTool = ['mkdocs', 'sphinx'].find(uses)
   if (pythonTool !== undefined) {
-    const listed = firstInstaller(needs, pythonInstallers)
+    const listed = pythonCommands(needs, pythonTool)
     if (listed === undefined)
-      notes.push("there is no requirements.txt: add the site's theme and plugins to the workflow")
-    commands.push(apt('python3-pip'), listed ?? `${pip} ${pythonTool}`)
+      notes.push(`no requirements file names ${pythonTool}: add the site's theme and plugins to the workflow`)
+    commands.push(apt('python3-pip'), ...(listed ?? [`${pip} ${pythonTool}`]))
   }
-  const packages = firstInstaller(needs, nodeInstallers)
-  if (packages !== undefined) commands.push(packages)
-  return { commands, notes }
+  return { commands: [...commands, ...nodeCommands(needs)], notes }
 }
 
-function folderWith({ root, folders }: BuildNeeds, file: string): string | undefined {
-  return folders.find(folder => existsSync(join(root, folder, file)))
+function gemCommand(needs: BuildNeeds): string {
+  const folder = folderWith(needs, 'Gemfile')
+  return folder === undefined
+    ? 'gem install --no-document github-pages'
+    : inFolder(needs, folder, 'bundle install')
 }
 
-/** Prefers the nearest folder. A package without a lock file belongs to the workspace that has one. */
-function firstInstaller(needs: BuildNeeds, installers: Readonly<Record<string, string>>): string | undefined {
-  const found = needs.folders.flatMap(folder =>
-    Object.entries(installers)
-      .filter(([file]) => existsSync(join(needs.root, folder, file)))
-      .map(([file, command]) => ({ folder: posix.normalize(folder), file, command })),
-  )
-  const best = found.find(({ file }) => file !== 'package.json') ?? found[0]
-  if (best === undefined) return undefined
-  return best.folder === '.' ? best.command : `(cd './${best.folder}' && ${best.command})`
+function pythonCommands(needs: BuildNeeds, tool: string): string[] | undefined {
+  const list = requirementsWith(needs.base, tool)
+  if (list !== undefined) return [`${pip} -r ${quotedPath(needs, list)}`]
+  const folder = folderWith(needs, 'uv.lock')
+  if (folder === undefined) return undefined
+  const exportList = 'uv export -q --frozen --all-groups --all-extras --no-hashes -o /tmp/requirements.txt'
+  return [`${pip} uv`, inFolder(needs, folder, `${exportList} && ${pip} -r /tmp/requirements.txt`)]
+}
+
+function nodeCommands(needs: BuildNeeds): string[] {
+  if (folderWith(needs, 'package.json') === undefined) return []
+  const { name, folder, install } = packageManagerOf(needs.base)
+  // Corepack provides the version of pnpm or Yarn that the project declares.
+  const manager = name === 'npm' ? [] : [`npm install -g --force ${name === 'bun' ? name : 'corepack'}`]
+  return [...manager, inFolder(needs, folder, install)]
+}
+
+function folderWith({ base }: BuildNeeds, file: string): string | undefined {
+  return foldersUpToRepository(base).find(folder => existsSync(join(folder, file)))
+}
+
+function inFolder(needs: BuildNeeds, folder: string, command: string): string {
+  return folder === needs.home ? command : `(cd ${quotedPath(needs, folder)} && ${command})`
+}
+
+function quotedPath({ home }: BuildNeeds, path: string): string {
+  const text = relative(home, path).replaceAll(sep, '/')
+  requirePlain(text)
+  return `'./${text}'`
 }
 
 async function installedVersion(tool: string, versionArg: string): Promise<string | undefined> {

@@ -7,7 +7,7 @@ import type { Project } from '../project/project.ts'
 import type { ProjectFile } from '../project/project-file.ts'
 import { git } from '../project/run-git.ts'
 import { installCommands } from './install-commands.ts'
-import { githubWorkflow, gitlabWorkflow } from './workflow-text.ts'
+import { githubWorkflow, gitlabWorkflow, requirePlain } from './workflow-text.ts'
 
 export interface Workflow {
   /** Relative to the project. */
@@ -43,11 +43,11 @@ export async function planWorkflow(
     })
   const folder = prefix.replace(/\/$/, '')
   const build = file.build ?? project.build
-  const buildFolder = posix.join(file.root ?? '.', /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.')
-  for (const text of [productionBranch, folder, buildFolder]) requirePlain(text)
+  const buildFolder = /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.'
+  for (const text of [productionBranch, folder]) requirePlain(text)
   const { commands, notes } = await installCommands({
-    root: home,
-    folders: foldersUpToRoot(folder, buildFolder),
+    home,
+    base: resolve(project.root, buildFolder),
     description: build === undefined ? '' : `${project.kind} ${build}`,
     variables: project.buildStep(build ?? '').variables,
   })
@@ -88,21 +88,4 @@ function setUpSteps(name: string, places: { readonly live: string; readonly prev
     `${newKey('ci', 'publish')}\nStore the token as ${places.live}.`,
     `${newKey('previews', 'publish-previews')}\nStore the token as ${places.preview}.`,
   ]
-}
-
-/** Lists the folder of the build and its parents within the repository, relative to the project. */
-function foldersUpToRoot(projectFolder: string, buildFolder: string): string[] {
-  const folders: string[] = []
-  for (let path = posix.join('/', projectFolder, buildFolder); ; path = posix.dirname(path)) {
-    folders.push(posix.relative(`/${projectFolder}`, path))
-    if (path === '/') return folders
-  }
-}
-
-/** Other characters have a meaning in the shell, or in the patterns and expressions of a CI service. */
-function requirePlain(text: string): void {
-  if (/^[\p{L}\p{M}\p{N} _./@-]*$/u.test(text)) return
-  throw new Fault('input/invalid', `${JSON.stringify(text)} cannot be written into a workflow`, {
-    hint: 'Name the branch and the folder with letters, digits and the characters _ . / @ -',
-  })
 }

@@ -4,6 +4,7 @@
 // repository, or if the variable INXT_PUBLIC_LINKS is true. Elsewhere, reviewers get the address without its token.
 
 import { stringify } from 'yaml'
+import { Fault } from '../../base/fault.ts'
 
 export interface WorkflowPlan {
   /** Normalised label of the site. */
@@ -134,5 +135,13 @@ export function gitlabWorkflow({ name, productionBranch, folder, install }: Work
       ],
       artifacts: { reports: { dotenv: '.inxt-preview' } },
     },
+  })
+}
+
+/** Other characters have a meaning in the shell, or in the patterns and expressions of a CI service. */
+export function requirePlain(text: string): void {
+  if (/^[\p{L}\p{M}\p{N} _./@-]*$/u.test(text)) return
+  throw new Fault('input/invalid', `${JSON.stringify(text)} cannot be written into a workflow`, {
+    hint: 'Name the branch and the folder with letters, digits and the characters _ . / @ -',
   })
 }

@@ -64,10 +64,15 @@ export function findSphinx(folder: string): Generator | undefined {
   }
 }
 
-function installHint(folder: string, name: string): string {
-  const list = foldersUpToRepository(folder)
+/** Returns the absolute path of the nearest list of Python packages that names the generator. */
+export function requirementsWith(folder: string, name: string): string | undefined {
+  return foldersUpToRepository(folder)
     .flatMap(one => requirementFiles.map(file => join(one, file)))
     .find(path => textOf(path).toLowerCase().includes(name))
+}
+
+function installHint(folder: string, name: string): string {
+  const list = requirementsWith(folder, name)
   if (list === undefined) return `Install the generator, its theme and its plugins: pip install ${name}`
   return list.endsWith('.txt')
     ? `Install the project's Python packages: pip install -r ${relative('.', list)}`

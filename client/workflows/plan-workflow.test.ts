@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { parse } from 'yaml'
+import { writeWhole } from '../../base/io/file.ts'
+import { Project } from '../project/project.ts'
+import { type ProjectFile, withProductionBranch } from '../project/project-file.ts'
+import { planWorkflow } from './plan-workflow.ts'
+
+/** The project is in the folder `site` of the repository. */
+async function plan(service: string, files: Readonly<Record<string, string>>, file: ProjectFile = {}) {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-workflow-'))
+  execFileSync('git', ['init', '-qb', 'main', folder.path])
+  for (const [path, text] of Object.entries(files))
+    await writeWhole(join(folder.path, path), text, { folder: 0o755 })
+  const project = await Project.open(join(folder.path, 'site'))
+  return await planWorkflow(service, project, { productionBranch: 'main', ...file }, 'shop')
+}
+
+const page = { 'site/index.html': '' }
+
+test("a workflow installs the project's tools", async () => {
+  const netlify = '[build]\ncommand = "hugo"\nenvironment = { HUGO_VERSION = "0.140.1" }'
+  const cases: [Record<string, string>, RegExp][] = [
+    [{ 'site/hugo.toml': '', 'site/netlify.toml': netlify }, /hugo_extended_0\.140\.1_/],
+    [{ 'site/_config.yml': 'title: a' }, /gem install .*github-pages$/],
+    [{ 'site/_config.yml': 'title: a', 'site/Gemfile': '' }, /\nbundle install$/],
+    [{ 'site/mkdocs.yml': 'site_name: a', 'requirements.txt': 'mkdocs' }, /-r '.\/..\/requirements.txt'$/],
+    [
+      { 'site/package.json': '{}', 'package.json': '{}', 'pnpm-workspace.yaml': '', 'pnpm-lock.yaml': '' },
+      /corepack\n\(cd '.\/..' && pnpm install --frozen-lockfile\)$/,
+    ],
+  ]
+  for (const [files, expected] of cases) {
+    const { path, text } = await plan('github', files)
+    const { defaults, jobs } = parse(text)
+    assert.deepEqual(
+      [path, defaults.run['working-directory']],
+      ['../.github/workflows/inxt-shop.yml', 'site'],
+    )
+    assert.match(jobs.preview.steps[2].run, expected)
+  }
+})
+
+test('a workflow replaces no pipeline, and takes no code from the name of a branch', async () => {
+  assert.equal((await plan('gitlab', page)).path, '../.gitlab-ci.yml')
+  assert.equal((await plan('gitlab', { ...page, '.gitlab-ci.yml': '' })).path, '../.gitlab/inxt-shop.yml')
+  assert.deepEqual(parse((await plan('github', page, { productionBranch: '1.10' })).text).on.push.branches, [
+    '1.10',
+  ])
+  await assert.rejects(plan('gitlab', page, { productionBranch: 'a"||"b' }), /cannot be written/)
+  await assert.rejects(plan('github', page, { encrypt: true }), /encrypted site/)
+})
+
+test('adding the production branch keeps the rest of inxt.json', () => {
+  for (const [before, after] of [
+    ['{}', '{"productionBranch": "live"}'],
+    ['// {\r\n{\r\n\t"name": "a"}', '// {\r\n{\r\n\t"productionBranch": "live",\r\n\t"name": "a"}'],
+    ['{/* 😀 */"productionBranch" : "main"}', '{/* 😀 */"productionBranch": "live"}'],
+  ] as const)
+    assert.equal(withProductionBranch(before, 'live'), after)
+})
