@@ -121,5 +121,11 @@ export function askerAtTerminal(options: ConsentOptions & AccountOptions): Ask<C
 export async function askYesOrNo(question: string): Promise<boolean> {
   using _ = pauseStatusLine()
   using input = createInterface({ input: process.stdin, output: process.stderr })
-  return /^y(es)?$/i.test((await input.question(`${question} [y/N] `)).trim())
+  const answer = await input.question(`${question} [y/N] `).catch(error => {
+    // Ctrl-C or Ctrl-D.
+    if (error.name !== 'AbortError') throw error
+    process.stderr.write('\n')
+    throw new Fault('input/declined', 'The command was cancelled.')
+  })
+  return /^y(es)?$/i.test(answer.trim())
 }

@@ -65,10 +65,13 @@ export function printLiveOutcome(
   if (options.verbose) printDetails(terminal, network, outcome)
   if (droppedEarlier) printNote(terminal, 'the earlier versions are no longer served at their own addresses')
   warnOfEdges(terminal, outcome.version)
+  const [liveUrl, versionUrl] = [browserUrl(urls, network), browserUrl(versionUrls, network)]
+  // The fragment has the key of an encrypted site.
+  const fragment = liveUrl === undefined ? '' : new URL(liveUrl).hash
   const unchanged = `No file changed: this version of ${name} is live already`
   printOutcome(terminal, transaction === undefined ? unchanged : outcome.headline, {
-    Live: browserUrl(urls, network),
-    Version: browserUrl(versionUrls, network) ?? root,
+    Live: liveUrl,
+    Version: versionUrl === undefined ? root : versionUrl + fragment,
     Undo: undoArgs && commandText(undoArgs, options),
   })
 }
