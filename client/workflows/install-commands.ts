@@ -79,7 +79,7 @@ function gemCommand(needs: BuildNeeds): string {
 
 function pythonCommands(needs: BuildNeeds, tool: string): string[] | undefined {
   const list = requirementsWith(needs.base, tool)
-  if (list !== undefined) return [`${pip} -r ${quotedPath(needs, list)}`]
+  if (list?.endsWith('.txt')) return [`${pip} -r ${quotedPath(needs, list)}`]
   const folder = folderWith(needs, 'uv.lock')
   if (folder === undefined) return undefined
   const exportList = 'uv export -q --frozen --all-groups --all-extras --no-hashes -o /tmp/requirements.txt'

@@ -29,6 +29,7 @@ test("a workflow installs the project's tools", async () => {
     [{ 'site/_config.yml': 'title: a' }, /gem install .*github-pages$/],
     [{ 'site/_config.yml': 'title: a', 'site/Gemfile': '' }, /\nbundle install$/],
     [{ 'site/mkdocs.yml': 'site_name: a', 'requirements.txt': 'mkdocs' }, /-r '.\/..\/requirements.txt'$/],
+    [{ 'site/mkdocs.yml': 'site_name: a', 'pyproject.toml': 'mkdocs', 'uv.lock': '' }, /uv export/],
     [
       { 'site/package.json': '{}', 'package.json': '{}', 'pnpm-workspace.yaml': '', 'pnpm-lock.yaml': '' },
       /corepack\n\(cd '.\/..' && pnpm install --frozen-lockfile\)$/,
