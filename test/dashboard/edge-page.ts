@@ -283,6 +283,13 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByText('Purged at 1 edge.').waitFor()
     await owner.getByRole('button', { name: 'Close' }).click()
     assert.notEqual(await textAt('blog'), cached)
+    await visit(owner, 'sites/blog/publish')
+    await owner.locator('input[type=file]').setInputFiles(join(folder, 'site'))
+    await click('Show changes')
+    await click('Publish')
+    await owner.locator('.question').getByText('Replace the proxied site?').waitFor()
+    await click('Cancel')
+    assert.match(await textAt('blog'), /^inner\.example/)
   })
 
   test('finds a request by the id on its error page, and blocks a top user agent', async () => {
