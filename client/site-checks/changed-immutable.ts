@@ -6,7 +6,6 @@ import { withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
 import { isHashed } from '../../edge/sites/file-cache-control.ts'
 import { headersBytesMax, parseHeaders } from '../../edge/sites/headers.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
@@ -30,7 +29,9 @@ export async function warnOfChangedImmutable(
     const segments = path.split('/')
     const own = hasNewRules ? undefined : headers.find({ segments })
     if (!own?.without.has('cache-control')) return isHashed(segments)
-    return /\bimmutable\b/i.test(fieldValue(own.set, 'cache-control') ?? '')
+    return own.set.some(
+      ([name, value]) => name.toLowerCase() === 'cache-control' && /\bimmutable\b/i.test(value),
+    )
   }
   const paths = changed.map(({ path }) => path).filter(wasImmutable)
   if (paths.length > 0)

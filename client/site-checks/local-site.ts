@@ -4,7 +4,7 @@ import { unescape as decode } from 'node:querystring'
 import { isFault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { type FolderScan, isFile, textOf } from '../../content/io/scan-folder.ts'
-import type { Resolved } from '../../edge/dependencies.ts'
+import type { SiteVersion } from '../../edge/sites/find-file.ts'
 import { FunctionRoutes, optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 
@@ -18,7 +18,7 @@ export function pathOfLink(link: string, from = '/'): string | undefined {
 }
 
 /** The files are not hashed yet, so their paths stand for the CIDs. */
-export function resolveIn({ root, files }: FolderScan, path: string): Resolved {
+export function resolveIn({ root, files }: FolderScan, path: string): ReturnType<SiteVersion['resolve']> {
   const file = files.get(path)
   if (file !== undefined) return { kind: 'file', cid: path, sizeBytes: file.sizeBytes }
   let folder = root

@@ -4,8 +4,7 @@ import { isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { canBeIncluded, type FolderScan, skipText } from '../../content/io/scan-folder.ts'
-import { parseTarget } from '../../edge/semantics/request-target.ts'
-import { type FoundFile, locate } from '../../edge/sites/find-file.ts'
+import { addressOfUrl, type FoundFile, locate } from '../../edge/sites/find-file.ts'
 import type { Source } from '../../edge/sites/path-pattern.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
 import { type FunctionPaths, functionPaths, ownOrigin, pathOfLink, resolveIn } from './local-site.ts'
@@ -29,7 +28,7 @@ export async function missingAssetsWarning(scan: FolderScan, rules: SiteRules): 
   const site = { scan, rules, functions: await functionPaths(scan) }
   const start = await answerFor(site, new URL(ownOrigin))
   if (typeof start === 'string' || !isHtml(start.file)) return undefined
-  const links = await readPageLinks(scan.files.get(start.file.segments.join('/'))!)
+  const links = readPageLinks(scan.files.get(start.file.segments.join('/'))!)
   if (links === undefined) return undefined
   const base = URL.parse(links.base ?? '', start.url.href) ?? start.url
   const missing: URL[] = []
@@ -69,7 +68,7 @@ async function answerFor(site: Site, url: URL, domain?: Source['origin'], hops =
   const { scan, rules, functions } = site
   if (url.origin !== ownOrigin || hops > hopsMax) return 'elsewhere'
   try {
-    const target = parseTarget('GET', url.pathname.replace(/\/+/g, '/') + url.search)
+    const target = addressOfUrl(url.pathname + url.search)
     if (functions.runsBeforeFile(target.segments)) return 'elsewhere'
     const found = await locate({ rules, resolve: path => resolveIn(scan, path) }, { ...target, ...domain })
     if (found.kind === 'redirect')

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
+import { createYield } from '../../base/io/yield.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
 import type { ScannedFile } from '../../content/io/scan-folder.ts'
 import { readPageLinks } from './page-links.ts'
@@ -31,7 +32,11 @@ export async function summarisePages(
   const earlier = file ? await readCache(file).catch(withoutFault) : undefined
   const known = new Map(earlier?.map(page => [page.stamp, page]))
   const summaries = new Map<string, PageSummary>()
-  for (const page of pages) summaries.set(page.path, known.get(page.stamp) ?? (await summarise(page)))
+  const pause = createYield()
+  for (const page of pages) {
+    summaries.set(page.path, known.get(page.stamp) ?? summarise(page))
+    await pause()
+  }
   if (file && pages.some(({ stamp }) => !known.has(stamp))) {
     const text = JSON.stringify({ version: 1, pages: [...summaries.values()] })
     await writeWhole(file, text, { file: 0o600, folder: 0o700 }).catch(withoutFault)
@@ -43,8 +48,8 @@ async function readCache(file: string): Promise<readonly PageSummary[]> {
   return parseJson(stored, await readTextFile(file, fileLimits.large), 'config/invalid', file).pages
 }
 
-async function summarise(page: ScannedFile): Promise<PageSummary> {
+function summarise(page: ScannedFile): PageSummary {
   // A page that is too large to read may have relative links.
-  const { canonical, base, all = ['.'] } = (await readPageLinks(page)) ?? {}
+  const { canonical, base, all = ['.'] } = readPageLinks(page) ?? {}
   return { stamp: page.stamp, canonical, relative: (base ? [base] : all).filter(isRelative) }
 }

@@ -1,7 +1,8 @@
 // Reads the URLs in an HTML page, in linear time. Follows the HTML standard, "Tokenization", as far as start tags go.
 
+import { readFileSync } from 'node:fs'
 import { fileText } from '../../base/bytes.ts'
-import { readWholeFile } from '../../base/io/file.ts'
+import { unreadable } from '../../base/io/file.ts'
 import type { ScannedFile } from '../../content/io/scan-folder.ts'
 
 /** URLs are as the page writes them. */
@@ -21,13 +22,22 @@ interface Tag {
 
 const pageBytesMax = 16 * 1024 * 1024
 const textElements = new Set(['script', 'style', 'textarea', 'title', 'xmp'])
-const urlAttributes = ['href', 'src', 'action', 'poster', 'data', 'data-src', 'xlink:href']
+const urlAttributes = new Set(['href', 'src', 'action', 'poster', 'data', 'data-src', 'xlink:href'])
 const urlInCode = /(?:\burl\(\s?["']?|\b(?:fetch|import|from)[ (]?["'])([^\s"'()]{1,2000})/g
 
 /** Returns undefined for a page that is too large. Fault config/unreadable. */
-export async function readPageLinks(file: ScannedFile): Promise<PageLinks | undefined> {
-  if (file.sizeBytes > pageBytesMax) return undefined
-  return pageLinks(fileText(file.content ?? (await readWholeFile(file.source, pageBytesMax))))
+export function readPageLinks({ sizeBytes, content, source }: ScannedFile): PageLinks | undefined {
+  if (sizeBytes > pageBytesMax) return undefined
+  return pageLinks(fileText(content ?? readPage(source)))
+}
+
+/** Synchronous, because for thousands of small files the thread pool costs more than the reading. */
+function readPage(path: string): Uint8Array {
+  try {
+    return readFileSync(path)
+  } catch (cause) {
+    throw unreadable(path, cause)
+  }
 }
 
 export function pageLinks(html: string): PageLinks {
@@ -49,12 +59,17 @@ export function pageLinks(html: string): PageLinks {
   return { base, canonical, scriptsAndStyles: [...scriptsAndStyles], all: [...all] }
 }
 
-function* urlsOf({ name, attributes, text }: Tag): Generator<string | undefined> {
-  for (const attribute of urlAttributes) yield attributes.get(attribute)
-  for (const candidate of attributes.get('srcset')?.split(',') ?? []) yield candidate.trim().split(/\s/, 1)[0]
-  if (name === 'meta') yield /^\d+; ?url=['"]?([^'"]+)/i.exec(attributes.get('content') ?? '')?.[1]
+function urlsOf({ name, attributes, text }: Tag): (string | undefined)[] {
+  const urls: (string | undefined)[] = []
+  for (const [key, value] of attributes) {
+    if (urlAttributes.has(key)) urls.push(value)
+    if (key === 'srcset')
+      for (const candidate of value.split(',')) urls.push(candidate.trim().split(/\s/, 1)[0])
+    if (key === 'content' && name === 'meta') urls.push(/^\d+; ?url=['"]?([^'"]+)/i.exec(value)?.[1])
+  }
   const code = text || attributes.get('style')
-  for (const [, url] of code?.matchAll(urlInCode) ?? []) yield url
+  if (code) for (const [, url] of code.matchAll(urlInCode)) urls.push(url)
+  return urls
 }
 
 function* startTags(html: string): Generator<Tag> {

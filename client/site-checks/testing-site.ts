@@ -4,9 +4,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { resolvePath } from '../../content/dag/resolve-path.ts'
-import type { Resolved } from '../../edge/dependencies.ts'
-import { parseTarget } from '../../edge/semantics/request-target.ts'
-import { locate } from '../../edge/sites/find-file.ts'
+import { addressOfUrl, locate, type SiteVersion } from '../../edge/sites/find-file.ts'
 import { readRules } from '../../edge/sites/rule-files.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { createSteps } from '../progress.ts'
@@ -31,13 +29,13 @@ export async function importFiles(files: Files, within = '.') {
   const { get } = localTree(imported)
   const read = async (name: string) => (await readSiteFile(get, imported.root, name, 1e6)) ?? new Uint8Array()
   const { rules } = readRules({ _headers: await read('_headers'), _redirects: await read('_redirects') })
-  const resolve = async (path: string): Promise<Resolved> => {
+  const resolve: SiteVersion['resolve'] = async path => {
     if (imported.sizes.has(path)) return { kind: 'file', cid: path, sizeBytes: 0 }
     const { kind } = await resolvePath(get, imported.root, path)
     return kind === 'directory' ? { kind, cid: path } : { kind: 'missing' }
   }
   const answer = async (url: string): Promise<string> => {
-    const found = await locate({ rules, resolve }, parseTarget('GET', url))
+    const found = await locate({ rules, resolve }, addressOfUrl(url))
     return found.kind === 'redirect' ? found.location : found.kind
   }
   /** Returns `file` or the target of the redirect for each URL. Both lists are separated by spaces. */

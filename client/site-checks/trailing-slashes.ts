@@ -13,7 +13,6 @@ import {
   type ScannedFile,
   textOf,
 } from '../../content/io/scan-folder.ts'
-import { formatPath } from '../../edge/semantics/request-target.ts'
 import { type Headers, headersBytesMax, parseHeaders } from '../../edge/sites/headers.ts'
 import { literalPattern } from '../../edge/sites/path-pattern.ts'
 import { cleanUrlOf, isPage, type UrlStyle, urlStyleLines } from '../../edge/sites/url-style.ts'
@@ -76,11 +75,14 @@ export async function withTrailingSlashes(scan: FolderScan, options: SlashOption
   return lines.length === 0 ? scan : replaceFiles(scan, () => false, [generatedFile('_headers', bytes)])
 }
 
+const urlOf = (segments: readonly string[], hasSlash: boolean): string =>
+  literalPattern(segments) + (hasSlash ? '/' : '')
+
 function heldText([first, ...others]: readonly Page[]): string {
   const { segments, directory } = first!
   const more = others.length === 0 ? '' : ` The same applies to ${others.length} more.`
   return (
-    `${formatPath(segments, !directory)} redirects to ${formatPath(segments, directory)}, because the page's ` +
+    `${urlOf(segments, !directory)} redirects to ${urlOf(segments, directory)}, because the page's ` +
     `relative links need that URL.${more} To avoid the redirect, begin the links with "/".`
   )
 }
@@ -91,7 +93,7 @@ async function followSetting(site: Site): Promise<Choice> {
     const { trailingSlash } = headers.urlStyle(page)
     if (trailingSlash !== 'always' && trailingSlash !== 'never') return []
     const path = `/${page.segments.join('/')}${trailingSlash === 'never' ? '/' : ''}`
-    return listed.has(path) ? formatPath(page.segments, trailingSlash === 'never') : []
+    return listed.has(path) ? urlOf(page.segments, trailingSlash === 'never') : []
   })
   if (redirected.length > listed.size / 2) {
     site.onWarning?.(
@@ -190,7 +192,7 @@ async function sampleDeclaresOther(pages: readonly Page[]): Promise<boolean> {
 }
 
 function isCanonicalAtOther({ segments, directory, otherPath }: Page, { canonical }: PageSummary): boolean {
-  return canonical !== undefined && pathOfLink(canonical, formatPath(segments, directory)) === otherPath
+  return canonical !== undefined && pathOfLink(canonical, urlOf(segments, directory)) === otherPath
 }
 
 /** Counts the links that lead to a file from each URL of a page, among those whose target differs. */
@@ -203,8 +205,8 @@ function workingLinks({ files }: FolderScan, { segments, directory }: Page, { re
   }
   const counts = { atDefault: 0, atOther: 0 }
   for (const link of relative) {
-    const fromDefault = pathOfLink(link, formatPath(segments, directory))
-    const fromOther = pathOfLink(link, formatPath(segments, !directory))
+    const fromDefault = pathOfLink(link, urlOf(segments, directory))
+    const fromOther = pathOfLink(link, urlOf(segments, !directory))
     if (fromDefault === fromOther) continue
     if (exists(fromDefault)) counts.atDefault++
     if (exists(fromOther)) counts.atOther++

@@ -7,7 +7,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
-import { formatPath } from '../semantics/request-target.ts'
+import { formatPath, parseTarget, withoutEmptySegments } from '../semantics/request-target.ts'
 import { mediaTypeOf } from './media-types.ts'
 import {
   firstOutcome,
@@ -50,6 +50,9 @@ type MaybePage = Found | undefined | Promise<Found | undefined>
 
 /** Deeper paths only try the root's 404.html. */
 const levelsMax = 8
+
+/** Reads a path and query as edges read those of a request, for a publisher's checks. Throws a Fault if they do. */
+export const addressOfUrl = (url: string): RequestedAddress => withoutEmptySegments(parseTarget('GET', url))
 
 /** Throws the Faults of `resolve`. */
 export function locate(site: SiteVersion, address: RequestedAddress): Located | Promise<Located> {
