@@ -255,6 +255,20 @@ function responseTo(request: ClientRequest, options: HttpRequestOptions): Promis
         else chunks.push(chunk)
       })
     })
-    request.end(body)
+    if (body instanceof Uint8Array && body.length > wholeBodyBytesMax) {
+      request.setHeader('content-length', body.length)
+      endInParts(request, body)
+    } else request.end(body)
   })
+}
+
+const [wholeBodyBytesMax, partBytes] = [1024 * 1024, 256 * 1024]
+
+/** TLS copies a whole write twice before it sends any of it. Parts stay in the processor's cache. */
+function endInParts(request: ClientRequest, rest: Uint8Array): void {
+  if (rest.length <= partBytes) request.end(rest)
+  else
+    request.write(rest.subarray(0, partBytes), error => {
+      if (!error) endInParts(request, rest.subarray(partBytes))
+    })
 }

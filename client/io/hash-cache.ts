@@ -29,7 +29,7 @@ export interface EarlierVersion {
 export interface HashCache {
   /** Undefined at the first publication. */
   readonly earlier: EarlierVersion | undefined
-  /** Called before a file is read. */
+  /** Called for all files before any of them is read. */
   get(file: ScannedFile): FileHash | undefined
   /** Called after the file was read, if `get` returned undefined. */
   set(file: ScannedFile, found: FileHash): void

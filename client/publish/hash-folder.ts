@@ -1,17 +1,19 @@
 // The first of two passes over a folder: computes the root and the list of blocks.
 //
-// Blocks of files are not kept. The second pass (upload-missing-blocks.ts) reads the files whose blocks an edge lacks,
-// because hashing is faster than any network. So memory use is about 100 bytes per block for a site of any size.
+// Blocks of files are not kept. The second pass (send-blocks.ts) reads those that an edge lacks, without hashing them
+// again. So memory use is about 100 bytes per block for a site of any size.
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import type { Block } from '../../content/dag/block.ts'
-import type { Built } from '../../content/dag/build-dag.ts'
-import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { type Built, joinLeaves } from '../../content/dag/build-dag.ts'
+import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
-import { importFile, importFolder } from '../../content/io/import-folder.ts'
+import { readChunk } from '../../content/io/file-chunks.ts'
+import { hashChunks } from '../../content/io/hash-chunks.ts'
+import { importFolder } from '../../content/io/import-folder.ts'
 import {
   bytesOfFile,
   type FolderScan,
@@ -34,7 +36,17 @@ import { refuseServerCode } from './server-code.ts'
 /** The bytes of a block are in a file, or `read` returns them. The blocks of folders are kept in memory. */
 export interface BlockSource {
   readonly bytes: number
-  readonly from: ScannedFile | Block | { readonly read: GetBlock }
+  readonly from: FileChunk | FileNode | Block | { readonly read: GetBlock }
+}
+
+interface FileChunk {
+  readonly file: ScannedFile
+  readonly index: number
+}
+
+/** A node of a large file, which can be built again from the CIDs of the file's chunks. */
+interface FileNode {
+  readonly nodeOf: FileHash
 }
 
 export interface Imported {
@@ -119,12 +131,14 @@ export async function hashFiles(
   cache?: HashCache,
 ): Promise<Imported> {
   const blocks = new Map<string, BlockSource>()
-  const importOne = async (file: ScannedFile): Promise<Built> => {
-    const known = cache?.get(file)
-    const found = known ?? (await hashFile(file, onBytes))
-    if (known === undefined) cache?.set(file, found)
-    else onBytes(file.sizeBytes)
-    for (const [cid, bytes] of found.blocks) if (!blocks.has(cid)) blocks.set(cid, { bytes, from: file })
+  const hashes = await hashesOf(scan, onBytes, cache)
+  const importOne = (file: ScannedFile): Built => {
+    const found = hashes.get(file.path)!
+    let index = 0
+    for (const [cid, bytes] of found.blocks) {
+      const from = isRawCid(cid) ? { file, index: index++ } : { nodeOf: found }
+      if (!blocks.has(cid)) blocks.set(cid, { bytes, from })
+    }
     return { cid: parseCid(found.cid), totalBytes: found.totalBytes }
   }
   const sink = (block: Block): void => {
@@ -148,35 +162,62 @@ export function findFoldersWithoutIndex(files: ReadonlyMap<string, unknown>): st
   return [...folders].filter(folder => !hasIndex(folder)).map(folder => `/${folder}`)
 }
 
-async function hashFile(file: ScannedFile, onBytes: (bytes: number) => void): Promise<FileHash> {
-  const blocks: [string, number][] = []
-  const { cid, totalBytes } = await importFile(
-    file,
-    ({ cid, bytes }) => void blocks.push([formatCid(cid), bytes.length]),
-    onBytes,
-  )
-  return { cid: formatCid(cid), totalBytes, blocks }
+/** Returns the hashes by path. */
+async function hashesOf(
+  { files }: FolderScan,
+  onBytes: (bytes: number) => void,
+  cache: HashCache | undefined,
+): Promise<Map<string, FileHash>> {
+  const hashes = new Map<string, FileHash>()
+  const unknown: ScannedFile[] = []
+  let knownBytes = 0
+  for (const file of files.values()) {
+    const known = cache?.get(file)
+    if (known === undefined) unknown.push(file)
+    else {
+      hashes.set(file.path, known)
+      knownBytes += file.sizeBytes
+    }
+  }
+  onBytes(knownBytes)
+  const onFile = async (file: ScannedFile, leaves: readonly Built[]): Promise<void> => {
+    const blocks = leaves.map(({ cid, totalBytes }) => [formatCid(cid), totalBytes] as const)
+    const addNode = ({ cid, bytes }: Block): void => void blocks.push([formatCid(cid), bytes.length])
+    const { cid, totalBytes } = leaves.length === 1 ? leaves[0]! : await joinLeaves(leaves, addNode)
+    const found = { cid: formatCid(cid), totalBytes, blocks }
+    hashes.set(file.path, found)
+    cache?.set(file, found)
+  }
+  await hashChunks(unknown, onFile, onBytes)
+  return hashes
 }
 
-/** Reads the blocks with these CIDs again, each file once. Fault config/unreadable for a file that has changed. */
+/**
+ * Reads the blocks with these CIDs again. With `scratch`, as for `readChunk`, the bytes of a block are valid only until
+ * the sink resolves. Fault config/unreadable for a file that has changed.
+ */
 export async function readBlocks(
   { blocks }: SiteBlocks,
   wanted: ReadonlySet<string>,
   sink: (block: Block) => Promise<void>,
+  scratch?: Uint8Array,
 ): Promise<void> {
   const waiting = new Set(wanted)
-  for (const cid of wanted) {
-    if (!waiting.has(cid)) continue
-    const { from } = blocks.get(cid)!
-    if ('cid' in from) {
-      waiting.delete(cid)
-      await sink(from)
-    } else if ('read' in from) {
-      await sink({ cid: parseCid(cid), bytes: await from.read(parseCid(cid)) })
-    } else {
-      await importFile(from, async block => {
-        if (waiting.delete(formatCid(block.cid))) await sink(block)
-      })
-    }
+  const deliver = async (block: Block): Promise<void> => {
+    if (waiting.delete(formatCid(block.cid))) await sink(block)
   }
+  for (const text of waiting) {
+    const { from } = blocks.get(text)!
+    const cid = parseCid(text)
+    if ('file' in from) await deliver({ cid, bytes: readChunk(from.file, from.index, scratch) })
+    else if ('nodeOf' in from) await joinLeaves(leavesOf(from.nodeOf), deliver)
+    else if ('read' in from) await deliver({ cid, bytes: await from.read(cid) })
+    else await deliver(from)
+  }
+}
+
+function leavesOf({ blocks }: FileHash): Built[] {
+  return blocks
+    .filter(([cid]) => isRawCid(cid))
+    .map(([cid, totalBytes]) => ({ cid: parseCid(cid), totalBytes }))
 }

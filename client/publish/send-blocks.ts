@@ -1,16 +1,25 @@
-// Sends blocks of a site to an edge.
+// Sends blocks of a site to an edge, as CAR streams in overlapping requests.
+//
+// The bodies are built in a few buffers that are used again: new ones would cause full garbage collections.
 
 import { publisherApi } from '../../base/api/publisher.ts'
+import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { createYield } from '../../base/io/yield.ts'
 import type { Block } from '../../content/dag/block.ts'
-import { writeCar } from '../../content/dag/car.ts'
+import { chunkBytes } from '../../content/dag/build-dag.ts'
+import { carHeader, sectionHeadBytes, writeSectionHead } from '../../content/dag/car.ts'
+import { formatCid, verifies } from '../../content/dag/cid.ts'
+import { fileChanged } from '../../content/io/file-chunks.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { readBlocks, type SiteBlocks } from './hash-folder.ts'
 
 /** One CAR stream is large compared with a round trip, and small enough to be sent again. */
 const streamBytes = 4 * 1024 * 1024
-/** One stream is in flight while the edge stores the end of the other and responds. */
-const streamsMax = 2
+/** The other streams keep the link full while the edge stores the end of one and responds. */
+const streamsMax = 3
+/** Files are read synchronously, and the running requests make no progress meanwhile. */
+const readingMs = 3
 
 export interface UploadCall {
   readonly authorization: string
@@ -18,7 +27,36 @@ export interface UploadCall {
   readonly timeoutMs: number
 }
 
-/** Reads the next blocks while the last ones are being sent. */
+class CarBody {
+  readonly cids = new Set<string>()
+  blockBytes = 0
+  readonly buffer: Uint8Array
+  #length: number
+
+  constructor(header: Uint8Array, buffer: Uint8Array = Buffer.allocUnsafeSlow(streamBytes)) {
+    this.buffer = buffer
+    this.buffer.set(header)
+    this.#length = header.length
+  }
+
+  get bytes(): Uint8Array {
+    return this.buffer.subarray(0, this.#length)
+  }
+
+  hasRoomFor(block: Block): boolean {
+    return this.#length + sectionHeadBytes(block) + block.bytes.length <= this.buffer.length
+  }
+
+  add(block: Block): void {
+    const offset = writeSectionHead(block, this.buffer, this.#length)
+    this.buffer.set(block.bytes, offset)
+    this.#length = offset + block.bytes.length
+    this.blockBytes += block.bytes.length
+    this.cids.add(formatCid(block.cid))
+  }
+}
+
+/** Throws the Faults of `callEdge`, and config/unreadable for a file that has changed since it was hashed. */
 export async function sendBlocks(
   edge: NetworkEdge,
   call: UploadCall,
@@ -26,28 +64,53 @@ export async function sendBlocks(
   missing: ReadonlySet<string>,
   advance: (bytes: number) => void,
 ): Promise<void> {
-  let batch: Block[] = []
-  let batchBytes = 0
-  const sending: Promise<void>[] = []
-  const send = async (blocks: readonly Block[], bytes: number): Promise<void> => {
-    const parts: Uint8Array[] = []
-    for await (const part of writeCar([imported.root], blocks)) parts.push(part)
-    await callEdge(edge, publisherApi.blocks, { ...call, body: Buffer.concat(parts) })
-    advance(bytes)
+  if (missing.size === 0) return
+  const header = await carHeader([imported.root])
+  const ended = new AbortController()
+  const signal = AbortSignal.any([call.signal, ended.signal])
+  const sending = new Map<CarBody, Promise<CarBody>>()
+  const send = async (body: CarBody): Promise<CarBody> => {
+    try {
+      await callEdge(edge, publisherApi.blocks, { ...call, signal, body: body.bytes })
+    } catch (error) {
+      if (isFault(error, 'content/mismatch')) await requireUnchanged(imported, body.cids)
+      throw error
+    }
+    advance(body.blockBytes)
+    return body
   }
-  const flush = async (): Promise<void> => {
-    if (sending.length === streamsMax) await sending.shift()
-    if (batch.length > 0) sending.push(send(batch, batchBytes))
+  /** Returns the buffer of a request that has ended, if it had to wait for one. */
+  const start = async (body: CarBody): Promise<Uint8Array | undefined> => {
+    const done = sending.size === streamsMax ? await Promise.race(sending.values()) : undefined
+    if (done !== undefined) sending.delete(done)
+    const sent = send(body)
     // The error is thrown when the promise is awaited.
-    sending.at(-1)?.catch(() => {})
-    batch = []
-    batchBytes = 0
+    sent.catch(() => {})
+    sending.set(body, sent)
+    return done?.buffer
   }
-  await readBlocks(imported, missing, async block => {
-    batch.push(block)
-    batchBytes += block.bytes.length
-    if (batchBytes >= streamBytes) await flush()
+
+  const pause = createYield(readingMs, 1)
+  let next = new CarBody(header)
+  const add = async (block: Block): Promise<void> => {
+    if (!next.hasRoomFor(block)) next = new CarBody(header, await start(next))
+    next.add(block)
+    await pause()
+  }
+  try {
+    await readBlocks(imported, missing, add, new Uint8Array(chunkBytes))
+    await start(next)
+    await Promise.all(sending.values())
+  } catch (error) {
+    ended.abort()
+    throw error
+  }
+}
+
+/** Finds a file that has changed without a new size or time, as one that a program writes through mmap(2). */
+function requireUnchanged(imported: SiteBlocks, cids: ReadonlySet<string>): Promise<void> {
+  return readBlocks(imported, cids, async ({ cid, bytes }) => {
+    const { from } = imported.blocks.get(formatCid(cid))!
+    if ('file' in from && !verifies(cid, bytes)) throw fileChanged(from.file)
   })
-  await flush()
-  await Promise.all(sending)
 }

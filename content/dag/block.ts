@@ -21,13 +21,25 @@ const verified = new WeakMap<Uint8Array, string>()
 
 /** Throws `content/mismatch` unless the bytes have the hash of the CID, or `bytes/too-large`. */
 export function verifiedBlock(cid: CID, bytes: Uint8Array): Block {
-  if (bytes.length > blockBytesMax) {
+  const block = { cid, bytes }
+  requireBlockSize(block)
+  if (!isVerified(block)) recordVerdict(block, verifies(cid, bytes))
+  return block
+}
+
+/** Throws `bytes/too-large`. */
+export function requireBlockSize({ bytes }: Block): void {
+  if (bytes.length > blockBytesMax)
     throw new Fault('bytes/too-large', `a block of ${bytes.length} bytes; the limit is ${blockBytesMax}`)
-  }
-  if (verified.get(bytes) === formatCid(cid)) return { cid, bytes }
-  if (!verifies(cid, bytes)) {
+}
+
+export function isVerified({ cid, bytes }: Block): boolean {
+  return verified.get(bytes) === formatCid(cid)
+}
+
+/** Takes the result of hashing the block, which another thread may have done. Throws `content/mismatch`. */
+export function recordVerdict({ cid, bytes }: Block, isMatch: boolean): void {
+  if (!isMatch)
     throw new Fault('content/mismatch', `${bytes.length} bytes do not have the hash of ${formatCid(cid)}`)
-  }
   verified.set(bytes, formatCid(cid))
-  return { cid, bytes }
 }

@@ -45,11 +45,19 @@ const empty = new Uint8Array(0)
  * `pieces` may have any size. They are referenced until their block is built, so the source must not overwrite them.
  * The chunk size changes the CID.
  */
-export async function buildFile(
+export function buildFile(
   pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   sink: Sink,
   chunkSizeBytes = chunkBytes,
 ): Promise<Built> {
+  async function* leaves(): AsyncGenerator<Built> {
+    for await (const chunk of chunks(pieces, chunkSizeBytes)) yield await leaf(chunk, sink)
+  }
+  return joinLeaves(leaves(), sink)
+}
+
+/** Builds the nodes above the leaves of a file. */
+export async function joinLeaves(leaves: AsyncIterable<Built> | Iterable<Built>, sink: Sink): Promise<Built> {
   /** levels[0] has the leaves. A full level becomes one part of the next level. */
   const levels: { open: Part[]; count: number }[] = []
   const add = async (depth: number, part: Part): Promise<void> => {
@@ -62,9 +70,7 @@ export async function buildFile(
     const parts = levels[depth]!.open.splice(0)
     await add(depth + 1, await parent(parts, sink))
   }
-  for await (const chunk of chunks(pieces, chunkSizeBytes)) {
-    await add(0, await leaf(chunk, sink))
-  }
+  for await (const { cid, totalBytes } of leaves) await add(0, { cid, totalBytes, fileBytes: totalBytes })
   if (levels.length === 0) return leaf(empty, sink)
   for (let depth = 0; ; depth++) {
     const level = levels[depth]!
@@ -101,10 +107,10 @@ async function buildShard(trie: Trie<Link>, sink: Sink): Promise<Built> {
   return put(encodeNode(unixfs, links), links, sink)
 }
 
-async function leaf(chunk: Uint8Array, sink: Sink): Promise<Part> {
+async function leaf(chunk: Uint8Array, sink: Sink): Promise<Built> {
   const block = blockOf(rawCodec, chunk)
   await sink(block)
-  return { cid: block.cid, totalBytes: chunk.length, fileBytes: chunk.length }
+  return { cid: block.cid, totalBytes: chunk.length }
 }
 
 async function parent(parts: readonly Part[], sink: Sink): Promise<Part> {

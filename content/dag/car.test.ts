@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
 import { concatBytes, fromHex, utf8 } from '../../base/bytes.ts'
+import { markDisposable } from '../../base/disposable-bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Block, blockBytesMax, blockOf } from './block.ts'
 import { readCar, writeCar } from './car.ts'
@@ -43,6 +44,23 @@ describe('CAR', () => {
         read.blocks.map(({ cid, bytes }) => [formatCid(cid), [...bytes]]),
         blocks.map(({ cid, bytes }) => [formatCid(cid), [...bytes]]),
       )
+    }
+  })
+
+  test('disposable pieces are freed, and no block or CID refers to them', async () => {
+    const { root, blocks, bytes } = await example()
+    for (const pieceBytes of [1, 7, 100, 1000]) {
+      const pieces: Uint8Array[] = []
+      async function* disposable(): AsyncGenerator<Uint8Array> {
+        for await (const piece of inPieces(bytes, pieceBytes)) {
+          pieces.push(markDisposable(Uint8Array.from(piece)))
+          yield pieces.at(-1)!
+        }
+      }
+      const read = await readAll(disposable())
+      assert.equal(pieces[0]!.length, 0)
+      assert.deepEqual(read.roots, [formatCid(root)])
+      assert.deepEqual(await collect(writeCar([root], read.blocks)), await collect(writeCar([root], blocks)))
     }
   })
 

@@ -2,19 +2,19 @@
 //
 //   varint length | dag-cbor { roots, version: 1 }      then for each block      varint length | CID | bytes
 //
-// @ipld/car reads the header and the sections. Its reader trusts every length in the stream, so its source refuses to
-// buffer more than one block. Every block is verified here, so an upload cannot store bytes under a wrong CID.
+// @ipld/car reads the header and the sections. Every block is verified, here or by the store.
 // Sections are written directly: they are three concatenated strings, and the library's writer loses errors of the
 // source of the blocks.
 
 import { CarWriter } from '@ipld/car'
-import { asyncIterableReader, createDecoder } from '@ipld/car/decoder'
+import { createDecoder } from '@ipld/car/decoder'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import { concatBytes } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Block, blockBytesMax, verifiedBlock } from './block.ts'
 import { supportedCid } from './cid.ts'
+import { PieceReader } from './piece-reader.ts'
 
 export type CarBounds = {
   readonly blocksMax: number
@@ -31,16 +31,30 @@ export async function* writeCar(
   roots: readonly CID[],
   blocks: AsyncIterable<Block> | Iterable<Block>,
 ): AsyncGenerator<Uint8Array> {
-  yield await header(roots)
-  for await (const { cid, bytes } of blocks) {
-    const length = cid.byteLength + bytes.length
-    const prefix = varint.encodeTo(length, new Uint8Array(varint.encodingLength(length)))
-    yield concatBytes([prefix, cid.bytes])
-    yield bytes
+  yield await carHeader(roots)
+  for await (const block of blocks) {
+    const head = new Uint8Array(sectionHeadBytes(block))
+    writeSectionHead(block, head, 0)
+    yield head
+    yield block.bytes
   }
 }
 
-async function header(roots: readonly CID[]): Promise<Uint8Array> {
+/** Returns the size of the length and the CID, which precede the bytes of a block. */
+export function sectionHeadBytes({ cid, bytes }: Block): number {
+  return varint.encodingLength(cid.byteLength + bytes.length) + cid.byteLength
+}
+
+/** Returns the offset at which the bytes of the block belong. */
+export function writeSectionHead(block: Block, target: Uint8Array, offset: number): number {
+  const { cid, bytes } = block
+  const end = offset + sectionHeadBytes(block)
+  varint.encodeTo(cid.byteLength + bytes.length, target, offset)
+  target.set(cid.bytes, end - cid.byteLength)
+  return end
+}
+
+export async function carHeader(roots: readonly CID[]): Promise<Uint8Array> {
   const { writer, out } = CarWriter.create([...roots])
   const closed = writer.close()
   const parts: Uint8Array[] = []
@@ -54,36 +68,32 @@ async function header(roots: readonly CID[]): Promise<Uint8Array> {
  * consumed to its end. Throws `bytes/malformed`, `bytes/too-large`, `content/mismatch`, `content/unsupported`, and what
  * the source throws.
  */
-export async function readCar(
-  source: AsyncIterable<Uint8Array>,
-  bounds: CarBounds,
-): Promise<{ roots: readonly CID[]; blocks: AsyncGenerator<Block> }> {
+export function readCar(source: AsyncIterable<Uint8Array>, bounds: CarBounds): Promise<Car> {
+  return openCar(source, bounds, verifiedBlock)
+}
+
+/** As `readCar`, for a caller that passes each block to `Blocks.put`, which verifies it on another thread. */
+export function readUnverifiedCar(source: AsyncIterable<Uint8Array>, bounds: CarBounds): Promise<Car> {
+  return openCar(source, bounds, (cid, bytes) => ({ cid, bytes }))
+}
+
+type Car = { readonly roots: readonly CID[]; readonly blocks: AsyncGenerator<Block> }
+type ToBlock = (cid: CID, bytes: Uint8Array) => Block
+
+async function openCar(source: AsyncIterable<Uint8Array>, bounds: CarBounds, toBlock: ToBlock): Promise<Car> {
   const failure: { source?: unknown } = {}
   const pieces = counted(source, bounds.bytesMax, failure)
-  const reader = asyncIterableReader(pieces)
-  let inHeader = true
-  const decoder = createDecoder({
-    get pos() {
-      return reader.pos
-    },
-    seek: length => reader.seek(length),
-    upTo: length => reader.upTo(length),
-    async exactly(length, seek) {
-      const max = inHeader ? headerBytesMax : blockBytesMax
-      if (!(length <= max))
-        throw new Fault('bytes/too-large', `a CAR section of ${length} bytes; the limit is ${max}`)
-      return reader.exactly(length, seek)
-    },
-  })
+  const reader = new PieceReader(pieces, headerBytesMax)
+  const decoder = createDecoder(reader)
   const read = guard(failure)
   try {
     const head = await read(() => decoder.header())
-    inHeader = false
+    reader.sectionBytesMax = blockBytesMax
     if (head.version !== 1) throw new Fault('content/unsupported', `CAR version ${head.version}`)
     if (head.roots.length > rootsMax)
       throw new Fault('bytes/too-large', `a CAR of ${head.roots.length} roots`)
     const roots = head.roots.map(supportedCid)
-    return { roots, blocks: sections(decoder.blocks(), read, bounds.blocksMax, pieces) }
+    return { roots, blocks: sections(decoder.blocks(), read, bounds.blocksMax, pieces, toBlock) }
   } catch (error) {
     await pieces.return(undefined)
     throw error
@@ -97,6 +107,7 @@ async function* sections(
   read: Read,
   blocksMax: number,
   source: AsyncGenerator<Uint8Array>,
+  toBlock: ToBlock,
 ): AsyncGenerator<Block> {
   try {
     for (let count = 1; ; count++) {
@@ -104,9 +115,7 @@ async function* sections(
       if (next.done) return
       if (count > blocksMax) throw new Fault('bytes/too-large', `a CAR of more than ${blocksMax} blocks`)
       const { cid, bytes } = next.value
-      // The bytes are a view of a buffer that a cache would keep in memory, so a small part of one is copied.
-      const isMost = bytes.length >= 0.75 * bytes.buffer.byteLength
-      yield verifiedBlock(supportedCid(cid), isMost ? bytes : bytes.slice())
+      yield toBlock(supportedCid(cid), bytes)
     }
   } finally {
     // The library never closes its source, such as a socket.

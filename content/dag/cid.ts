@@ -92,9 +92,7 @@ for (const [value, code] of base32.entries()) base32Values[code] = value
 function parseCanonical(text: string): CID | undefined {
   const codec = decodeCanonical(text)
   if (codec === undefined) return undefined
-  const bytes = decoded.slice()
-  const multihash = new digest.Digest(sha256Code, sha256Bytes, bytes.subarray(4), bytes.subarray(2))
-  const cid = new CID(1, codec, multihash, bytes)
+  const cid = canonicalCid(codec, decoded.slice())
   texts.set(cid, text)
   return cid
 }
@@ -147,7 +145,20 @@ function encodeBase32(bytes: Uint8Array): string {
 
 /** The SHA-256 CID of `bytes`. */
 export function cidOf(codec: Codec, bytes: Uint8Array): CID {
-  return CID.createV1(codec, digest.create(sha256Code, sha256(bytes)))
+  return cidOfDigest(codec, sha256(bytes))
+}
+
+/** Returns the CID with this SHA-256 digest. */
+export function cidOfDigest(codec: Codec, hashed: Uint8Array): CID {
+  const bytes = new Uint8Array(canonicalBytes)
+  bytes.set([1, codec, sha256Code, sha256Bytes])
+  bytes.set(hashed, 4)
+  return canonicalCid(codec, bytes)
+}
+
+function canonicalCid(codec: Codec, bytes: Uint8Array<ArrayBuffer>): CID {
+  const multihash = new digest.Digest(sha256Code, sha256Bytes, bytes.subarray(4), bytes.subarray(2))
+  return new CID(1, codec, multihash, bytes)
 }
 
 /** Whether `bytes` have the hash of `cid`. False for a hash function that is not supported. */

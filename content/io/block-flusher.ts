@@ -10,8 +10,8 @@ import { syncFolder, unwritten } from '../../base/io/file.ts'
 import { flushFiles } from '../../base/io/flush-files.ts'
 import type { Shell } from '../../base/io/shell.ts'
 
-/** Thresholds for an automatic flush. They bound what must be hashed after a crash. */
-const [unflushedBytesMax, unflushedFilesMax] = [256 * 1024 * 1024, 20_000]
+/** Thresholds for an automatic flush. They bound the work after a crash, and let the disk write during an upload. */
+const [unflushedBytesMax, unflushedFilesMax] = [32 * 1024 * 1024, 20_000]
 
 export class BlockFlusher {
   readonly #folder: string

@@ -1,15 +1,17 @@
-// The worker thread of block-writer.ts: writes the files of each message and reports their errors.
+// The worker thread of block-writer.ts: verifies and writes the files of each message, and reports the results.
 
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { parentPort } from 'node:worker_threads'
 import { lowerThreadPriority } from '../../base/io/thread-priority.ts'
-import type { BlockFile, WriteResults } from './block-writer.ts'
+import { verifiesText } from '../dag/cid.ts'
+import type { BlockFile, WriteResult } from './block-writer.ts'
 
 lowerThreadPriority(5)
 
-function write({ draft, path, bytes }: BlockFile): WriteResults[number] {
+function write({ draft, path, bytes, expected }: BlockFile): WriteResult {
   try {
+    if (expected !== undefined && !verifiesText(expected, bytes)) return 'mismatch'
     writeFileSync(draft, bytes)
     try {
       renameSync(draft, path)
@@ -18,7 +20,7 @@ function write({ draft, path, bytes }: BlockFile): WriteResults[number] {
       mkdirSync(dirname(path), { recursive: true })
       renameSync(draft, path)
     }
-    return undefined
+    return 'written'
   } catch (cause) {
     rmSync(draft, { force: true })
     const { message, code = '' } = cause as NodeJS.ErrnoException
@@ -27,5 +29,5 @@ function write({ draft, path, bytes }: BlockFile): WriteResults[number] {
 }
 
 parentPort!.on('message', (files: readonly BlockFile[]) => {
-  parentPort!.postMessage(files.map(write) satisfies WriteResults)
+  parentPort!.postMessage(files.map(write))
 })

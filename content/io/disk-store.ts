@@ -23,13 +23,20 @@ import { makeFolder, unwritten } from '../../base/io/file.ts'
 import type { Shell } from '../../base/io/shell.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import type { Meter } from '../../base/meter.ts'
-import { type Block, blockBytesMax, verifiedBlock } from '../dag/block.ts'
+import {
+  type Block,
+  blockBytesMax,
+  isVerified,
+  recordVerdict,
+  requireBlockSize,
+  verifiedBlock,
+} from '../dag/block.ts'
 import { formatCid, parseCid, verifies } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { EvictionPolicy } from '../store/eviction.ts'
 import { type BlockFiles, blockPathOf, shardOf } from './block-files.ts'
 import { BlockFlusher } from './block-flusher.ts'
-import { type BlockFile, createBlockWriter } from './block-writer.ts'
+import { type BlockFile, BlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
 import { BlockFileReader } from './read-block-file.ts'
 import { readVerifiedList, VerifiedFiles, versionOf } from './verified-files.ts'
@@ -184,8 +191,8 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   }
 }
 
-/** Number of concurrent writes at which the writer thread starts. */
-const threadWritesMin = 4
+/** Number and size of concurrent writes at which the writer thread starts. A few changed pages are not worth it. */
+const [threadWritesMin, threadBytesMin] = [16, 1024 * 1024]
 
 /** Callers must serialise calls for one block. */
 function createPut(
@@ -194,25 +201,36 @@ function createPut(
 ) {
   const writes = new Set<Promise<void>>()
   const adjustLimit = createDiskLimit(options, eviction)
-  const thread = createBlockWriter()
-  const write = async (key: string, bytes: Uint8Array, victims: readonly string[]): Promise<void> => {
-    const file = { draft: `${options.folder}/half/${key}`, path: blockPathOf(options.folder, key), bytes }
+  const thread = new BlockWriter()
+  const running = { blocks: 0, bytes: 0 }
+  const write = async (block: Block, key: string, victims: readonly string[], usesThread: boolean) => {
+    const { bytes } = block
+    const file = {
+      draft: `${options.folder}/half/${key}`,
+      path: blockPathOf(options.folder, key),
+      bytes,
+      expected: isVerified(block) ? undefined : key,
+    }
     try {
-      await Promise.all(victims.map(erase))
-      const isBusy = writes.size >= threadWritesMin || thread.isRunning()
-      await flusher.track(file.path, bytes.length, () => (isBusy ? thread.write(file) : writeWhole(file)))
+      if (victims.length > 0) await Promise.all(victims.map(erase))
+      await flusher.track(file.path, bytes.length, async () => {
+        if (usesThread) recordVerdict(block, (await thread.write(file)) === 'written')
+        else await writeWhole(file)
+      })
     } catch (cause) {
       eviction.cancel(key)
-      throw unwritten(`a block in ${options.folder}`, cause)
+      throw isFault(cause, 'content/mismatch') ? cause : unwritten(`a block in ${options.folder}`, cause)
     }
     // The thread reports hundreds of blocks at once.
     await inSlice()
     verified.addWritten(key, file.path, bytes.length)
     eviction.commit(key)
   }
-  return async ({ cid, bytes }: Block, key: string, isCommon: boolean): Promise<void> => {
-    if (eviction.has(key)) return eviction.touch(key)
-    verifiedBlock(cid, bytes)
+  const store = async (block: Block, key: string, isCommon: boolean): Promise<void> => {
+    const { cid, bytes } = block
+    const isBusy = running.blocks >= threadWritesMin || running.bytes >= threadBytesMin
+    const usesThread = isBusy || thread.isRunning
+    if (!usesThread) verifiedBlock(cid, bytes)
     await adjustLimit(bytes.length)
     let victims = eviction.reserve(key, bytes.length)
     while (victims === undefined) {
@@ -223,11 +241,23 @@ function createPut(
     }
     if (isCommon) eviction.markCommon(key)
     options.meter.count('store.evicted', victims.length)
-    const written = write(key, bytes, victims)
+    const written = write(block, key, victims, usesThread)
     const ended: Promise<void> = written.catch(() => {}).then(() => void writes.delete(ended))
     writes.add(ended)
     await written
     options.meter.count('store.put')
+  }
+  return async (block: Block, key: string, isCommon: boolean): Promise<void> => {
+    if (eviction.has(key)) return eviction.touch(key)
+    requireBlockSize(block)
+    running.blocks++
+    running.bytes += block.bytes.length
+    try {
+      await store(block, key, isCommon)
+    } finally {
+      running.blocks--
+      running.bytes -= block.bytes.length
+    }
   }
 }
 

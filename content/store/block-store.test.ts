@@ -12,6 +12,7 @@ import { isFault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { type Block, blockBytesMax, blockOf } from '../dag/block.ts'
 import { formatCid, parseCid, rawCodec } from '../dag/cid.ts'
+import { noise } from '../dag/testing-dags.ts'
 import { openDiskStore } from '../io/disk-store.ts'
 import type { BlockStore } from './block-store.ts'
 import { createMemoryStore } from './memory-store.ts'
@@ -313,4 +314,20 @@ test('many blocks that arrive at once are stored on a thread, and errors of the 
     results.every(result => result.status === 'rejected' && isFault(result.reason, 'state/unwritten')),
   )
   assert.equal(store.usage().blocks, 60)
+})
+
+test('the thread stores blocks of any size, and none with wrong bytes', async () => {
+  const folder = newFolder()
+  const store = await openFolder(folder, room(10_000))
+  const sizes = [blockBytesMax, 0, 1, 700_001, 700_002, 700_003, blockBytesMax, 3]
+  const blocks = sizes.map((size, seed) => blockOf(rawCodec, noise(seed, size)))
+  const forged = pages(20).map(({ cid }) => ({ cid, bytes: page(200).bytes }))
+  await Promise.all([
+    ...blocks.map(block => store.put(block)),
+    ...forged.map(block => assert.rejects(store.put(block), { code: 'content/mismatch' })),
+  ])
+  for (const opened of [store, await openFolder(folder, room(10_000))]) {
+    assert.equal(opened.usage().blocks, blocks.length)
+    for (const { cid, bytes } of blocks) assert.equal(await opened.check(cid), bytes.length)
+  }
 })

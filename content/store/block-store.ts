@@ -34,8 +34,8 @@ export interface BlockStore {
   /** The file of a verified block, which counts as a use; undefined if there is none. `get` works in any case. */
   file?(cid: CID): StoredFile | undefined
   /**
-   * Throws `content/mismatch`, `bytes/too-large` or `store/full`, and leaves the store unchanged then. `isCommon` is a
-   * hint for eviction: other edges store the block as well.
+   * Throws `content/mismatch`, `bytes/too-large` or `store/full`, and does not store the block then. `isCommon` is a
+   * hint for eviction: other edges store the block as well. The caller may free the bytes afterwards.
    */
   put(block: Block, isCommon?: boolean): Promise<void>
   /**

@@ -352,6 +352,8 @@ describe('blocks', () => {
 test('a block that is uploaded while its fetch fails is not missing', async () => {
   const lacking = await stand('lacking', async (_, response) => {
     await blocks.put(block)
+    // Otherwise an uploader would gain the right to a stored block by knowing its CID.
+    await assert.rejects(blocks.put({ cid: block.cid, bytes: noise(99, 10) }), { code: 'content/mismatch' })
     response.writeHead(412).end()
   })
   const { blocks } = world([lacking])

@@ -67,7 +67,7 @@ export type Blocks = {
   fromDisk(cid: string, root: string): Uint8Array | undefined
   /** Returns a block of this machine or the warm-up block, and never fetches one. */
   local(cid: CID): Promise<Uint8Array | undefined>
-  /** Verifies and stores a block. Throws as `Store.put`. */
+  /** Verifies and stores a block, whose bytes the caller may free afterwards. Throws as `Store.put`. */
   put(block: Block): Promise<void>
   /** Removes a block from memory. */
   forget(cid: CID): void
@@ -161,7 +161,9 @@ export function createBlocks(options: BlocksOptions): Blocks {
     fromDisk: here.fromDisk,
     local: async cid => (await here.find(cid, true))?.bytes ?? warmupBlock(cid),
     async put({ cid, bytes }) {
-      await options.store.put(verifiedBlock(cid, bytes))
+      await options.store.put({ cid, bytes })
+      // The store verifies only the blocks that it lacks, and wrong bytes must not pass for one that it has.
+      verifiedBlock(cid, bytes)
       here.remember(formatCid(cid), bytes, true)
     },
     forget: here.forget,

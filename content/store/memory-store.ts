@@ -24,7 +24,7 @@ export function createMemoryStore(options: { bytesMax: number }): BlockStore {
       const victims = eviction.reserve(key, bytes.length)
       if (victims === undefined) throw new Fault('store/full', `no room for a block of ${bytes.length} bytes`)
       for (const victim of victims) blocks.delete(victim)
-      blocks.set(key, bytes)
+      blocks.set(key, Uint8Array.prototype.slice.call(bytes))
       if (isCommon) eviction.markCommon(key)
       eviction.commit(key)
     },

@@ -8,10 +8,11 @@
 import { LRUCache } from 'lru-cache'
 import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { disposeBytes } from '../../base/disposable-bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import type { Block } from '../../content/dag/block.ts'
-import { readCar } from '../../content/dag/car.ts'
+import { readUnverifiedCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Upload } from '../../content/replication/replicate-upload.ts'
@@ -97,15 +98,17 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     const { grant } = caller
     const root = parseCid(grant.root)
     const upload = rights.openUpload(caller.account, grant.root)
-    const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
+    const { blocks } = await readUnverifiedCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
     const put = async ({ cid, bytes }: Block): Promise<number> => {
+      const sizeBytes = bytes.length
       await options.blocks.put({ cid, bytes })
+      disposeBytes(bytes)
       upload.received(cid)
       if (!replication.blockUploaded(root, cid, steadyNow())) {
-        quota.notPinned(grant.name, grant.root, bytes.length)
+        quota.notPinned(grant.name, grant.root, sizeBytes)
         unpinned.set(grant.root, true)
       }
-      return bytes.length
+      return sizeBytes
     }
     let stored = 0
     const writes: Promise<number>[] = []

@@ -3,6 +3,7 @@
 // Each side has at most one source and one reader for a request: the client's body goes one way, and that of the
 // response the other.
 
+import { markDisposable } from '../../../base/disposable-bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../../base/file-part.ts'
 import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'
@@ -210,7 +211,7 @@ class Reader implements AsyncIterator<BodyPart> {
   receive(message: Received): void {
     if (message.kind === 'bytes') {
       // Sockets deliver a Buffer, which a clone turns into a plain array.
-      this.#parts.push(Buffer.from(message.bytes.buffer))
+      this.#parts.push(markDisposable(Buffer.from(message.bytes.buffer)))
     } else if (message.kind === 'files')
       this.#parts.push({ parts: message.parts, length: message.length, sentBytes: 0 })
     else if (message.kind === 'broken') this.#end = receivedError(message.error)
