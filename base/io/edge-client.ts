@@ -23,6 +23,7 @@ import { secretHeaders } from './local-secret.ts'
 import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
+import { graceMs, SharedConnection } from './pinned/shared-connection.ts'
 
 /** Without `peerKey`, calls use plain HTTP. That suits a process on this machine. */
 export interface EdgeEndpoint extends EdgePlace {
@@ -127,8 +128,25 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
 const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
-/** Grace period in which a connection that missed its request is still kept for the next one. */
-const graceMs = 1000
+const sharedConnections = new LRUCache<string, SharedConnection>({ max: 256 })
+const placeOf = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peerKey}`
+
+/** Makes later calls to this edge share one connection, if the edge supports that. */
+export function shareConnection(edge: EdgeEndpoint): void {
+  if (sharedConnections.has(placeOf(edge))) return
+  const dial = (place: EdgePlace, signal: AbortSignal) =>
+    openPinned({ ...place, offersHttp2: true }, dialMs, signal)
+  sharedConnections.set(placeOf(edge), new SharedConnection(dial))
+}
+
+/** Returns whether this process has a connection to the port on which the edge itself ends TLS. */
+export function isConnectedDirectly(edge: EdgeEndpoint, port: number): boolean {
+  return sharedConnectionTo(edge)?.port === port
+}
+
+function sharedConnectionTo(edge: EdgeEndpoint): SharedConnection | undefined {
+  return edge.ownKey === undefined ? sharedConnections.get(placeOf(edge)) : undefined
+}
 
 /** Returns undefined if the edge has no known key, or has consented to plain HTTP. */
 async function openPinned(
@@ -157,10 +175,15 @@ export async function requestEdge(
 ): Promise<HttpResponse> {
   const { peerKey, ownKey } = edge
   const url = edgeOrigin(edge) + target
+  const shared = sharedConnectionTo(edge)
+  const response = shared && (await shared.request(edge, target, options))
+  if (response !== undefined) return response
   if (peerKey !== undefined && !earlierEdges.has(peerKey)) {
     const { totalMs = dialMs, connectMs = totalMs, signal } = options
     const connect = async (): Promise<Duplex> =>
-      (await openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)) ?? Promise.reject(isEarlier)
+      shared?.takeSpare() ??
+      (await openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)) ??
+      Promise.reject(isEarlier)
     try {
       return await through.request(url, {
         ...options,
@@ -179,6 +202,7 @@ export async function requestEdge(
 
 /** False means that the edge has proved its key in a handshake. Fault net/unreachable. */
 export async function isEarlierEdge(edge: EdgeEndpoint): Promise<boolean> {
+  if (sharedConnectionTo(edge)?.isOpen) return false
   const socket = await openPinned(edge, dialMs / 2).catch(cause => unreachable(edge, cause))
   socket?.destroy()
   return socket === undefined

@@ -10,7 +10,14 @@ import { entriesUpTo } from '../../cache-bound.ts'
 import { upgrade } from '../http-upgrade.ts'
 import { openTcp, startTls } from '../https-proxy.ts'
 import { listenAddressText } from '../listen.ts'
-import { pinnedOptions, pinnedProtocol, processKey, remoteKeyOf } from './key-certificate.ts'
+import {
+  isPinned,
+  pinnedOptions,
+  pinnedProtocol,
+  pinnedProtocols,
+  processKey,
+  remoteKeyOf,
+} from './key-certificate.ts'
 
 export interface EdgePlace {
   readonly address: string
@@ -22,6 +29,8 @@ export interface EdgePlace {
   readonly peerKey?: string | undefined
   /** The caller's Ed25519 key. The default is `processKey()`. */
   readonly ownKey?: KeyObject | undefined
+  /** Lets the edge choose HTTP/2, which `alpnProtocol` of the connection then shows. */
+  readonly offersHttp2?: boolean
 }
 
 type Attempt<T> = (signal: AbortSignal) => Promise<T>
@@ -102,14 +111,15 @@ export async function keyAt(
 async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Promise<TLSSocket> {
   const { address, peerKey, ownKey = processKey() } = edge
   const options = pinnedOptions(ownKey)
+  const offered = edge.offersHttp2 ? pinnedProtocols : [pinnedProtocol]
   // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
-  const ALPNProtocols = port === edge.httpPort ? [pinnedProtocol, '\r\n\r\n\n\n'] : [pinnedProtocol]
+  const ALPNProtocols = port === edge.httpPort ? [...offered, '\r\n\r\n\n\n'] : offered
   let socket = await startTls(
     await openTcp(address, port, signal),
     { ...options, ALPNProtocols },
     signal,
   ).catch(() => undefined)
-  if (socket?.alpnProtocol !== pinnedProtocol) {
+  if (socket === undefined || !isPinned(socket)) {
     socket?.destroy()
     if (signal.aborted) throw new Error('the handshake timed out')
     const tcp = await openTcp(address, port, signal)

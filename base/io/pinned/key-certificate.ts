@@ -9,6 +9,13 @@ import { type Certificate, tlsOptions } from '../tls-parameters.ts'
 
 /** The name in ALPN and in `Upgrade`. */
 export const pinnedProtocol = 'inxt/1'
+/** The name in ALPN of the same handshake with HTTP/2 inside. */
+export const multiplexedProtocol = 'inxt/2'
+export const pinnedProtocols = [multiplexedProtocol, pinnedProtocol]
+
+export function isPinned({ alpnProtocol }: TLSSocket): boolean {
+  return alpnProtocol === pinnedProtocol || alpnProtocol === multiplexedProtocol
+}
 
 const contexts = new WeakMap<KeyObject, SecureContext>()
 let randomKey: KeyObject | undefined

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { firstRequestMs } from '../../../base/io/listen.ts'
-import { pinnedProtocol, remotePeerOf } from '../../../base/io/pinned/key-certificate.ts'
+import { isPinned, multiplexedProtocol, remotePeerOf } from '../../../base/io/pinned/key-certificate.ts'
 import { preface } from '../../http2/frames.ts'
 import { clientOf, type Remote, type ServerContext } from '../client-limits.ts'
 import { Http1Connection } from '../http1-connection.ts'
@@ -50,8 +50,9 @@ export class AcceptedConnection implements OpenConnection {
 
   /** The TLS handshake is done. */
   beginSecure(secured: TLSSocket): void {
-    const peer = secured.alpnProtocol === pinnedProtocol ? remotePeerOf(secured) : undefined
-    this.#begin(secured, secured.alpnProtocol === 'h2', true, peer)
+    const peer = isPinned(secured) ? remotePeerOf(secured) : undefined
+    const isHttp2 = secured.alpnProtocol === 'h2' || secured.alpnProtocol === multiplexedProtocol
+    this.#begin(secured, isHttp2, true, peer)
   }
 
   #begin(stream: Socket, isHttp2: boolean, isSecure: boolean, peer?: string): void {

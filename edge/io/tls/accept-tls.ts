@@ -5,7 +5,12 @@
 import type { KeyObject } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
-import { pinnedOptions, pinnedProtocol } from '../../../base/io/pinned/key-certificate.ts'
+import {
+  isPinned,
+  pinnedOptions,
+  pinnedProtocol,
+  pinnedProtocols,
+} from '../../../base/io/pinned/key-certificate.ts'
 import { type Certificate, tlsOptions } from '../../../base/io/tls-parameters.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
 import { alert, helloBytesMax, readHello } from '../../tls/client-hello.ts'
@@ -70,8 +75,7 @@ export class TlsAcceptor {
       }
       socket.unshift(received)
       void this.#chooseCertificate(socket, hello, (secured, rttMs) => {
-        if (!remote.isForwarder && secured.alpnProtocol !== pinnedProtocol)
-          this.#options.onHandshake?.(remote.address, rttMs)
+        if (!remote.isForwarder && !isPinned(secured)) this.#options.onHandshake?.(remote.address, rttMs)
         // RFC 8737 §3: a challenge ends with its handshake.
         if (secured.alpnProtocol === challengeProtocol) return void secured.end()
         cancel()
@@ -91,7 +95,11 @@ export class TlsAcceptor {
     const isChallenge = offered.includes(challengeProtocol)
     try {
       if (this.#identity !== undefined && offered.includes(pinnedProtocol))
-        return this.#handshake(socket, pinnedOptions(this.#identity), accepted)
+        return this.#handshake(
+          socket,
+          { ...pinnedOptions(this.#identity), ALPNProtocols: pinnedProtocols },
+          accepted,
+        )
       const certificate = isChallenge
         ? await certificates.challenge?.(serverName ?? '')
         : await certificates.find(serverName)

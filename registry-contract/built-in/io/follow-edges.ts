@@ -2,6 +2,7 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { shareConnection } from '../../../base/io/edge-client.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../edge-urls.ts'
 import {
@@ -147,6 +148,7 @@ class Survey {
     const [url, { signal }] = [edgeUrls([edge]), this.#over]
     if (this.#asked.has(url) || signal.aborted) return
     this.#asked.add(url)
+    shareConnection(edge)
     this.#start(async () => {
       const limits = { timeoutMs: this.#patience.firstMs, signal }
       const { answer, edges } = await askPatiently(edge, 'eth_blockNumber', [], limits)
