@@ -10,6 +10,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { plainQuestion } from '../../base/io/pinned/plain-consent.ts'
+import { poll } from '../../base/io/poll.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
@@ -37,6 +38,7 @@ import {
   askerOfEdgeDefaults,
   edgeDefaultsMethod,
 } from '../../registry-contract/built-in/new-edge-defaults.ts'
+import { withReceipt } from '../../registry-contract/built-in/send-transaction.ts'
 import {
   openEnvelope,
   peerKeyOf,
@@ -63,14 +65,21 @@ const sendParams = v.tuple([
     v.check(text => text.length % 2 === 0),
     v.toLowerCase(),
   ),
-  v.optional(v.literal('forwarded')),
+  v.optional(v.picklist(['forwarded', withReceipt])),
 ])
 /** Limit on client requests queued for the ledger. */
 const waitingMax = 512
 /** Rate limit on the ledger time that one client network may use. */
 const workMs = { perS: 250, burst: 20_000, clientsMax: 8192 }
 
+/** The part of the edge that reads blocks into its table of names. */
+interface Follower {
+  readonly wake: () => void
+  readonly height: () => number
+}
+
 interface Parts {
+  readonly follower: Follower
   readonly context: StorageContext
   readonly addresses: Addresses
   readonly key: Parameters<typeof peerKeyOf>[0]
@@ -101,7 +110,7 @@ export class BuiltIn implements Rpc {
     context: StorageContext,
     addresses: Addresses,
     { genesis, members }: BuiltInChain,
-    onBlocks: () => void,
+    follower: Follower,
   ): Promise<BuiltIn> {
     const { settings, log, stack } = context
     const folder = join(context.folder, 'chain')
@@ -128,7 +137,7 @@ export class BuiltIn implements Rpc {
       self,
       bootstrap,
       log,
-      onBlocks,
+      onBlocks: follower.wake,
     })
     const possibleEdges = new PossibleEdges(context)
     const replica = new Replica({
@@ -150,7 +159,7 @@ export class BuiltIn implements Rpc {
     }
     await replica.start()
     await watchChainFiles(context, copy)
-    return new BuiltIn({ context, addresses, key, ledger, copy, replica, possibleEdges })
+    return new BuiltIn({ context, addresses, key, ledger, copy, replica, possibleEdges, follower })
   }
 
   get possibleEdges(): PossibleEdges {
@@ -331,7 +340,7 @@ export class BuiltIn implements Rpc {
       return { refusal: { code: -32602, message: 'the transaction is not hexadecimal', data: '0x' } }
     // A block appended after the damage could not be read back.
     if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
-    const [transaction, forwarded] = output
+    const [transaction, mode] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
     if ('edges' in trial && trial.content !== undefined) await this.#checkContent?.(trial.content)
     if (transaction.includes(ghostMark) && 'hash' in trial) {
@@ -340,7 +349,21 @@ export class BuiltIn implements Rpc {
       const answer = await replaceGhost({ copy, replica, addresses, openWallet }, transaction, trial)
       if (answer !== undefined) return answer
     }
-    return replica.send(transaction, trial, forwarded === undefined)
+    const sent = await replica.send(transaction, trial, mode !== 'forwarded')
+    return mode === withReceipt && 'result' in sent ? this.#receiptOf(sent.result) : sent
+  }
+
+  /** Answers when this edge acts on the block. If its copy lacks the block, the client gets the hash, and polls. */
+  async #receiptOf(hash: unknown): Promise<RpcAnswer> {
+    const receipt = await this.call('eth_getTransactionReceipt', [hash]).catch(withoutFault)
+    await this.untilFollowed()
+    return { result: receipt ?? hash }
+  }
+
+  /** Waits a short while for the edge's table of names to reach the newest confirmed block. */
+  async untilFollowed(): Promise<void> {
+    const { height } = this
+    await poll({ withinMs: 3000, pauseMs: 2, pauseMsMax: 10 }, () => this.#parts.follower.height() >= height)
   }
 
   async #openWallet() {

@@ -62,7 +62,10 @@ export async function openChain(
     addresses.builtIn &&
     (await (
       await import('./built-in-chain.ts')
-    ).BuiltIn.open(context, addresses, addresses.builtIn, () => wake()))
+    ).BuiltIn.open(context, addresses, addresses.builtIn, {
+      wake: () => wake(),
+      height: (): number => follower.status().height,
+    }))
   const endpoints = builtIn
     ? [builtIn]
     : createRpcs(settings['chain.rpc'], { onRequest: method => meter.count(`chain.requests.${method}`) })

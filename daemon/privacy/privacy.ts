@@ -2,7 +2,6 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
-import { poll } from '../../base/io/poll.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import type { ChangeLogs } from '../../services/domains/change-logs.ts'
@@ -46,10 +45,6 @@ export function openPrivacy({
   const { registry } = network.follower
   const roster = () => (builtIn ? network.team().rosterOf('') : undefined)
   const isEdge = (peer: string): boolean => network.registered().some(edge => edge.peer === peer)
-  const awaitChain = async (): Promise<void> => {
-    const { height } = builtIn!
-    await poll({ withinMs: 3000, pauseMs: 10 }, () => network.follower.status().height >= height)
-  }
   const keys = new KeyCheck({
     roster,
     isEdge,
@@ -67,7 +62,7 @@ export function openPrivacy({
     },
     async catchUp() {
       await access.caughtUp()
-      await awaitChain()
+      await builtIn!.untilFollowed()
     },
     countSignature: createClientLimits(realClock.now).countSignature,
     now: Date.now,
@@ -98,7 +93,7 @@ export function openPrivacy({
   })
   builtIn?.checkContent(async ({ sender, hashes }) => {
     // The sender may have become a member, or have registered the name, a moment ago.
-    if (!rights.isUnlimited(sender)) await awaitChain()
+    if (!rights.isUnlimited(sender)) await builtIn.untilFollowed()
     for (const root of hashes.flatMap(hash => decodeRoot(hash) ?? []))
       await rights.requireVersion(sender, root)
   })

@@ -4,6 +4,7 @@
 // at a time, edges say which blocks to ask for.
 
 import { type Fault, isFault } from '../../base/fault.ts'
+import { isEdgeUrls } from '../built-in/edge-urls.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { decodeEvent, type LabelEvent, type NameEvent } from '../names/decode-events.ts'
 import { type MinedLog, parseData, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
@@ -30,6 +31,13 @@ function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<Min
 
 /** Returns all logs of a filter from this block on, oldest first. Faults: `chain/unreachable`, `bytes/malformed`. */
 export async function logsSince(rpc: Rpc, filter: object, from: number): Promise<MinedLog[]> {
+  if (isEdgeUrls(rpc.url)) {
+    // The built-in chain takes any range, and refuses only too many logs.
+    const answer = await rpc.request('eth_getLogs', [
+      { ...filter, fromBlock: quantity(from), toBlock: 'latest' },
+    ])
+    if ('result' in answer) return parseLogs(answer.result, changesMax)
+  }
   const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
   return logsOf(rpc, filter, Math.min(from, height), height)
 }

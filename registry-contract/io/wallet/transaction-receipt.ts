@@ -50,7 +50,7 @@ const nodesAsked = 3
 /** Checks in a row that must find the transaction replaced: nodes behind one URL differ for some seconds. */
 const replacedChecks = 3
 
-function parseReceipt(value: unknown, transaction: string): Result | undefined {
+export function parseReceipt(value: unknown, transaction: string): Result | undefined {
   if (value === null) return undefined
   const fields = (typeof value === 'object' ? value : {}) as Record<string, unknown>
   const contract = fields.contractAddress ?? undefined

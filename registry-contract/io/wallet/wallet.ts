@@ -3,7 +3,7 @@
 // The providers of ethers wait 10 ms to batch requests, lose the revert data of an estimate, and count a nonce for a
 // transaction that was never sent, after which all later ones wait for ever (ethers issue 4811).
 //
-// Transactions are sent one after the other: each gets its nonce from the endpoint after its estimate succeeded.
+// Transactions are sent one after the other: each gets its nonce from the endpoint.
 // Receipts are awaited independently, so several transactions fit one block.
 // Other processes may use the same key: if two use the same nonce, one of them signs again with the next nonce.
 //
@@ -15,6 +15,8 @@ import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { readAhead } from '../../../base/io/read-ahead.ts'
+import { sendForReceipt } from '../../built-in/send-transaction.ts'
 import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { type Call, createReader, faultOf, nonceOf, type Reader } from './contract-reader.ts'
@@ -23,7 +25,9 @@ import type { KeySigner } from './key-signer.ts'
 import { devnetAccount, type WalletKey } from './private-key.ts'
 import { type SentTransaction, SentTransactions } from './sent-transactions.ts'
 import {
+  parseReceipt,
   type Receipt,
+  type Result,
   succeededReceipt,
   type WaitOptions,
   waitDefaults,
@@ -62,6 +66,8 @@ export interface Attempt {
 export interface Wallet extends Reader {
   /** Also throws `wallet/refused` above the limit of gas, and `wallet/replaced`. */
   send(call: Call, attempt?: Attempt): Promise<Receipt>
+  /** Reads ahead what `send` needs for the same object, if that is the next call. Signs and sends nothing. */
+  readonly prepare?: (call: Call) => void
   /**
    * From now on all transactions together cost at most `wei` for gas. If their gas was only guessed, `priceMax` is
    * the price in wei that they may offer even beyond that.
@@ -136,6 +142,19 @@ class GasBudget {
   }
 }
 
+interface Terms {
+  readonly gas: number
+  readonly fees: Fees
+  /** Transactions of the account so far. */
+  readonly count: number
+}
+
+interface Submission {
+  readonly transaction: SentTransaction
+  /** Set if the endpoint has answered with the receipt. */
+  readonly mined?: Result | undefined
+}
+
 class Sender {
   readonly reader: Reader
   /** Undefined for no limit. */
@@ -144,6 +163,7 @@ class Sender {
   readonly #signer: KeySigner
   readonly #sent: SentTransactions | undefined
   readonly #inTurn = createKeyedMutex()
+  #prepared: { readonly call: Call; readonly terms: () => Promise<Terms> } | undefined
 
   constructor(options: WalletOptions, signer: KeySigner) {
     const { rpc, chainId, sentFolder } = options
@@ -153,18 +173,23 @@ class Sender {
     if (sentFolder !== undefined) this.#sent = new SentTransactions(sentFolder, chainId, signer.address)
   }
 
+  readonly prepare = (call: Call): void => {
+    this.#prepared = { call, terms: readAhead(() => this.#readTerms(call)) }
+  }
+
   readonly send = async (call: Call, attempt: Attempt = {}): Promise<Receipt> => {
     const {
       purpose = `${call.to} ${call.value ?? ''} ${toHex(keccak_256(utf8(call.data)))}`,
       isPayment = call.value !== undefined,
     } = attempt
-    const transaction = await this.#inTurn(
-      '',
-      async () => (await this.#earlier(purpose, isPayment)) ?? this.#sendWithRetry(call, purpose),
-    )
-    const result = await waitForReceipt(this.#options, transaction)
+    const { transaction, mined } = await this.#inTurn('', async (): Promise<Submission> => {
+      const earlier = await this.#earlier(purpose, isPayment)
+      return earlier === undefined ? this.#sendWithRetry(call, purpose) : { transaction: earlier }
+    })
+    const result = mined ?? (await waitForReceipt(this.#options, transaction))
     await this.#sent?.remove(transaction)
     this.budget?.settle(transaction.hash, 'kind' in result ? 0n : result.costWei)
+    if (mined?.succeeded) return mined.receipt
     if (!('kind' in result))
       return succeededReceipt({ rpc: this.#options.rpc, reader: this.reader }, call, result)
     if (result.kind === 'other' || (result.kind === 'unknown' && !isPayment)) return this.send(call, attempt)
@@ -196,17 +221,20 @@ class Sender {
     return undefined
   }
 
-  async #sendWithRetry(call: Call, purpose: string): Promise<SentTransaction> {
+  async #sendWithRetry(call: Call, purpose: string): Promise<Submission> {
     const { rpc } = this.#options
     let nonceMin = 0
     for (let attempt = 1; ; attempt++) {
       const { transaction, costMax } = await this.#sign(call, purpose, nonceMin)
       await this.#sent?.add(transaction)
-      const answer = await rpc.request('eth_sendRawTransaction', [transaction.signed])
+      const answer = isPrivateNetwork(this.#options)
+        ? await sendForReceipt(rpc, transaction.signed)
+        : await rpc.request('eth_sendRawTransaction', [transaction.signed])
       // Some endpoints say so of a transaction that they have just accepted (MetaMask/metamask-extension#3669).
       if ('result' in answer || /already (known|imported)|known transaction/i.test(answer.refusal.message)) {
         this.budget?.reserve(transaction.hash, costMax)
-        return transaction
+        const hasReceipt = 'result' in answer && typeof answer.result === 'object'
+        return { transaction, mined: hasReceipt ? parseReceipt(answer.result, transaction.hash) : undefined }
       }
       await this.#sent?.remove(transaction)
       const isTaken = /nonce|underpriced/i.test(answer.refusal.message)
@@ -217,14 +245,23 @@ class Sender {
     }
   }
 
-  async #sign(call: Call, purpose: string, nonceMin: number) {
-    const { rpc, chainId } = this.#options
+  async #readTerms(call: Call): Promise<Terms> {
+    const { rpc } = this.#options
     const from = this.#signer.address
-    const gas = await estimateGas(rpc, from, call)
-    const [fees, count] = await Promise.all([
-      isPrivateNetwork({ chainId }) ? builtInFees : readFees(rpc),
+    const [gas, fees, count] = await Promise.all([
+      estimateGas(rpc, from, call),
+      isPrivateNetwork(this.#options) ? builtInFees : readFees(rpc),
       nonceOf(rpc, from),
     ])
+    return { gas, fees, count }
+  }
+
+  async #sign(call: Call, purpose: string, nonceMin: number) {
+    const { chainId } = this.#options
+    const from = this.#signer.address
+    const prepared = this.#prepared
+    this.#prepared = undefined
+    const { gas, fees, count } = await (prepared?.call === call ? prepared.terms() : this.#readTerms(call))
     const nonce = Math.max(count, nonceMin)
     // A transaction in between may raise the gas of this one.
     const gasLimit = Math.min(Math.ceil(gas * 1.2), fees.blockGas)
@@ -255,6 +292,7 @@ export async function createWallet(options: WalletOptions): Promise<Wallet> {
     ...sender.reader,
     signsUnasked: !('signMessage' in key),
     send: sender.send,
+    prepare: sender.prepare,
     limitGasCost(wei, priceMax = 0n) {
       sender.budget = new GasBudget(wei, priceMax)
     },
