@@ -14,6 +14,7 @@ import type { ClaimEntry } from '../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
 import { readEdgeEntry } from '../registry-contract/payments/io/read-payments.ts'
 import { firstAnswer } from '../registry-contract/sync/first-answer.ts'
+import { takeFirstEdges } from './io/first-reads.ts'
 import { addressesOf, isDevnet, type Network, type NetworkEdge } from './network-profile.ts'
 import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints, type Patience } from './wallet/chain-access.ts'
@@ -123,9 +124,9 @@ export async function withRegisteredEdges(network: Network, patience?: Patience)
   const endpoints = openEndpoints(network.rpc, patience)
   try {
     const addresses = await addressesOf(network)
-    const edges = await firstAnswer(endpoints, rpc =>
-      edgesInRegistry({ rpc, addresses, edges: network.edges }),
-    )
+    const edges =
+      takeFirstEdges(addresses, network.rpc) ??
+      (await firstAnswer(endpoints, rpc => edgesInRegistry({ rpc, addresses, edges: network.edges })))
     return edges.length === 0 ? network : { ...network, edges }
   } catch (error) {
     if (!isFault(error) || network.edges.length === 0) throw error

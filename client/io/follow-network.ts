@@ -10,12 +10,11 @@ import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { knownBlock, type Network } from '../network-profile.ts'
+import { keepFirstReads } from './first-reads.ts'
 
 /** Keeps the known edges if none answers. Fault chain/disputed. */
-export async function followNetwork(
-  network: Network,
-  { suffix, chainId, builtIn }: Addresses,
-): Promise<Network> {
+export async function followNetwork(network: Network, addresses: Addresses): Promise<Network> {
+  const { suffix, chainId, builtIn } = addresses
   const known = parseEdgeUrls(network.rpc)
   const askSuccessors = async (): Promise<string | undefined> => {
     // Without that block, the chain of a removed server would pass too.
@@ -25,12 +24,30 @@ export async function followNetwork(
     const found = await findEdges({ suffix, known, genesis: builtIn!.genesis, newest: network.block })
     return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found })
   }
-  const rpc = (await followEdges({ suffix, chainId, known })) ?? (await askSuccessors())
+  const following = followEdges({ suffix, chainId, known })
+  // The edge that was chosen last time is nearly always chosen again.
+  await using stack = new AsyncDisposableStack()
+  const likely = stack.adopt(new EdgeRpc(edgeUrls(known.slice(0, 1))), one => one.close())
+  const likelyEdges = edgesOfChain(likely, addresses).catch(() => undefined)
+  const rpc = (await following) ?? (await askSuccessors())
   if (rpc === undefined) return withEndpoints(network, network.rpc)
   const present = parseEdgeUrls(rpc)
+  const isLikelyChosen = edgeUrls(present.slice(0, 1)) === edgeUrls(known.slice(0, 1))
+  const edges = isLikelyChosen ? await likelyEdges : undefined
+  if (edges !== undefined) keepFirstReads(addresses, rpc, edges)
   const gone = known.filter(({ peerKey }) => !present.some(edge => edge.peerKey === peerKey))
   const block = (gone.length === 0 && network.block) || (await newestBlock(edgeUrls(present.slice(0, 1))))
   return { ...withEndpoints(network, rpc), block }
+}
+
+/** Returns undefined if the edge has another chain. Faults: chain/*. */
+async function edgesOfChain(rpc: EdgeRpc, addresses: Addresses): Promise<Network['edges'] | undefined> {
+  const { edgesInRegistry } = await import('../registry-from-edges.ts')
+  const [chainId, edges] = await Promise.all([
+    rpc.call('eth_chainId', []),
+    edgesInRegistry({ rpc, addresses, edges: [] }),
+  ])
+  return Number(chainId) === addresses.chainId ? edges : undefined
 }
 
 /** Release 0.4.0 left removed servers in `edges`, which commands ask whenever the chain does not answer. */

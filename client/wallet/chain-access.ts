@@ -20,6 +20,7 @@ import { withTeams } from '../../registry-contract/io/wallet/team-transactions.t
 import { createWallet, type Wallet, type WalletOptions } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
+import { isConfirmedChain } from '../io/first-reads.ts'
 
 export type OpenWallet = (rpc: Rpc, chainId: number) => Promise<Wallet>
 
@@ -69,7 +70,8 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
   }
   // A command stays with one endpoint, because others may not know its pending transactions.
   const rpc = await firstAnswer(endpoints, async endpoint => {
-    await confirmContracts(endpoint, addresses, ['NameRegistry', 'NameRegistrar', 'InxtToken'])
+    if (!isConfirmedChain(addresses, options.rpc))
+      await confirmContracts(endpoint, addresses, ['NameRegistry', 'NameRegistrar', 'InxtToken'])
     return endpoint
   }).catch(async error => {
     await close()
