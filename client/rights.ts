@@ -17,6 +17,7 @@ export interface SiteRights {
   readonly record: NameRecord
   /** Whether the name is unregistered or expired. */
   readonly isFree: boolean
+  readonly team: Team
   /** Set only if the name belongs to a team, or would once registered. */
   readonly roster: Roster | undefined
   /** Returns the cause in words, or undefined if the account may. Without `scopes`, a deploy key has all of them. */
@@ -27,14 +28,19 @@ export interface SiteRights {
 
 /** Faults of the chain. */
 export async function readRights({ rpc, reader, addresses }: Chain, label: string): Promise<SiteRights> {
-  const [record, nowS] = await Promise.all([readName(reader, addresses, label), reader.now()])
+  const [record, nowS, privateTeam] = await Promise.all([
+    readName(reader, addresses, label),
+    reader.now(),
+    readTeam(rpc, addresses),
+  ])
   const { owner, delegate, expiresAt } = record
   const isFree = nowS * 1000 >= expiresAt
-  const team = (await readTeam(rpc, addresses, isFree ? [] : [owner])) ?? new Team()
+  const team = privateTeam ?? (await readTeam(rpc, addresses, isFree ? [] : [owner])) ?? new Team()
   const roster = team.rosterOf(owner)
   return {
     record,
     isFree,
+    team,
     roster,
     refusal: (account, action, delegateScopes = allScopes) =>
       refusalOf(team, account.toLowerCase(), action, { label, owner, delegate, delegateScopes }, Date.now()),

@@ -9,7 +9,6 @@ import { admitKey } from '../../client/discovery/owner-permission.ts'
 import { networkOf } from '../../client/discovery/registration-steps.ts'
 import { serviceFolder } from '../../client/discovery/settings-folder.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { liveEdges } from '../../client/status.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { domainPrefix } from '../../overlay/records/dns-sd-registration.ts'
 import { domainBelow, siteOf } from '../../services/discovery/instance.ts'
@@ -71,7 +70,7 @@ export async function discoveryEnable(typed: string, options: DiscoveryOptions):
   const terminal = options.json ? quiet : createTerminal()
   const session = sessionOptions(options, network, terminal)
   const allow = options.allow.map(networkOf)
-  const admission = await admitKey(siteOf(domain), proxy.key, session, await liveEdges(network))
+  const admission = await admitKey(siteOf(domain), proxy.key, session)
   await change(proxy, domains => [
     ...domains.filter(other => other.domain !== domain),
     { domain, admission, allow },

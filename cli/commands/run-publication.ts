@@ -13,7 +13,7 @@ import {
   publishPrepared,
 } from '../../client/publish/prepared-site.ts'
 import type { Publication } from '../../client/publish/publish.ts'
-import { findFaultyFronts, type RequestedPages, requestPages } from '../../client/publish/request-pages.ts'
+import { type RequestedPages, requestPages, watchFronts } from '../../client/publish/request-pages.ts'
 import { canBeIncluded, skipText } from '../../content/io/scan-folder.ts'
 import { markFailed } from '../standard-streams.ts'
 import { printJson, printNote, type Terminal, warnOn } from '../terminal.ts'
@@ -56,10 +56,11 @@ export class PublishCommand {
 
   async #goLive(startedAt: number): Promise<void> {
     const { network } = this.#request
+    const findFaultyFronts = watchFronts(this.#request)
     const done = await publishPrepared(this.#request)
     warnOfExpiry(done.name, done)
     const receiptFile = await keepReceipts(done, network.suffix)
-    const faultyFronts = await findFaultyFronts(this.#request, done)
+    const faultyFronts = await findFaultyFronts(done)
     const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
     const pages = await requestPages(this.#request, { ...done, unnamedEdges })
     if (this.#options.json) return printJson({ ...done, receiptFile, ...pages, faultyFronts })

@@ -2,11 +2,11 @@
 
 import { edgeApi, probePath } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, isConnectedDirectly } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { ProbeClient } from './probe-client.ts'
-import { probeStartPage } from './probe-front.ts'
+import { isFromEdge, ProbeClient } from './probe-client.ts'
+import { isProxied, probeStartPage } from './probe-front.ts'
 
 export type FrontFault = 'stale' | 'failing'
 
@@ -30,6 +30,20 @@ export async function findFrontFault(
   const state = await probeStartPage(client, host, own.sequence, true)
   if (state === 'current' || state === 'guarded') return undefined
   return state === 'failing' ? state : 'stale'
+}
+
+/** Returns whether the edge itself answers at both ports of browsers, so that `findFrontFault` is unnecessary. */
+export async function hasNoFront(
+  edge: NetworkEdge,
+  { address, httpPort: http, httpsPort: https }: NetworkEdge,
+  suffix: string,
+): Promise<boolean> {
+  if (proxyFor(address, 443) !== undefined) return false
+  const client = new ProbeClient(suffix, () => ({ address, browserPorts: { http, https } }))
+  if (isConnectedDirectly(edge, http)) return (await client.tlsPort()) !== 'failing' && !client.hasTlsFront
+  if (edge.httpPort !== http || !isConnectedDirectly(edge, https)) return false
+  const reply = await client.getPlainly(client.neutralHost, probePath, {})
+  return reply === 'closed' || (reply !== 'failing' && isFromEdge(reply) && !isProxied(reply))
 }
 
 export function frontFaultText(fault: FrontFault, address: string, site: string): string {

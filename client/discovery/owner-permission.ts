@@ -28,13 +28,8 @@ export interface ServiceKey {
  * Asks the wallet to admit `key` (a peer id) for the services of a site. Registers a free name. Faults of `openSession`
  * and `ownName`.
  */
-export async function admitKey(
-  site: string,
-  key: string,
-  options: SessionOptions,
-  edges: readonly NetworkEdge[],
-): Promise<Admission> {
-  await using session = await openSession(options, edges)
+export async function admitKey(site: string, key: string, options: SessionOptions): Promise<Admission> {
+  await using session = await openSession(options, site)
   const { account, confirm, steps } = session
   await ownName(account, site, undefined, confirm, steps, { action: 'services' })
   const untilAt = Date.now() + admissionMs

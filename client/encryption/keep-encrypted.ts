@@ -18,7 +18,7 @@ import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { siteHistory } from '../publish/version-history.ts'
-import { deniedByTeam, readRights } from '../rights.ts'
+import { deniedByTeam, readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { hasSiteKey, siteKeyFile } from './io/stored-site-key.ts'
@@ -48,13 +48,15 @@ export async function keepEncrypted(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
   { name, version, makePublic, publisher, sameKey }: NextVersion,
+  known?: { readonly rights: SiteRights; readonly get: GetBlock },
 ): Promise<void> {
-  const rights = await readRights(chain, name)
+  const rights = known?.rights ?? (await readRights(chain, name))
   const { owner, contenthash } = rights.record
   if (makePublic && (publisher === undefined || rights.refusal(publisher, 'manage') === undefined)) return
   // An expired name is new to everybody but its last owner.
   if (rights.isFree && publisher?.toLowerCase() !== owner) return
-  using stored = readBlocksFrom(edges, chain)
+  using reader = readBlocksFrom(edges, chain)
+  const stored = known ?? reader
   const folder = 'blocks' in version ? version : undefined
   const root = 'blocks' in version ? version.root : version
   const present = { cid: cidOf(contenthash), follows: followsText(contenthash) }

@@ -4,6 +4,7 @@ import type { JsonRoute } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { allSites, grantLifeMsMax, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { signedGrant } from '../signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -15,6 +16,18 @@ type WayTo = (edge: EdgeEndpoint) => Way
 /** One grant serves a whole command. */
 const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
 
+/** Sends the grant from now on, without waiting for a refusal. `edges` must stay open as long as the chain. */
+export function actAsMember(chain: OpenChain, wallet: Wallet, edges: Promise<PrivateEdges>): void {
+  const way = edges.then(opened => signWay(wallet, opened))
+  // The error is thrown if the way is needed.
+  way.catch(() => {})
+  ways.set(chain, way)
+}
+
+export function actsAsMember(chain: OpenChain): boolean {
+  return ways.has(chain)
+}
+
 /** Returns undefined on an open network, or if no wallet signs. Throws the Faults of the chain. */
 export async function wayAsMember(chain: OpenChain, edge: EdgeEndpoint): Promise<Way | undefined> {
   if (chain.addresses.builtIn === undefined) return undefined
@@ -25,7 +38,10 @@ export async function wayAsMember(chain: OpenChain, edge: EdgeEndpoint): Promise
 async function openWay(chain: OpenChain): Promise<WayTo | undefined> {
   const wallet = await chain.usedWallet().catch(withoutFault)
   if (wallet === undefined) return undefined
-  const edges = chain.stack.use(await PrivateEdges.open(chain))
+  return signWay(wallet, chain.stack.use(await PrivateEdges.open(chain)))
+}
+
+async function signWay(wallet: Wallet, edges: PrivateEdges): Promise<WayTo | undefined> {
   const terms = {
     name: allSites,
     root: versionsRoot,
@@ -45,6 +61,8 @@ export async function callAsMember<R extends JsonRoute>(
   call: EdgeCall<R>,
 ): Promise<ResponseOf<R>> {
   const send = callEdge as (edge: EdgeEndpoint, route: R, call: EdgeCall<R>) => Promise<ResponseOf<R>>
+  const known = actsAsMember(chain) ? await wayAsMember(chain, edge) : undefined
+  if (known !== undefined) return send(known.edge, route, { ...call, authorization: known.authorization })
   try {
     return await send(edge, route, call)
   } catch (error) {

@@ -9,13 +9,15 @@ import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { hasProblem, stalledHint } from '../status.ts'
+import { type EdgeReport, hasProblem, stalledHint } from '../status.ts'
 
 export interface EdgeMonitor extends Disposable {
   /** Edges that have not failed. */
   live(): readonly NetworkEdge[]
   /** Returns false for an edge that is not watched because only other edges can reach it. */
   hasFailed(address: string): boolean
+  /** Returns the edge's latest answer. */
+  statusOf(edge: NetworkEdge): EdgeStatus | undefined
   /** Counts the edge as failed. */
   giveUp(edge: NetworkEdge): void
   /** Aborts when the edge fails. */
@@ -30,14 +32,18 @@ const intervalMs = 1000
 const silenceMaxMs = 10_000
 const refusalsMax = 2
 
-export function monitorEdges(edges: readonly NetworkEdge[]): EdgeMonitor {
+/** `reports` has what the edges have just answered. */
+export function monitorEdges(
+  edges: readonly NetworkEdge[],
+  reports: readonly EdgeReport[] = [],
+): EdgeMonitor {
   const ended = new AbortController()
-  const stored = new Map<NetworkEdge, number>()
+  const statuses = new Map(reports.map(({ edge, status }) => [edge, status]))
   const stalled = new Set<NetworkEdge>()
   const failures = new Map(edges.map(edge => [edge, new AbortController()]))
   for (const [edge, failure] of failures) {
     const onStatus = (status: EdgeStatus): void => {
-      stored.set(edge, status.content.bytes)
+      statuses.set(edge, status)
       if (hasProblem(status, 'stalled')) stalled.add(edge)
       else stalled.delete(edge)
     }
@@ -57,7 +63,8 @@ export function monitorEdges(edges: readonly NetworkEdge[]): EdgeMonitor {
       })
     },
     hasFailed: address => edges.some(edge => edge.address === address && failures.get(edge)!.signal.aborted),
-    storedBytes: () => [...stored.values()].reduce((sum, bytes) => sum + bytes, 0),
+    storedBytes: () => edges.reduce((sum, edge) => sum + (statuses.get(edge)?.content.bytes ?? 0), 0),
+    statusOf: edge => statuses.get(edge),
     giveUp: edge => failures.get(edge)!.abort(new Error('the edge is behind the others')),
     signalOf: edge => failures.get(edge)!.signal,
     [Symbol.dispose]: () => ended.abort(),

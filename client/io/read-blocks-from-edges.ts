@@ -1,6 +1,8 @@
 // Reads single blocks from edges, which are not trusted: a block counts only if it has the requested hash.
 
+import { setMaxListeners } from 'node:events'
 import { buffer } from 'node:stream/consumers'
+import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
@@ -11,7 +13,7 @@ import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { wayAsMember } from './as-member.ts'
+import { actsAsMember, wayAsMember } from './as-member.ts'
 
 export interface BlockReader extends Disposable {
   /** Fault content/missing if no edge sends the block, access/denied if a team keeps it to itself. */
@@ -19,13 +21,16 @@ export interface BlockReader extends Disposable {
 }
 
 const connectionsMax = 8
+const recentBlocksMax = 16
 const totalMs = 20_000
 
 /** Without `chain`, a team sends only the blocks of public versions, zones and applications. */
 export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain): BlockReader {
   const client = createHttpClient({ connectionsMax })
+  const closed = new AbortController()
+  setMaxListeners(0, closed.signal)
   /** After a refusal, all requests have the grant: the blocks of a version come together. */
-  let needsGrant = false
+  let needsGrant = chain !== undefined && actsAsMember(chain)
   const send = async (edge: EdgeEndpoint, target: string, hasGrant = needsGrant): Promise<HttpResponse> => {
     const way = hasGrant && chain ? await wayAsMember(chain, edge) : undefined
     // The process of a dashboard has the key of its edge, which must not open more than the visitor's wallet does.
@@ -37,7 +42,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
     const answer = await requestEdge(
       way?.edge ?? edge,
       target,
-      { headers, bytesMax: blockBytesMax, totalMs },
+      { headers, bytesMax: blockBytesMax, totalMs, signal: closed.signal },
       client,
     )
     if (answer.status !== 403 || hasGrant) return answer
@@ -56,7 +61,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
     return answer.status === 403 ? 'refused' : 'lacking'
   }
   return {
-    async get(cid) {
+    get: rememberRecent(async cid => {
       const inline = inlineBytes(cid)
       if (inline !== undefined) return inline
       const failures = new Set<string>()
@@ -77,8 +82,26 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
           },
         )
       throw new Fault('content/missing', `no edge stores the block ${formatCid(cid)}`)
+    }),
+    [Symbol.dispose]() {
+      closed.abort()
+      client.close()
     },
-    [Symbol.dispose]: () => client.close(),
+  }
+}
+
+/** Each path begins with the same few blocks. */
+function rememberRecent(get: GetBlock): GetBlock {
+  const blocks = new LRUCache<string, Promise<Uint8Array>>({ max: recentBlocksMax })
+  return cid => {
+    const key = formatCid(cid)
+    const known = blocks.get(key)
+    if (known !== undefined) return known
+    const reading = get(cid)
+    blocks.set(key, reading)
+    // A missing block may be uploaded later.
+    reading.catch(() => blocks.delete(key))
+    return reading
   }
 }
 

@@ -33,7 +33,7 @@ export async function edgesIgnoringRules(
   root: CID,
   allowsEarlierEdges: boolean,
 ): Promise<readonly string[]> {
-  const reports = await readFeatures(monitor.live())
+  const reports = monitor.live().map(edge => ({ edge, status: monitor.statusOf(edge) }))
   const missing = missingFeature(reports, 'proxy-file')
   if (missing === undefined) return []
   using blocks = readBlocksFrom(monitor.live())

@@ -15,7 +15,6 @@ import { networkIdOf } from '../../registry-contract/deployment/contract-address
 import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { liveEdges } from '../status.ts'
 import { registrationWaiter } from './await-registration.ts'
 import { awaitEdges, hasReadChange } from './confirm-by-dns.ts'
 import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
@@ -45,7 +44,7 @@ const pollMs = 300
 
 /** Faults: name/*, publish/*, chain/*, net/unreachable. */
 export async function followSource(request: FollowRequest, source: string): Promise<Followed> {
-  await using session = await openSession(request, await liveEdges(request.network))
+  await using session = await openSession(request, request.name)
   return await follow(session, await own(session, request, source), source)
 }
 
@@ -54,7 +53,7 @@ export async function followPins(request: FollowRequest): Promise<Followed & { r
   const { name } = request
   const key = new PinningKey(randomBytes(32))
   const source = pinSource(key.key)
-  await using session = await openSession(request, await liveEdges(request.network))
+  await using session = await openSession(request, request.name)
   const owned = await own(session, request, source)
   const cid = await liveVersion(session.edges, name, owned.contenthash)
   const site = { network: networkIdOf(session.account.chain.addresses), name }

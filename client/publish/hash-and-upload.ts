@@ -17,7 +17,7 @@ import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
 import type { PrivateValueOptions } from './private-values.ts'
-import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { type LocalVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
 import type { StoredSite } from './store-copies.ts'
@@ -81,10 +81,17 @@ export async function prepareUpload(
   isLive: boolean,
   stack: AsyncDisposableStack,
 ): Promise<PreparedUpload> {
-  const { name, imported, edges, statuses } = await importFor(request)
-  if (isLive) await requireSupported(request, localTree(imported).get, imported.root)
+  const name = await nameOf(request)
+  const importing = importFolder(request)
+  const preparing = importing.then(async (imported): Promise<LocalVersion> => {
+    const { get } = localTree(imported)
+    if (isLive) await requireSupported(request, get, imported.root)
+    return { get, chooseEdges: reports => edgesFor(imported, request, reports) }
+  })
+  const session = stack.use(await openSession(request, name, preparing))
+  const imported = await importing
   const summary = summaryOf(name, imported)
-  const session = stack.use(await openSession(request, edges))
+  const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
@@ -117,9 +124,19 @@ async function storeCode(
 
 /** Checks everything that can be checked before anything is spent. */
 export async function importFor(request: FolderRequest) {
-  const { label: name } = await normalizeLabel(request.name)
-  requireNotReserved(name)
-  const imported =
+  const name = await nameOf(request)
+  const imported = await importFolder(request)
+  return { name, imported, edges: edgesFor(imported, request, await edgeReports(request.network)) }
+}
+
+async function nameOf(request: FolderRequest): Promise<string> {
+  const { label } = await normalizeLabel(request.name)
+  requireNotReserved(label)
+  return label
+}
+
+async function importFolder(request: FolderRequest): Promise<ImportedSite> {
+  return (
     request.imported ??
     (await importSite(
       request.folder,
@@ -128,9 +145,7 @@ export async function importFor(request: FolderRequest) {
       () => isCodePrivate(request),
       () => isTeam(request.network),
     ))
-  const reports = await edgeReports(request.network)
-  const statuses = reports.flatMap(({ status }) => status ?? [])
-  return { name, imported, statuses, edges: edgesFor(imported, request, reports) }
+  )
 }
 
 async function isTeam(network: Network): Promise<boolean> {

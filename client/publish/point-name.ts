@@ -6,6 +6,7 @@
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { readAhead } from '../../base/io/read-ahead.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
@@ -22,7 +23,7 @@ import { keyExpiry } from '../../registry-contract/names/key-expiry.ts'
 import type { Action } from '../../registry-contract/names/rights.ts'
 import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import type { Steps } from '../progress.ts'
-import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
+import { deniedByTeam, publishingRefusal, readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
 
@@ -107,14 +108,17 @@ export async function ownName(
     clearsFirst = false,
     action,
     onWarning,
+    known,
   }: {
+    /** Rights that the caller has just read. */
+    readonly known?: SiteRights
     readonly clearsFirst?: boolean
     readonly action?: Action
     readonly onWarning?: ((text: string) => void) | undefined
   } = {},
 ): Promise<OwnedName> {
   const { chain, wallet, registrar } = account
-  const rights = await readRights(chain, name)
+  const rights = known ?? (await readRights(chain, name))
   const { isFree, roster } = rights
   const { owner, expiresAt, contenthash } = rights.record
   const refusal = publishingRefusal(rights, wallet.address, action)
@@ -211,14 +215,25 @@ export interface PointedName {
   readonly hasZone: boolean
 }
 
-/** Sends a transaction unless the chain already names this root. Fault publish/conflict. */
+/** A colleague's publication goes unnoticed only between the check and the transaction. */
+const checkAgeMsMax = 300
+
+/**
+ * Sends a transaction unless the chain already names this root. Nothing is signed before `ready` resolves, but the
+ * chain is read meanwhile. Faults: publish/conflict, and that of `ready`.
+ */
 export async function pointName(
-  { chain, registrar }: Account,
+  { chain, wallet, registrar }: Account,
   { label, contenthash: expected, isClearedFirst }: OwnedName,
   root: CID | string,
+  ready?: Promise<unknown>,
 ): Promise<PointedName> {
   const contenthash = contenthashOf(root)
-  const before = await readName(chain.reader, chain.addresses, label)
+  const record = readAhead(() => readName(chain.reader, chain.addresses, label), checkAgeMsMax)
+  const call = await registrar.calls.setContenthash(label, contenthash)
+  if (contenthash !== expected && !isClearedFirst) wallet.prepare?.(call)
+  await ready
+  const before = await record()
   const hasZone = before.zonehash !== '0x'
   const nameExpiresAt = before.expiresAt
   const present = before.contenthash.toLowerCase()
@@ -226,7 +241,7 @@ export async function pointName(
     return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone, nameExpiresAt }
   if (present !== expected) throw conflict(label, present)
   if (isClearedFirst) await registrar.setContenthash(label, '0x')
-  const { transaction, blockNumber } = await registrar.setContenthash(label, contenthash)
+  const { transaction, blockNumber } = await wallet.send(call)
   return {
     sequence: before.sequence + (isClearedFirst ? 2 : 1),
     transaction,

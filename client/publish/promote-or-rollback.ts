@@ -15,7 +15,6 @@ import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
-import { liveEdges } from '../status.ts'
 import { requireSupported } from './earlier-edges.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
@@ -51,17 +50,17 @@ export async function switchVersion(
   request: SwitchRequest,
   { isReturn = false } = {},
 ): Promise<SwitchedVersion> {
-  const { name, network } = request
+  const { name } = request
   const cid = parseCid(request.root)
   const root = formatCid(cid)
-  await using session = await openSession(request, await liveEdges(network))
+  await using session = await openSession(request, name)
   // Edges that lag do not stop a rollback, but a frozen endpoint would never confirm its transaction.
   await requireProgress(session.account.chain, [], session.copies)
   const owned = await session.prepareName({ name, version: cid }, true)
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
-  using blocks = readBlocksFrom(session.monitor.live(), session.account.chain)
+  const { blocks } = session
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)

@@ -3,17 +3,23 @@
 
 import type { CID } from 'multiformats/cid'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { readAhead } from '../../base/io/read-ahead.ts'
 import { formatCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
+import { actAsMember } from '../io/as-member.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { createSteps, type OnProgress, type Steps } from '../progress.ts'
 import type { Ask, AsksFirst, ConsentQuestion } from '../question.ts'
+import { readRights, type SiteRights } from '../rights.ts'
 import { keepProtection } from '../rules/keep-protection.ts'
-import { type ChainOptions, type OpenWallet, openChain } from '../wallet/chain-access.ts'
+import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
+import { type ChainOptions, type OpenChain, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
 import { edgesIgnoringRules } from './earlier-edges.ts'
@@ -25,10 +31,16 @@ import {
   pointName,
   requirePointed,
 } from './point-name.ts'
-import { collectReceipts, type Receipts } from './receipts.ts'
+import { askForReceipt, collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesNeeded, type Delivery } from './store-copies.ts'
-import { keepVersions, type NextLiveVersion, versionHost } from './version-notes.ts'
+import {
+  keepVersions,
+  type NextLiveVersion,
+  type NoteList,
+  readNoteList,
+  versionHost,
+} from './version-notes.ts'
 
 export interface SessionOptions extends AsksFirst {
   readonly network: Network
@@ -95,15 +107,62 @@ export async function openChainOf(options: SessionOptions, edges: readonly Netwo
   })
 }
 
-/** `edges` are the live ones. Faults: config/unreadable, chain/*, wallet/locked. */
-export async function openSession(options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Session> {
-  const { network } = options
-  const copies = copiesNeeded(network.edges.length, options.copies)
-  await using stack = new AsyncDisposableStack()
-  const chain = stack.use(await openChainOf(options, edges))
-  const session = new Session(options, { chain, ...(await chain.openRegistrar()) }, edges, copies)
-  stack.move()
-  return session
+/** What a publication learns from its files. */
+export interface LocalVersion {
+  readonly get: GetBlock
+  /** Returns the edges that can take the version, the best first. */
+  readonly chooseEdges: (reports: readonly EdgeReport[]) => readonly NetworkEdge[]
+}
+
+/**
+ * Reads the state of the edges and of the site `label` in one round trip, while `preparing` runs. Faults: that of
+ * `preparing`, net/unreachable, config/unreadable, chain/*, wallet/locked, in this order.
+ */
+export async function openSession(
+  options: SessionOptions,
+  label: string,
+  preparing?: Promise<LocalVersion>,
+): Promise<Session> {
+  const { network, passphrase = noPassphrase } = options
+  const readReports = readAhead(() => edgeReports(network))
+  // A prompt must not meet the progress of other work.
+  const askLater = async (file: string): Promise<string> => {
+    await preparing
+    return passphrase(file)
+  }
+  const opening = openChainOf({ ...options, passphrase: askLater }, network.edges).then(chain => {
+    const channel = openChannelOnce(chain)
+    if (chain.addresses.builtIn !== undefined) channel().catch(() => {})
+    return { chain, channel, rights: readAhead(() => readRights(chain, label)) }
+  })
+  opening.catch(() => {})
+  try {
+    const local = await preparing
+    const reports = await readReports()
+    const edges = local?.chooseEdges(reports) ?? requireLive(reports).map(({ edge }) => edge)
+    const copies = copiesNeeded(network.edges.length, options.copies)
+    const { chain, channel, rights } = await opening
+    const account = { chain, ...(await chain.openRegistrar()) }
+    return new Session(options, { account, edges, reports, copies, channel, local, rights: await rights() })
+  } catch (error) {
+    opening.then(({ chain }) => chain[Symbol.asyncDispose]()).catch(() => {})
+    throw error
+  }
+}
+
+/** The channel ends with the chain. */
+function openChannelOnce(chain: OpenChain): () => Promise<PrivateEdges> {
+  let opening: Promise<PrivateEdges> | undefined
+  chain.stack.defer(async () => {
+    const channel = await opening?.catch(withoutFault)
+    await channel?.[Symbol.asyncDispose]()
+  })
+  return () => (opening ??= PrivateEdges.open(chain))
+}
+
+interface SessionStart extends Pick<Session, 'account' | 'edges' | 'reports' | 'copies' | 'channel'> {
+  readonly rights: SiteRights
+  readonly local: LocalVersion | undefined
 }
 
 export class Session implements Delivery, AsyncDisposable {
@@ -115,13 +174,33 @@ export class Session implements Delivery, AsyncDisposable {
   readonly copies: number
   readonly deadlineMs: number
   readonly confirm: ConfirmCost
+  /** What all edges answered at the start. */
+  readonly reports: readonly EdgeReport[]
+  /** Whether the network is a private team, which keeps its notes and previews from strangers. */
+  readonly isTeam: boolean
+  /** Reads the blocks of stored versions, and those of the folder. */
+  readonly blocks: { readonly get: GetBlock }
+  /** Returns the way to the edges for grants that name a holder. Throws the Faults of the chain. */
+  readonly channel: () => Promise<PrivateEdges>
   readonly #options: SessionOptions
-  #channel: Promise<PrivateEdges> | undefined
+  readonly #rights: SiteRights
+  #earlyNotes: (() => Promise<NoteList>) | undefined
 
-  constructor(options: SessionOptions, account: Account, edges: readonly NetworkEdge[], copies: number) {
+  constructor(
+    options: SessionOptions,
+    { account, edges, reports, copies, channel, rights, local }: SessionStart,
+  ) {
+    const { chain, wallet } = account
     this.account = account
     this.edges = edges
-    this.monitor = monitorEdges(edges)
+    this.reports = reports
+    this.channel = channel
+    this.#rights = rights
+    this.isTeam = chain.addresses.builtIn !== undefined && rights.team.rosterOf() !== undefined
+    if (this.isTeam && wallet.signsUnasked) actAsMember(chain, wallet, channel())
+    const stored = chain.stack.use(readBlocksFrom(edges, chain))
+    this.blocks = { get: async cid => (await local?.get(cid).catch(withoutFault)) ?? stored.get(cid) }
+    this.monitor = monitorEdges(edges, reports)
     this.steps = createSteps(options.onProgress)
     this.copies = copies
     this.deadlineMs = options.deadlineMs ?? defaultDeadlineMs
@@ -139,17 +218,25 @@ export class Session implements Delivery, AsyncDisposable {
   ): Promise<OwnedName> {
     const { account, edges } = this
     const { makePublic } = this.#options
-    await keepEncrypted(account.chain, edges, { ...next, makePublic, publisher: account.wallet.address })
+    const rights = this.#rights
+    if (isLive && !rights.isFree && account.wallet.signsUnasked)
+      this.#earlyNotes = readAhead(() => readNoteList(account.chain, this.monitor.live(), next.name, rights))
+    await keepEncrypted(
+      account.chain,
+      edges,
+      { ...next, makePublic, publisher: account.wallet.address },
+      { ...this.blocks, rights },
+    )
     const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
     const { onWarning } = this.#options
-    const terms = { clearsFirst, onWarning, action: isLive ? 'publish' : 'publish-previews' } as const
+    const terms = {
+      clearsFirst,
+      onWarning,
+      known: rights,
+      action: isLive ? 'publish' : 'publish-previews',
+    } as const
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
-  }
-
-  /** Returns the way to the edges for grants that name a holder. Throws the Faults of the chain. */
-  channel(): Promise<PrivateEdges> {
-    return (this.#channel ??= PrivateEdges.open(this.account.chain))
   }
 
   /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */
@@ -159,6 +246,7 @@ export class Session implements Delivery, AsyncDisposable {
       edges: this.monitor.live(),
       name,
       next,
+      blocks: this.blocks,
     })
   }
 
@@ -176,25 +264,34 @@ export class Session implements Delivery, AsyncDisposable {
     const { label } = name
     const root = formatCid(cid)
     const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
-    const kept = await keepVersions(this, name, { ...keeping, root })
+    const noting = keepVersions(this, name, { ...keeping, root }, await this.#readNotes(name))
     const { blockNumber, hasZone, ...pointed } = await steps.step(
       `${label} points to the ${isUndo ? 'last version again' : 'new content'}`,
-      () => pointName(account, name, cid),
+      () => pointName(account, name, cid, noting),
     )
+    const kept = await noting
     const host = `${label}.${network.suffix}`
     const onWait = (): Promise<void> => requirePointed(account, label, cid)
     const change = { name: label, what: root, isPrivate: account.chain.addresses.builtIn !== undefined }
+    // The edges of a private network have the block by now, so their receipts come together with the answers of DNS.
+    const early = new Map(
+      (change.isPrivate ? monitor.live() : []).map(edge => [edge, askForReceipt(edge, label, root)]),
+    )
     // With a zone of the owner's, DNS answers come from that zone, so wait until the edges have read the block instead.
     const resolutions = hasZone
       ? await awaitEdges(this, change, edge => hasReadChange(edge, label, { ...pointed, blockNumber }))
       : await awaitEdges(this, change, edge => answersWithRoot(edge, host, root), onWait)
     const live = monitor.live()
     const ownHost = versionHost(root, label, network.suffix)
+    const [receipts, unnamedEdges] = await Promise.all([
+      // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
+      collectReceipts(network.edges, label, root, live, early),
+      findUnnamed(live, label),
+    ])
     return {
       ...pointed,
-      // Also edges that did not answer at the start are queried, so that the result names every edge that is missing.
-      ...(await collectReceipts(network.edges, label, root, live)),
-      unnamedEdges: await findUnnamed(live, label),
+      ...receipts,
+      unnamedEdges,
       edges: resolutions,
       failedEdges: edges.filter(edge => !live.includes(edge)).map(({ address }) => address),
       urls: siteUrls(host, live),
@@ -204,10 +301,16 @@ export class Session implements Delivery, AsyncDisposable {
     }
   }
 
+  /** What was read ahead counts only once, because each change of the name brings a new note. */
+  async #readNotes({ label, isNew }: OwnedName): Promise<NoteList> {
+    const early = this.#earlyNotes
+    this.#earlyNotes = undefined
+    if (isNew) return { notes: [], listedAt: [] }
+    return early?.() ?? readNoteList(this.account.chain, this.monitor.live(), label)
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.monitor[Symbol.dispose]()
-    const channel = await this.#channel?.catch(withoutFault)
-    await channel?.[Symbol.asyncDispose]()
     await this.account.chain[Symbol.asyncDispose]()
   }
 }

@@ -3,7 +3,6 @@
 // chain, wait until every live edge answers with the new root. Another run continues where the last one stopped.
 
 import type { DataChanges } from '../databases/data-changes.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
@@ -25,8 +24,7 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   const { session, owned, imported, upload } = await prepareUpload(request, true, stack)
   const { root } = imported
   const next = { name: owned, root, get: localTree(imported).get, isEncrypted: !!request.siteKey }
-  using stored = readBlocksFrom(session.monitor.live(), session.account.chain)
-  using replaced = new ReplacedVersion(owned, stored.get, { ...localTree(imported), root })
+  using replaced = new ReplacedVersion(owned, session.blocks.get, { ...localTree(imported), root })
   using test = new PublicationTest(session, request, next)
   const originWarning = await replaced.keepOrigin(request)
   const summary = await upload()

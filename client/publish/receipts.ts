@@ -27,22 +27,29 @@ export interface Receipts {
 
 const timeoutMs = { live: 3000, other: 1000 }
 
-/** Queries every edge, but waits only briefly for those that are not `live`. */
+/** Throws no Fault. */
+export async function askForReceipt(edge: NetworkEdge, name: string, root: string, waitMs = timeoutMs.live) {
+  try {
+    const receipt = await callEdge(edge, edgeApi.receipt, { params: { name }, timeoutMs: waitMs })
+    return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return { edge, receipt: undefined, isRefused: error.code === 'content/denied' }
+  }
+}
+
+/** Queries every edge whose `early` answer has no receipt, but waits only briefly for those that are not `live`. */
 export async function collectReceipts(
   edges: readonly NetworkEdge[],
   name: string,
   root: string,
   live: readonly NetworkEdge[] = edges,
+  early?: ReadonlyMap<NetworkEdge, ReturnType<typeof askForReceipt>>,
 ): Promise<Receipts> {
   const asked = edges.map(async edge => {
-    try {
-      const call = { params: { name }, timeoutMs: live.includes(edge) ? timeoutMs.live : timeoutMs.other }
-      const receipt = await callEdge(edge, edgeApi.receipt, call)
-      return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
-    } catch (error) {
-      if (!isFault(error)) throw error
-      return { edge, receipt: undefined, isRefused: error.code === 'content/denied' }
-    }
+    if (!live.includes(edge)) return askForReceipt(edge, name, root, timeoutMs.other)
+    const answer = await early?.get(edge)
+    return answer?.receipt ? answer : askForReceipt(edge, name, root)
   })
   const answers = await Promise.all(asked)
   return {

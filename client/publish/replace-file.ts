@@ -6,8 +6,6 @@ import { type Block, blockOf } from '../../content/dag/block.ts'
 import { buildDirectory } from '../../content/dag/build-dag.ts'
 import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import { liveEdges } from '../status.ts'
 import { ownName } from './point-name.ts'
 import { type LiveVersion, openSession, type SessionOptions } from './publication-session.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
@@ -24,12 +22,10 @@ export interface ReplaceRequest extends SessionOptions {
 
 /** Faults: name/*, content/*, publish/*, chain/*, net/unreachable. */
 export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion & { readonly root: string }> {
-  const { name, network, file } = request
-  const edges = await liveEdges(network)
+  const { name, file } = request
   const before = parseCid(request.root)
-  await using session = await openSession(request, edges)
-  using reader = readBlocksFrom(edges, session.account.chain)
-  const node = decodeNode(before, await reader.get(before))
+  await using session = await openSession(request, name)
+  const node = decodeNode(before, await session.blocks.get(before))
   if (node.kind !== 'directory') throw new Fault('content/unsupported', `${request.root} is not a folder`)
   const blocks = new Map<string, { bytes: number; from: Block }>()
   const add = (block: Block): void =>

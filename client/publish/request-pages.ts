@@ -2,7 +2,7 @@
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import type { CheckResult } from '../check-result.ts'
-import { type FrontFault, findFrontFault } from '../checks/front-fault.ts'
+import { type FrontFault, findFrontFault, hasNoFront } from '../checks/front-fault.ts'
 import { checkFunctionRuntime } from '../checks/function-runtime.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
@@ -47,19 +47,30 @@ async function findNoRuntime(edges: readonly NetworkEdge[], first: NetworkEdge) 
   return (await check([first])) && check(edges)
 }
 
-/** Returns the edges that have the version and are named by DNS, but at which browsers do not get it. */
-export async function findFaultyFronts(
-  { network }: PublishRequest,
-  { name, edges, refusedBy, unnamedEdges }: Publication,
-): Promise<{ address: string; fault: FrontFault }[]> {
-  const serving = new Set(edges.map(({ address }) => address)).difference(
-    new Set([...refusedBy, ...unnamedEdges]),
-  )
-  const found = atBrowserPorts(network.edges).map(async (front, i) => {
-    const { address } = front
-    const fault =
-      serving.has(address) && (await findFrontFault(network.edges[i]!, front, name, network.suffix))
-    return fault ? { address, fault } : []
+export interface FaultyFront {
+  readonly address: string
+  readonly fault: FrontFault
+}
+
+/**
+ * Starts to look for proxies in front of the edges. Call the result after the publication: it returns the edges that
+ * have the version and are named by DNS, but at which browsers do not get it.
+ */
+export function watchFronts({ network }: PublishRequest): (done: Publication) => Promise<FaultyFront[]> {
+  const fronts = atBrowserPorts(network.edges).map((front, i) => {
+    const edge = network.edges[i]!
+    return { edge, front, isAbsent: hasNoFront(edge, front, network.suffix) }
   })
-  return (await Promise.all(found)).flat()
+  return async ({ name, edges, refusedBy, unnamedEdges }) => {
+    const serving = new Set(edges.map(({ address }) => address)).difference(
+      new Set([...refusedBy, ...unnamedEdges]),
+    )
+    const found = fronts.map(async ({ edge, front, isAbsent }) => {
+      const { address } = front
+      if (!serving.has(address) || (await isAbsent)) return []
+      const fault = await findFrontFault(edge, front, name, network.suffix)
+      return fault ? { address, fault } : []
+    })
+    return (await Promise.all(found)).flat()
+  }
 }

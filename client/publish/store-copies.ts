@@ -117,6 +117,8 @@ class Copies {
     this.#holders.add(source.address)
     const title = copies === 1 ? 'the edge stores all of it' : `at least ${copies} edges store all of it`
     const waited = steps.bar(title, copies, async advance => {
+      const isOnlyEdge = monitor.statusOf(source)?.serving.every(address => address === source.address)
+      if (copies === 1 && isOnlyEdge) return true
       const startedAt = performance.now()
       let [progressAt, bytes, shown] = [startedAt, monitor.storedBytes(), 0]
       for (let pauseMs = 20; ; pauseMs = Math.min(1.2 * pauseMs, 500)) {

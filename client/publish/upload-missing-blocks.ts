@@ -2,7 +2,6 @@
 //
 // Blocks that the edge has (from another version, another site or an interrupted upload) are not sent.
 
-import { edgeApi } from '../../base/api/edge.ts'
 import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -18,6 +17,8 @@ import { sendBlocks, type UploadCall } from './send-blocks.ts'
 import { type Delivery, type StoredSite, storeCopies } from './store-copies.ts'
 
 const uploadTimeoutMs = 600_000
+/** Sending a change of this size takes less time than asking whether the edge has it. */
+const unaskedBytesMax = 64 * 1024
 
 /** `grant` is the value of the Authorization header. Throws the Faults of `storeCopies`. */
 export function uploadMissingBlocks(
@@ -34,6 +35,8 @@ export function uploadMissingBlocks(
 class Upload {
   readonly #steps: Steps
   readonly #edge: NetworkEdge
+  /** Versions that the edge stores. */
+  readonly #held: readonly string[]
   readonly #imported: SiteBlocks
   readonly #call: UploadCall
   readonly #whenRegistered: ReturnType<typeof registrationWaiter>
@@ -48,6 +51,7 @@ class Upload {
     this.#whenRegistered = whenRegistered
     this.#steps = steps
     this.#edge = edge
+    this.#held = monitor.statusOf(edge)?.content.holds ?? []
     this.#imported = imported
     this.#call = { authorization, signal: monitor.signalOf(edge), timeoutMs: uploadTimeoutMs }
   }
@@ -55,29 +59,27 @@ class Upload {
   /** Returns the number of blocks that were sent. */
   async run(): Promise<number> {
     const { earlier } = this.#imported
-    if (earlier !== undefined && (await this.#stores(earlier.root))) {
+    if (earlier !== undefined && this.#held.includes(earlier.root)) {
       try {
         return await this.#uploadExcept(earlier.blocks)
       } catch (error) {
-        // The edge has removed the earlier version meanwhile.
-        if (!isFault(error, 'content/missing')) throw error
+        // The edge has removed the earlier version meanwhile, or does not know the new name yet.
+        if (!isFault(error, 'content/missing') && !isFault(error, 'name/invalid')) throw error
       }
     }
     return this.#uploadExcept(new Set())
   }
 
-  async #stores(root: string): Promise<boolean> {
-    const { content } = await callEdge(this.#edge, edgeApi.status, { signal: this.#call.signal })
-    return content.holds.includes(root)
-  }
-
   async #uploadExcept(stored: ReadonlySet<string>): Promise<number> {
     const { blocks } = this.#imported
     const unsure = [...blocks.keys()].filter(cid => !stored.has(cid))
-    const missing = await this.#steps.step(`${this.#edge.address} accepts the upload`, () =>
-      this.#missingAmong(unsure),
-    )
-    const bytes = [...missing].reduce((sum, cid) => sum + blocks.get(cid)!.bytes, 0)
+    const bytesOf = (cids: Iterable<string>) =>
+      [...cids].reduce((sum, cid) => sum + blocks.get(cid)!.bytes, 0)
+    const isSmallChange = stored.size > 0 && bytesOf(unsure) <= unaskedBytesMax
+    const missing = isSmallChange
+      ? new Set(unsure)
+      : await this.#steps.step(`${this.#edge.address} accepts the upload`, () => this.#missingAmong(unsure))
+    const bytes = bytesOf(missing)
     const title =
       missing.size === 0
         ? 'nothing to upload: the edge has all blocks'

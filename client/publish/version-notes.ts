@@ -10,24 +10,26 @@ import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
-import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
-import { Team } from '../../registry-contract/names/team.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { callAsMember } from '../io/as-member.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { lastPublication } from '../live-publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
+import { readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { registrationWaiter } from './await-registration.ts'
 import { type Account, cidOf, type OwnedName } from './point-name.ts'
 import type { Delivery } from './store-copies.ts'
 import { readAccess } from './version-access.ts'
 
-type NoteSession = Delivery & { readonly account: Account }
+type NoteSession = Delivery & {
+  readonly account: Account
+  readonly isTeam: boolean
+  readonly blocks: { readonly get: GetBlock }
+}
 
 /** Public metadata, except in a team. */
 export type VersionSource = Omit<NotedVersion, 'root'>
@@ -73,7 +75,25 @@ export async function readNotes(
   edges: readonly NetworkEdge[],
   name: string,
 ): Promise<VersionNote[]> {
-  return signedNotes(chain, name, await askForNotes(chain, edges, name))
+  return (await readNoteList(chain, edges, name)).notes
+}
+
+export interface NoteList {
+  readonly notes: VersionNote[]
+  /** Times that the next list of kept versions must exceed. */
+  readonly listedAt: readonly number[]
+}
+
+/** `rights` saves reading them. Faults: chain/*. */
+export async function readNoteList(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+  rights?: SiteRights,
+): Promise<NoteList> {
+  const answers = await askForNotes(chain, edges, name)
+  const notes = await signedNotes(chain, name, answers, rights)
+  return { notes, listedAt: answers.map(answer => answer?.listedAt ?? 0) }
 }
 
 function askForNotes(chain: OpenChain, edges: readonly NetworkEdge[], name: string) {
@@ -86,14 +106,14 @@ async function signedNotes(
   chain: OpenChain,
   name: string,
   answers: Awaited<ReturnType<typeof askForNotes>>,
+  rights: SiteRights | undefined,
 ): Promise<VersionNote[]> {
   const notes = new Map(
     answers.flatMap(answer => answer?.notes ?? []).map(note => [JSON.stringify(note), note]),
   )
   if (notes.size === 0) return []
-  const { owner, delegate } = await readName(chain.reader, chain.addresses, name)
-  const team = (await readTeam(chain.rpc, chain.addresses, [owner])) ?? new Team()
-  const target = { label: name, owner, delegate }
+  const { record, team } = rights ?? (await readRights(chain, name))
+  const target = { label: name, owner: record.owner, delegate: record.delegate }
   const signed = [...notes.values()].map(note => ({
     note,
     by: signerOfNote(networkIdOf(chain.addresses), name, note),
@@ -127,11 +147,8 @@ export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
   { root, source, dropEarlier }: NextLiveVersion,
+  { notes, listedAt }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
-  const answers = name.isNew
-    ? []
-    : await askForNotes(session.account.chain, session.monitor.live(), name.label)
-  const notes = await signedNotes(session.account.chain, name.label, answers)
   const live = cidOf(name.contenthash)
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
   const kept = last?.versions ?? (live === undefined ? [] : [{ root: live }])
@@ -142,7 +159,7 @@ export async function keepVersions(
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
-  const at = timeAfter([last?.at ?? 0, ...answers.map(answer => answer?.listedAt ?? 0)], Date.now())
+  const at = timeAfter([last?.at ?? 0, ...listedAt], Date.now())
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }).catch(error => {
     // A contract cannot sign a note. It publishes without one, unless earlier versions must go offline.
     if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error
@@ -157,9 +174,8 @@ export async function keepVersions(
 }
 
 /** A version that cannot be read counts as one without guards. */
-async function addsGuard({ monitor, account }: NoteSession, live: string, next: string): Promise<boolean> {
+async function addsGuard({ blocks }: NoteSession, live: string, next: string): Promise<boolean> {
   if (live === next) return false
-  using blocks = readBlocksFrom(monitor.live(), account.chain)
   const guardsOf = async (root: string) =>
     (await readAccess(blocks.get, parseCid(root)).catch(withoutFault))?.guards ?? new Set<string>()
   const wanted = await guardsOf(next)
@@ -168,13 +184,10 @@ async function addsGuard({ monitor, account }: NoteSession, live: string, next: 
 
 /** Signs a note and sends it to every live edge. Faults: wallet/*. */
 export async function sendNote(
-  { account, monitor }: NoteSession,
+  { account, monitor, isTeam }: NoteSession,
   name: string,
   given: Omit<VersionNote, 'signature'>,
 ): Promise<SentNote> {
-  const { rpc, addresses } = account.chain
-  const isTeam =
-    given.versions.some(one => 'subject' in one) && (await readTeam(rpc, addresses))?.rosterOf() !== undefined
   const note = { ...given, versions: withSubjects(given.versions, isTeam) }
   const signature = await account.wallet.sign(noteText(networkIdOf(account.chain.addresses), name, note))
   let refusal: Fault | undefined

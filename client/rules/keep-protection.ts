@@ -35,6 +35,8 @@ interface VersionChange {
   readonly name: Pick<OwnedName, 'label' | 'contenthash' | 'isNew'>
   /** A folder on this machine, or the root of a version that edges store. */
   readonly next: Imported | CID
+  /** Reads the blocks of stored versions, in place of `edges`. */
+  readonly blocks?: { readonly get: GetBlock }
 }
 
 /** `unpublish` adds an empty version. Several in a row are rare. */
@@ -59,13 +61,14 @@ export async function keepProtection(caller: Caller, change: VersionChange): Pro
 /** Returns no lines if the next version protects all that the last one did. Faults: content/*, chain/*. */
 export async function describeWeakening(
   { onProgress, makePublic }: Caller,
-  { chain, edges, name: { label, contenthash, isNew }, next }: VersionChange,
+  { chain, edges, name: { label, contenthash, isNew }, next, blocks }: VersionChange,
 ): Promise<string[]> {
   if (isNew) return []
   const last =
     (await rootOf(edges, label, contenthash)) ??
     (await siteHistory(chain, label, versionsRead)).find(({ cid }) => cid)?.cid
-  using stored = readBlocksFrom(edges, chain)
+  using reader = readBlocksFrom(edges, chain)
+  const stored = blocks ?? reader
   const [root, get] = 'blocks' in next ? [next.root, localTree(next).get] : [next, stored.get]
   if (!last || last === formatCid(root)) return []
   let hasRoot = false

@@ -5,10 +5,11 @@ import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { startInxt } from '../harness/launcher.ts'
+import { runInxt, startInxt } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
 import { fetchSite, stubResolver } from '../harness/reader.ts'
+import type { RoundTrips } from '../harness/round-trips.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
 /** Preloaded into each process: queries for port 53 go to the port in `DNS_PORT`, as a router would forward them. */
@@ -63,6 +64,33 @@ describe('the three uses', () => {
     assert.equal(await page(host), 'second')
     await inxt('rollback shop --yes')
     await shows(host, 'first')
+  })
+
+  test('one changed page of 3,000 takes one handshake, and at most 12 round trips in sequence', async () => {
+    const folder = join(network.folder, 'manual')
+    for (let chapter = 0; chapter < 30; chapter++) {
+      await mkdir(join(folder, `${chapter}`), { recursive: true })
+      for (let i = 0; i < 100; i++)
+        await writeFile(join(folder, `${chapter}`, `${i}.html`), `chapter ${chapter}`)
+    }
+    await writeFile(join(folder, 'index.html'), 'contents')
+    await inxt('publish manual manual')
+    await writeFile(join(folder, '7', '7.html'), 'corrected')
+
+    const { code, stderr } = await runInxt(['publish', 'manual', 'manual'], {
+      cwd: network.folder,
+      home: join(network.folder, 'ada'),
+      nodeFlags: ['--import', import.meta.resolve('../harness/round-trips.ts')],
+    })
+    assert.equal(code, 0, stderr)
+    const { sequence, handshakes }: RoundTrips = JSON.parse(/^round trips: (.*)$/m.exec(stderr)![1]!)
+    assert.deepEqual(sequence.slice(0, 2), ['TCP', 'TLS'])
+    assert.ok(
+      sequence.some(step => step.startsWith('/inxt/uploads/blocks')) && sequence.length <= 12,
+      sequence.join('\n'),
+    )
+    assert.equal(handshakes, 1)
+    assert.equal(`${(await fetchSite(edge, `manual.${network.suffix}`, '/7/7.html')).body}`, 'corrected')
   })
 
   test('a domain that is delegated to the edge has the site and its mail record', async () => {
