@@ -68,7 +68,13 @@ export const publisherApi = defineRoutes({
     refusal: 'publish/refused',
     bytesMax: uploadBytesMax + lastBlockBytes,
     body: 'application/vnd.ipld.car',
-    response: v.object({ stored: about(wholeNumber, 'The number of blocks.') }),
+    query: v.object({
+      complete: about(v.optional(v.picklist(['yes'])), 'Continues as `/inxt/uploads/complete` afterwards.'),
+    }),
+    response: v.object({
+      stored: about(wholeNumber, 'The number of blocks.'),
+      complete: v.optional(v.literal(true)),
+    }),
   },
   complete: {
     method: 'POST',

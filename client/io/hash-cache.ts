@@ -22,7 +22,7 @@ export interface FileHash {
 /** The content of the folder at its last publication. Edges that store it lack only the changes. */
 export interface EarlierVersion {
   readonly root: string
-  /** Blocks of the version's files; possibly incomplete. */
+  /** Blocks of the version; possibly incomplete. */
   readonly blocks: ReadonlySet<string>
 }
 
@@ -33,8 +33,8 @@ export interface HashCache {
   get(file: ScannedFile): FileHash | undefined
   /** Called after the file was read, if `get` returned undefined. */
   set(file: ScannedFile, found: FileHash): void
-  /** Keeps the files of this run only, whose folder has the CID `root`. */
-  save(root: string): Promise<void>
+  /** Keeps the files of this run only, whose folder has the CID `root`, and the CIDs of its folders. */
+  save(root: string, folders?: readonly string[]): Promise<void>
 }
 
 /** A file of one block has no list of blocks. */
@@ -43,12 +43,12 @@ type Entry = readonly [stamp: string, cid: string, totalBytes: number, blocks?: 
 /** The cache of one published folder, which is given by its real path. */
 export async function openHashCache(folder: string, at = cacheFolder(), now = Date.now): Promise<HashCache> {
   const file = join(at, 'hashes', `${hash('sha256', folder).slice(0, 32)}.json`)
-  const { root, files: before } = await readCache(file)
+  const { root, files: before, folders: foldersBefore } = await readCache(file)
   const entries: [path: string, entry: Entry][] = []
   let readAt = 0
   let isChanged = false
   return {
-    earlier: root === undefined ? undefined : { root, blocks: blocksOf(before) },
+    earlier: root === undefined ? undefined : { root, blocks: blocksOf(before, foldersBefore) },
     get({ path, stamp }) {
       const entry = before.get(path)
       if (entry?.[0] !== stamp) {
@@ -64,9 +64,15 @@ export async function openHashCache(folder: string, at = cacheFolder(), now = Da
       if (!isSettled(stamp, readAt)) return
       entries.push([path, blocks.length === 1 ? [stamp, cid, totalBytes] : [stamp, cid, totalBytes, blocks]])
     },
-    async save(newRoot) {
+    async save(newRoot, folders) {
       if (!isChanged && newRoot === root) return
-      const content = JSON.stringify({ version: formatVersion, folder, root: newRoot, files: entries })
+      const content = JSON.stringify({
+        version: formatVersion,
+        folder,
+        root: newRoot,
+        files: entries,
+        folders,
+      })
       await writeWhole(file, content, { file: 0o600, folder: 0o700 }).catch(() => {})
     },
   }
@@ -79,8 +85,8 @@ function isSettled(stamp: string, readAt: number): boolean {
   return changedAtNs.every(ns => Number(ns / 1_000_000n) + (ns % 1_000_000n === 0n ? 2000 : 50) < readAt)
 }
 
-function blocksOf(files: ReadonlyMap<string, Entry>): Set<string> {
-  const cids = new Set<string>()
+function blocksOf(files: ReadonlyMap<string, Entry>, folders: readonly string[] = []): Set<string> {
+  const cids = new Set(folders)
   for (const [, cid, , blocks] of files.values()) {
     if (blocks === undefined) cids.add(cid)
     else for (const [cid] of blocks) cids.add(cid)
@@ -91,14 +97,15 @@ function blocksOf(files: ReadonlyMap<string, Entry>): Set<string> {
 interface Cache {
   /** Files of the first release have no root. */
   readonly root?: string
+  readonly folders?: readonly string[]
   readonly files: ReadonlyMap<string, Entry>
 }
 
 async function readCache(file: string): Promise<Cache> {
   const nothing = { files: new Map() }
   try {
-    const { version, root, files } = JSON.parse(await readTextFile(file, fileLimits.large))
-    return version === formatVersion ? { root, files: new Map(files) } : nothing
+    const { version, root, files, folders = [] } = JSON.parse(await readTextFile(file, fileLimits.large))
+    return version === formatVersion ? { root, files: new Map(files), folders: [...folders] } : nothing
   } catch {
     return nothing
   }

@@ -118,7 +118,8 @@ export async function importSite(
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))
   return steps.bar(`hashed ${selection.isTemporary ? 'the files' : folder}`, scan.bytes, async advance => {
     const imported = await hashFiles(scan, advance, cache)
-    await cache?.save(formatCid(imported.root))
+    const folders = [...imported.blocks].flatMap(([cid, { from }]) => ('cid' in from ? cid : []))
+    await cache?.save(formatCid(imported.root), folders)
     const hasOrigins = rules.redirects.origins.length > 0
     return { ...imported, ruleNotes: rules.notes, earlier: cache?.earlier, hasFunctions, hasOrigins, sealed }
   })

@@ -56,22 +56,28 @@ class CarBody {
   }
 }
 
-/** Throws the Faults of `callEdge`, and config/unreadable for a file that has changed since it was hashed. */
+/**
+ * Returns whether the edge has also completed the upload, which it does if all blocks fit into one request. Throws the
+ * Faults of `callEdge`, and config/unreadable for a file that has changed since it was hashed.
+ */
 export async function sendBlocks(
   edge: NetworkEdge,
   call: UploadCall,
   imported: SiteBlocks,
   missing: ReadonlySet<string>,
   advance: (bytes: number) => void,
-): Promise<void> {
-  if (missing.size === 0) return
+): Promise<boolean> {
+  if (missing.size === 0) return false
   const header = await carHeader([imported.root])
   const ended = new AbortController()
   const signal = AbortSignal.any([call.signal, ended.signal])
   const sending = new Map<CarBody, Promise<CarBody>>()
+  let isComplete = false
   const send = async (body: CarBody): Promise<CarBody> => {
+    const query = { complete: body.cids.size === missing.size ? ('yes' as const) : undefined }
     try {
-      await callEdge(edge, publisherApi.blocks, { ...call, signal, body: body.bytes })
+      const answer = await callEdge(edge, publisherApi.blocks, { ...call, signal, query, body: body.bytes })
+      isComplete = answer.complete === true
     } catch (error) {
       if (isFault(error, 'content/mismatch')) await requireUnchanged(imported, body.cids)
       throw error
@@ -101,6 +107,7 @@ export async function sendBlocks(
     await readBlocks(imported, missing, add, new Uint8Array(chunkBytes))
     await start(next)
     await Promise.all(sending.values())
+    return isComplete
   } catch (error) {
     ended.abort()
     throw error

@@ -85,8 +85,8 @@ class Upload {
         ? 'nothing to upload: the edge has all blocks'
         : `uploaded ${missing.size} block${missing.size === 1 ? '' : 's'}`
     await this.#steps.bar(title, bytes, async advance => {
-      await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
-      await callEdge(this.#edge, publisherApi.complete, this.#call)
+      const isComplete = await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
+      if (!isComplete) await callEdge(this.#edge, publisherApi.complete, this.#call)
     })
     return missing.size
   }

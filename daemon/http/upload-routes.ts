@@ -94,7 +94,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     return { missing: absent }
   })
 
-  const take = serve(publisherApi.blocks, granted, async ({ caller, body }) => {
+  const take = serve(publisherApi.blocks, granted, async ({ caller, body, query }) => {
     const { grant } = caller
     const root = parseCid(grant.root)
     const upload = rights.openUpload(caller.account, grant.root)
@@ -126,10 +126,12 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
       while (bytes >= writingBytesMax || writes.length >= writingBlocksMax) bytes -= await writes.shift()!
     }
     await Promise.all(writes)
-    return { stored }
+    return { stored, ...(query.complete && (await completeUpload(caller))) }
   })
 
-  const complete = serve(publisherApi.complete, granted, async ({ caller }) => {
+  const complete = serve(publisherApi.complete, granted, ({ caller }) => completeUpload(caller))
+
+  async function completeUpload(caller: Granted) {
     const checked = rights.completeUpload(caller.account, caller.grant.root)
     await checked
       .then(() => fetch(caller))
@@ -140,7 +142,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     requireValid(caller, 'publish/refused')
     options.invite(caller.grant, caller.authorization)
     return { complete: true as const }
-  })
+  }
 
   // It does not wait for the fetch, because publishers count provider records.
   const hold = serve(publisherApi.hold, granted, ({ caller }) => {
