@@ -63,7 +63,7 @@ async function publish(name: string): Promise<Ran> {
   const started = await inxt(['init', name, '--force'], { cwd })
   if (started.code !== 0) return started
   await publishPartners(join(cwd, 'e2e'))
-  const words = ['publish', ...data, ...(values['no-build'] ? ['--no-build'] : [])]
+  const words = ['publish', '--production', ...data, ...(values['no-build'] ? ['--no-build'] : [])]
   const published = await inxt(words, { cwd, timeoutMs })
   if (published.code !== 0 || !existsSync(join(cwd, '.dev.vars.example'))) return published
   return inxt(['secret', 'import', '.dev.vars.example', ...data], { cwd })
