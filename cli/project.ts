@@ -79,6 +79,8 @@ export async function guessProject(target: BuildTarget): Promise<Project> {
   const project = await findProject('.', { ...target, url: 'auto' })
   const evidence = project.evidence.map(fromHere).join(' and ')
   if (project.kind !== undefined) printBuildNote(`${project.kind}, recognised by ${evidence || 'its files'}`)
+  const unread = fromHere(project.root) === '.' ? [] : ['netlify.toml', 'vercel.json'].filter(existsSync)
+  for (const file of unread) printBuildNote(`${file} is outside that project: its rules have no effect`)
   return project
 }
 

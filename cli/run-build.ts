@@ -71,7 +71,7 @@ async function run(
   const missing = code === notFound ? missingProgram(command, env) : undefined
   if (missing === undefined) {
     throw new Fault('build/failed', `\`${command}\` ended with ${signal ?? `exit code ${code}`}`, {
-      hint: ['Read its output above. Depending on the cause:', ...hints()].join('\n'),
+      hint: ['Read its output above. One of these steps may help:', ...hints()].join('\n'),
     })
   }
   const isManager = ['pnpm', 'yarn', 'bun'].includes(missing)

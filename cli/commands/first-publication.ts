@@ -4,6 +4,7 @@ import { realpathSync } from 'node:fs'
 import { Fault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { openToRead } from '../../client/open-to-read.ts'
+import { findDescription } from '../../client/project/find-project.ts'
 import { defaultBranch } from '../../client/project/git-checkout.ts'
 import { guessName } from '../../client/project/guess-name.ts'
 import type { Project } from '../../client/project/project.ts'
@@ -13,7 +14,7 @@ import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.t
 import { printBuildNote } from '../build-note.ts'
 import { askYesOrNo } from '../cost-confirmation.ts'
 import { findNetwork } from '../open-chain.ts'
-import { placeOf, siteLabel } from '../project.ts'
+import { fromHere, placeOf, siteLabel } from '../project.ts'
 import { canAsk } from '../standard-streams.ts'
 import type { PublishingOptions } from './publication-options.ts'
 
@@ -22,6 +23,23 @@ interface PublishOptions extends PublishingOptions {
   readonly preview: boolean
   readonly encrypt: boolean
   readonly env?: string
+}
+
+async function requireNewSite(project: Project): Promise<void> {
+  if (!project.hasSite)
+    throw new Fault('input/invalid', 'no start page was found, so this project may not be a site', {
+      hint: 'If it is one, describe it once: inxt init NAME',
+    })
+  // That file may choose another name, or encrypt the site.
+  const described = await findDescription(project)
+  if (described !== undefined)
+    throw new Fault(
+      'input/invalid',
+      `${fromHere(described)}/${projectFileName} already describes this project`,
+      {
+        hint: 'Run the command in the folder of that file.',
+      },
+    )
 }
 
 export class FirstPublication {
@@ -38,6 +56,7 @@ export class FirstPublication {
 
   /** Faults: name/*, and those of `requireUnused`. */
   static async begin(project: Project, options: PublishOptions): Promise<FirstPublication> {
+    await requireNewSite(project)
     const name = guessName(project, realpathSync('.'))
     printBuildNote(
       `the site is named ${name}, after the project, and gets an ${projectFileName}. For another name: inxt init NAME`,

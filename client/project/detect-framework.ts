@@ -1,7 +1,7 @@
 // Recognises the framework of a project. The library that Netlify uses for this finds those that `generators/` lacks.
 
 import { existsSync, readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { join, posix, resolve } from 'node:path'
 import * as v from 'valibot'
 import { firstExisting, readConfig } from './config-files.ts'
 import { findGenerator } from './generators/find-generator.ts'
@@ -47,8 +47,18 @@ const inconclusive =
     ' ',
   )
 
-/** `hostCommand` is the build command of a host's configuration. Faults: config/invalid, config/unreadable. */
-export async function detectFramework(root: string, hostCommand?: string): Promise<Framework> {
+/** Generators whose files often lie beside those of an application. */
+const forDocumentation = ['vitepress', 'mkdocs', 'sphinx']
+
+/** What the configuration of a host says about the build. */
+export interface HostBuild {
+  readonly command?: string | null | undefined
+  readonly output?: string | null | undefined
+  readonly hasServer?: boolean
+}
+
+/** Faults: config/invalid, config/unreadable. */
+export async function detectFramework(root: string, host: HostBuild = {}): Promise<Framework> {
   const hasPackage = existsSync(join(root, 'package.json'))
   const own = hasPackage ? await readConfig(root, 'package.json', packageJson) : v.parse(packageJson, {})
   const packages = new Set(Object.keys({ ...own.dependencies, ...own.devDependencies }))
@@ -57,10 +67,10 @@ export async function detectFramework(root: string, hostCommand?: string): Promi
   const generator = await findGenerator(root)
   const found = generator === undefined || hasPackage ? await askLibrary(root, packages) : undefined
   const isSite = found !== undefined && !inconclusive.includes(found.id)
-  if (generator !== undefined && !isSite) {
+  if (generator !== undefined && !isSite && !documentsApplication(root, generator, own.scripts, host)) {
     const script = findScript(generator, own.scripts) ?? opaqueScript(generator, own.scripts)
     const build = script === undefined ? generator.command : `${runner} ${script}`
-    const call = findCall(hostCommand ?? build, generator, own.scripts) ?? ''
+    const call = findCall(host.command ?? build, generator, own.scripts) ?? ''
     const folder = posix.join(outputOption(call, generator) ?? generator.output, '.')
     const { id, name } = generator
     return { ...common, id, name, build, folder, generator, isSite: true, missingStep: undefined }
@@ -87,9 +97,22 @@ export async function detectFramework(root: string, hostCommand?: string): Promi
   }
 }
 
+function documentsApplication(
+  root: string,
+  generator: Generator,
+  scripts: Scripts,
+  host: HostBuild,
+): boolean {
+  if (!forDocumentation.includes(generator.id)) return false
+  if (findCall(host.command ?? `${scripts['build']}`, generator, scripts) !== undefined) return false
+  if (host.output) return resolve(root, host.output) !== resolve(root, generator.output)
+  const hasPage = firstExisting(root, ['public/index.html', 'src/index.html']) !== undefined
+  return host.hasServer === true || ('build' in scripts && hasPage)
+}
+
 /** A script may run the generator through a program of its own. Beside documentation, it builds the product. */
 function opaqueScript({ id, installHint }: Generator, scripts: Scripts): string | undefined {
-  if (!('build' in scripts) || ['vitepress', 'mkdocs', 'sphinx'].includes(id)) return undefined
+  if (!('build' in scripts) || forDocumentation.includes(id)) return undefined
   const isFromNpm = installHint === undefined
   return isFromNpm || /\b(gulp|grunt|make|node|sh|bash|hugo|zola|jekyll)\b/.test(`${scripts['build']}`)
     ? 'build'

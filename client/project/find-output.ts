@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { hasPagesWorker } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
-import type { Framework } from './detect-framework.ts'
+import type { Framework, HostBuild } from './detect-framework.ts'
 import type { Netlify } from './netlify.ts'
 import { pathWithin } from './site-draft.ts'
 import type { Vercel } from './vercel.ts'
@@ -27,6 +27,14 @@ interface Layout {
 
 export const builtFolders = ['dist', 'build', 'out']
 const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
+
+export function hostBuildOf({ wrangler, netlify, vercel }: Hosts): HostBuild {
+  return {
+    command: wrangler?.build?.command ?? netlify?.build.command ?? vercel?.buildCommand,
+    output: (wrangler && assetsFolderOf(wrangler)) ?? netlify?.build.publish ?? vercel?.outputDirectory,
+    hasServer: wrangler?.main !== undefined,
+  }
+}
 
 /** Returns an absolute path, which may not exist. */
 export function findOutput(project: Layout, { wrangler, netlify, vercel }: Hosts): string | undefined {

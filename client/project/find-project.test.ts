@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, realpath, rm, utimes, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { findProject, projectOfOutput } from './find-project.ts'
+import { findDescription, findProject, projectOfOutput } from './find-project.ts'
 import { planBuild } from './plan-build.ts'
 import { parseProject } from './project-file.ts'
 import { git } from './run-git.ts'
@@ -35,21 +35,64 @@ test('the site of a repository is found from its root and from its own folder', 
     devDependencies: { vitepress: '1.0.0' },
   }
   const rows: [files: Files, subfolder: string, expected: string][] = [
-    [{ 'site/config.toml': 'baseURL = "/"', 'site/content/a.md': '' }, 'site', 'Hugo, site, hugo --minify, public'],
+    [
+      { 'site/config.toml': 'baseURL = "/"', 'site/content/a.md': '' },
+      'site',
+      'Hugo, site, hugo --minify, public',
+    ],
     [{ 'config/_default/hugo.yaml': '\ufeffPublishDir: docs\r\n' }, '', 'Hugo, , hugo --minify, docs'],
-    [{ 'hugo.toml': '', 'theme.toml': '', 'exampleSite/hugo.toml': '' }, '', 'Hugo, exampleSite, hugo --minify, public'],
+    [
+      { 'hugo.toml': '', 'theme.toml': '', 'exampleSite/hugo.toml': '' },
+      '',
+      'Hugo, exampleSite, hugo --minify, public',
+    ],
     [{ 'config.toml': 'base_url = "/"', 'content/a.md': '' }, '', 'Zola, , zola build, public'],
     [{ 'config.toml': 'port = 80', 'docs/_config.yml': '' }, 'docs', 'Jekyll, docs, jekyll build, _site'],
     [{ '_config.yml': '', Gemfile: '' }, '', 'Jekyll, , bundle exec jekyll build, _site'],
-    [{ 'mkdocs.yml': 'a: !!python/name:b\nsite_dir: out', 'docs/a.md': '' }, 'docs', 'MkDocs, , mkdocs build, out'],
-    [{ 'doc/source/conf.py': 'html_theme = "a"' }, 'doc/source', 'Sphinx, doc, sphinx-build -M html source build, build/html'],
-    [{ '.eleventy.js': '// dir: { output: "a" }\nreturn { dir: { output: "b" } }' }, '', 'Eleventy, , eleventy, b'],
-    [{ 'package.json': vitepress, 'docs/.vitepress/config.ts': '' }, 'docs', 'VitePress, , npm run docs:build, docs/.vitepress/dist'],
-    [{ 'package.json': library, 'website/docusaurus.config.ts': '' }, 'website', 'Docusaurus, website, docusaurus build, build'],
+    [
+      { 'mkdocs.yml': 'a: !!python/name:b\nsite_dir: out', 'docs/a.md': '' },
+      'docs',
+      'MkDocs, , mkdocs build, out',
+    ],
+    [
+      { 'doc/source/conf.py': 'html_theme = "a"' },
+      'doc/source',
+      'Sphinx, doc, sphinx-build -M html source build, build/html',
+    ],
+    [
+      { '.eleventy.js': '// dir: { output: "a" }\nreturn { dir: { output: "b" } }' },
+      '',
+      'Eleventy, , eleventy, b',
+    ],
+    [
+      { 'package.json': vitepress, 'docs/.vitepress/config.ts': '' },
+      'docs',
+      'VitePress, , npm run docs:build, docs/.vitepress/dist',
+    ],
+    [
+      { 'package.json': library, 'website/docusaurus.config.ts': '' },
+      'website',
+      'Docusaurus, website, docusaurus build, build',
+    ],
     [{ 'package.json': library, 'index.html': '', 'mkdocs.yml': '' }, '', 'Vite, , npm run build, dist'],
-    [{ 'vite.config.js': '{ root: "src", build: { outDir: "../www" } }', 'src/index.html': '' }, '', 'Vite, , vite build, www'],
-    [{ 'apps/docs/astro.config.ts': '', 'apps/demo/astro.config.ts': '' }, 'apps/docs', 'Astro, apps/docs, astro build, dist'],
-    [{ 'netlify.toml': 'build.base = "site"', 'site/hugo.toml': '' }, 'site', 'Hugo for Netlify, , cd "site" && hugo --minify, public'],
+    [
+      { 'vite.config.js': '{ root: "src", build: { outDir: "../www" } }', 'src/index.html': '' },
+      '',
+      'Vite, , vite build, www',
+    ],
+    [
+      { 'apps/docs/astro.config.ts': '', 'apps/demo/astro.config.ts': '' },
+      'apps/docs',
+      'Astro, apps/docs, astro build, dist',
+    ],
+    [
+      { 'netlify.toml': 'build.base = "site"', 'site/hugo.toml': '' },
+      'site',
+      'Hugo for Netlify, , cd "site" && hugo --minify, public',
+    ],
+    [{ 'wrangler.toml': 'main = "a.js"', 'mkdocs.yml': '' }, '', 'A project for Cloudflare, , , '],
+    [{ 'netlify.toml': 'build.publish = "www"', 'mkdocs.yml': '' }, '', 'A project for Netlify, , , '],
+    [{ 'vercel.json': {}, 'docs/mkdocs.yml': '' }, '', 'MkDocs, docs, mkdocs build, site'],
     [{ 'tests/site/hugo.toml': '', 'other/.git': '', 'other/hugo.toml': '' }, '', ', , , '],
   ]
   for (const [files, subfolder, expected] of rows) {
@@ -70,13 +113,31 @@ test('nothing is guessed among equal sites, or among the subfolders of an ordina
   assert.equal((await findProject(home)).kind, undefined)
 })
 
+test('an inxt.json in another folder is found if it describes the same project', async t => {
+  const rows: [files: Files, from: string, expected: string | undefined][] = [
+    [{ 'inxt.json': { root: 'site' } }, 'site', ''],
+    [{ 'inxt.json': { folder: 'site/public' } }, 'site', ''],
+    [{ 'site/inxt.json': { encrypt: true } }, '', 'site'],
+    [{ 'inxt.json': { folder: 'dist' } }, 'site', undefined],
+  ]
+  for (const [files, from, expected] of rows) {
+    const top = await repositoryWith(t, { 'site/hugo.toml': '', ...files })
+    const found = await findDescription(await findProject(join(top, from)))
+    assert.equal(found && relative(top, found), expected)
+  }
+})
+
 test('the address reaches the generator through the scripts of a package', async t => {
   const rows: [scripts: object, expected: string][] = [
     [{ build: 'tsc && vite build' }, 'npm run build -- --base /'],
     [{ build: 'npm run a', a: 'vite build' }, 'npm run build -- -- --base /'],
-    [{ build: 'vite build && pagefind', prebuild: 'a' }, 'npm run prebuild && (vite build --base / && pagefind)'],
+    [
+      { build: 'vite build && pagefind', prebuild: 'a' },
+      'npm run prebuild && (vite build --base / && pagefind)',
+    ],
     [{ build: 'vite build --base=/repo/' }, '(vite build --base /)'],
     [{ build: 'vite build --base /repo/' }, '(vite build --base /)'],
+    [{ build: 'run-p check "a {@}" --', a: 'vite build' }, 'npm run build -- --base /'],
     [{ build: 'vite build | tee log' }, 'npm run build'],
     [{ build: 'npm run build' }, 'npm run build'],
   ]
@@ -89,7 +150,10 @@ test('the address reaches the generator through the scripts of a package', async
 })
 
 test('without "url", a project is built as it is configured', async t => {
-  const top = await repositoryWith(t, { 'hugo.toml': 'baseURL = "https://b.test/repo/"', 'public/index.html': '' })
+  const top = await repositoryWith(t, {
+    'hugo.toml': 'baseURL = "https://b.test/repo/"',
+    'public/index.html': '',
+  })
   const [before, now] = [await findProject(top), await findProject(top, { url: 'auto' })]
   assert.deepEqual((await planBuild(before, 'hugo', at)).variables, {})
   assert.deepEqual((await planBuild(now, 'hugo', at)).variables, { HUGO_BASEURL: 'https://a.test/' })
@@ -100,7 +164,10 @@ test('without "url", a project is built as it is configured', async t => {
 })
 
 test('Hugo empties its output only if git ignores it', async t => {
-  for (const [ignored, expected] of [['public/', 'true'], ['other/', undefined]] as const) {
+  for (const [ignored, expected] of [
+    ['public/', 'true'],
+    ['other/', undefined],
+  ] as const) {
     const top = await repositoryWith(t, { 'hugo.toml': '', '.gitignore': ignored })
     await git(top, 'init')
     assert.equal((await planFor(top)).variables['HUGO_CLEANDESTINATIONDIR'], expected)
@@ -115,7 +182,11 @@ test('the packages of a workspace are installed at its root, once', async t => {
     'apps/web/package.json': library,
     'apps/web/index.html': '',
   })
-  assert.deepEqual((await planFor(top)).installer, { name: 'pnpm', folder: top, install: 'pnpm install --frozen-lockfile' })
+  assert.deepEqual((await planFor(top)).installer, {
+    name: 'pnpm',
+    folder: top,
+    install: 'pnpm install --frozen-lockfile',
+  })
   await mkdir(join(top, 'node_modules'))
   assert.equal((await planFor(top)).installer, undefined)
 })

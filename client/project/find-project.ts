@@ -3,10 +3,12 @@
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
+import { readOptionalText } from '../../base/io/file.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { findGenerator } from './generators/find-generator.ts'
 import { type BuildTarget, hasHostFile, Project } from './project.ts'
+import { parseProject, projectFileName } from './project-file.ts'
 import { foldersUpFrom, foldersUpToRepository, repositoryOf } from './repository.ts'
 import { pathWithin } from './site-draft.ts'
 
@@ -40,6 +42,19 @@ export async function projectOfOutput(folder: string, output: string, target: Bu
   const between = foldersUpFrom(dirname(resolve(own.root, output))).filter(one => pathWithin(own.root, one))
   for (const one of between) if ((await findGenerator(one)) !== undefined) return Project.open(one, target)
   return own
+}
+
+/** Returns the folder of an `inxt.json` that already describes the project. Faults: config/invalid, config/unreadable. */
+export async function findDescription({ root, base, framework }: Project): Promise<string | undefined> {
+  const sources = resolve(base, framework.generator?.sources ?? '')
+  for (const folder of new Set([sources, ...foldersUpToRepository(base)])) {
+    const path = join(folder, projectFileName)
+    const text = await readOptionalText(path)
+    if (text === undefined) continue
+    const file = parseProject(text, path)
+    if (pathWithin(root, resolve(folder, file.root ?? file.folder ?? '')) !== undefined) return folder
+  }
+  return undefined
 }
 
 /** The configuration of a generator or host may be above the folder with the pages. */

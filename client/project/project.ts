@@ -18,7 +18,14 @@ import {
 import { addCloudflare, hasPagesWorker, pagesFunctionsOf } from './cloudflare.ts'
 import { firstExisting } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
-import { builtFolders, findOutput, finishedFolder, type Hosts, unexpectedOutput } from './find-output.ts'
+import {
+  builtFolders,
+  findOutput,
+  finishedFolder,
+  type Hosts,
+  hostBuildOf,
+  unexpectedOutput,
+} from './find-output.ts'
 import { addFormerBasePath } from './former-base-path.ts'
 import { addApplicationFallback, addServer, adviceFor } from './framework-output.ts'
 import type { Generator } from './generators/generator.ts'
@@ -119,11 +126,8 @@ export class Project {
     const vercel = isForCloudflare || netlify ? undefined : await readVercel(root)
     const script = vercel && (await vercelScript(root))
     const base = resolve(root, `./${netlify?.build.base ?? ''}`)
-    const framework = await detectFramework(
-      requireFolder(base),
-      netlify?.build.command ?? vercel?.buildCommand ?? undefined,
-    )
-    return new Project(root, target, framework, { wrangler, netlify, vercel, script })
+    const hosts = { wrangler, netlify, vercel, script }
+    return new Project(root, target, await detectFramework(requireFolder(base), hostBuildOf(hosts)), hosts)
   }
 
   /** Returns the project that has `folder` as its root or as its output. Faults as those of `open`. */
@@ -183,7 +187,13 @@ export class Project {
   /** False for a folder that is more likely the root of a monorepo, or a library. */
   get hasSite(): boolean {
     const pages = ['.', 'src', 'public', 'dist', 'build', 'out'].map(folder => `${folder}/index.html`)
-    return this.hasHost || this.framework.isSite || firstExisting(this.root, pages) !== undefined
+    const code = this.hasHost ? ['api', 'functions', netlifyFolder] : []
+    const isConfigured = this.base !== this.root || Object.values(hostBuildOf(this.#hosts)).some(Boolean)
+    return (
+      isConfigured ||
+      this.framework.isSite ||
+      firstExisting(this.root, [...pages, 'src/pages', ...code]) !== undefined
+    )
   }
 
   /** Whether a subfolder has the pages of this project. */
@@ -206,10 +216,10 @@ export class Project {
   }
 
   get build(): string | undefined {
-    const { wrangler, netlify, vercel, script } = this.#hosts
+    const { script } = this.#hosts
     const usual = this.#hasViteOnlyForTests ? undefined : this.framework.build
     const runner = /^(pnpm|yarn|bun) /.exec(usual ?? '')?.[1] ?? 'npm'
-    const own = wrangler?.build?.command ?? netlify?.build.command ?? vercel?.buildCommand
+    const own = hostBuildOf(this.#hosts).command
     const command = own ?? (script === undefined ? usual : `${runner} run ${script}`)
     const folder = this.#workingFolder
     return (command && folder !== undefined ? `cd "${folder}" && ${command}` : command) || undefined

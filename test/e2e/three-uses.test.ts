@@ -5,9 +5,10 @@ import assert from 'node:assert/strict'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { writeFiles } from '../frameworks/sample-project.ts'
 import { runInxt, startInxt } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
-import { until } from '../harness/processes.ts'
+import { outputOf, until } from '../harness/processes.ts'
 import { fetchSite, stubResolver } from '../harness/reader.ts'
 import type { RoundTrips } from '../harness/round-trips.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
@@ -91,6 +92,25 @@ describe('the three uses', () => {
     )
     assert.equal(handshakes, 1)
     assert.equal(`${(await fetchSite(edge, `manual.${network.suffix}`, '/7/7.html')).body}`, 'corrected')
+  })
+
+  test('a project without inxt.json is built under a guessed name, but never replaces a site', async () => {
+    const run = (name: string, line: string) =>
+      runInxt(line.split(' '), { cwd: join(network.folder, name), home: join(network.folder, 'ada') })
+    const command = 'mkdir -p out && cp page out/index.html'
+    const files = { 'netlify.toml': `build = { publish = "out", command = "${command}" }`, page: 'built' }
+    for (const name of ['shop', 'blog']) await writeFiles(join(network.folder, name), files)
+    const refused = await run('shop', 'publish --yes')
+    assert.notEqual(refused.code, 0)
+    assert.match(refused.stderr, /a site named shop exists already/)
+    assert.equal(await page(`shop.${network.suffix}`), 'first')
+    assert.equal(JSON.parse(outputOf(await run('shop', 'init --folder out --json'))).build, command)
+
+    for (const text of ['built', 'built again']) {
+      await writeFiles(join(network.folder, 'blog'), { page: text })
+      outputOf(await run('blog', 'publish'))
+      assert.equal(await page(`blog.${network.suffix}`), text)
+    }
   })
 
   test('a domain that is delegated to the edge has the site and its mail record', async () => {

@@ -10,6 +10,8 @@ const depthMax = 4
 const launchers =
   /^(\w+=\S* +|(cross-env|npx|bunx|yarn|pnpm( exec)?|bundle exec|(uv|poetry) run|python3? -m) +)*/
 const scriptCall = /^(npm run|(?:pnpm|yarn|bun)(?: run)?) +([\w:.-]+)$/
+/** The placeholder of npm-run-all, as in Vue's template. */
+const forwardsOptions = /\{@\}.* --$/
 const neverEnds = / (--(serve|watch)|-w)\b/
 const shortOptions: Options = { '--base-url': '-u', '--config-file': '-f' }
 
@@ -64,7 +66,7 @@ export function withOptions(
 ): string | undefined {
   const { generator, scripts } = project
   const change = (step: string): string | undefined => {
-    if (isCall(step, generator)) return callWithOptions(step, options)
+    if (isCall(step, generator) || forwardsOptions.test(step)) return callWithOptions(step, options)
     const [, runner, name = ''] = scriptCall.exec(step) ?? []
     const script = scripts[name]
     if (typeof script !== 'string' || depth === depthMax) return undefined

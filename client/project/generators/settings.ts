@@ -2,6 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { parse as parseToml } from 'smol-toml'
+import { fileText } from '../../../base/bytes.ts'
 
 const bytesMax = 2 * 1024 * 1024
 
@@ -11,7 +12,7 @@ export type Settings = Readonly<Record<string, unknown>>
 export function textOf(path: string): string {
   try {
     const stats = statSync(path)
-    return stats.isFile() && stats.size <= bytesMax ? new TextDecoder().decode(readFileSync(path)) : ''
+    return stats.isFile() && stats.size <= bytesMax ? fileText(readFileSync(path)) : ''
   } catch {
     return ''
   }
@@ -19,7 +20,7 @@ export function textOf(path: string): string {
 
 /** Reads TOML, YAML or JSON. The top-level keys are in lower case, because Hugo accepts any. */
 export async function readSettings(path: string): Promise<Settings> {
-  const text = textOf(path)
+  const text = textOf(path).replace(/\r\n?/g, '\n')
   if (text === '') return {}
   try {
     const value = path.endsWith('.toml') ? parseToml(text) : await parseYaml(text)
