@@ -5,13 +5,14 @@
 // still the same (`npm install` builds them). Otherwise the checkout runs its TypeScript directly. All need Node.js 24.
 // With an older one, this file hands over to the Node.js that npm installed beside the package.
 
-import { spawn } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import module, { createRequire } from 'node:module'
-import { Socket } from 'node:net'
-import { constants } from 'node:os'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import module from 'node:module'
+
+// An `import` of a built-in module also loads the parts that Node.js would load only on demand.
+const require = module.createRequire(import.meta.url)
+const { existsSync, readFileSync } = require('node:fs')
+const { constants } = require('node:os')
+const { dirname, join } = require('node:path')
+const { fileURLToPath } = require('node:url')
 
 const majorMin = 24
 /** In an installed package; beside the built files, where the devnet starts its edges from. */
@@ -24,21 +25,28 @@ const launcherPipe = process.env.INXT_LAUNCHER_PIPE
 if (['npx', 'start'].includes(process.env.npm_lifecycle_event)) stopWithShell()
 if (Number(process.versions.node.split('.')[0]) >= majorMin) {
   if (launcherPipe !== undefined) endWithLauncher(Number(launcherPipe))
-  // Compiled code is cached on disk: a start takes half the time and 20 MB less memory. Without a writable folder
-  // everything works, only slower; a service sets NODE_COMPILE_CACHE.
-  const project = dirname(dirname(fileURLToPath(import.meta.url)))
-  const cache = process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'inxt')
-  module.enableCompileCache(cache)
+  cacheCompiledCode()
   const programs = (await usesSources()) ? [sources] : built
-  if (programs === built) module.registerHooks({ resolve: resolveChunk })
   await import(programs.find(path => existsSync(new URL(path, import.meta.url))))
 } else handOver()
 
-/** The chunks of the build import each other a thousand times. Node.js would examine the file for each import. */
-function resolveChunk(specifier, context, next) {
-  const folder = context.parentURL?.slice(0, context.parentURL.lastIndexOf('/'))
-  if (!specifier.startsWith('./chunk-') || !folder?.endsWith('/dist/shared')) return next(specifier, context)
-  return { url: folder + specifier.slice(1), format: 'module', shortCircuit: true }
+/**
+ * Keeps compiled code on disk, which shortens a start and saves memory: in the installation, or in the user's cache if
+ * the installation is not writable. A service sets NODE_COMPILE_CACHE. Without any folder everything works, only slower.
+ */
+function cacheCompiledCode() {
+  const project = dirname(dirname(fileURLToPath(import.meta.url)))
+  const folder = process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'inxt')
+  if (module.enableCompileCache(folder).status !== module.constants.compileCacheStatus.FAILED) return
+  const cache = process.env.XDG_CACHE_HOME || cacheInHome()
+  if (cache) module.enableCompileCache(join(cache, 'inxt', 'code'))
+}
+
+function cacheInHome() {
+  const home = process.env.HOME || process.env.USERPROFILE
+  // The home of the edge's user is its data folder, which has neither of these folders and gets no cache.
+  const isPersonal = home && ['.cache', '.config'].some(name => existsSync(join(home, name)))
+  return isPersonal ? join(home, '.cache') : undefined
 }
 
 /** The setting INXT_BUILT (`on`, `off`) decides in a checkout. Child processes do as this one does. */
@@ -75,6 +83,7 @@ function handOver() {
   // Node.js 22.15 and later can become the other program, so that no second process remains.
   if (process.execve && process.platform !== 'win32')
     process.execve(installed, [installed, ...words], process.env)
+  const { spawn } = require('node:child_process')
   const child = spawn(installed, words, {
     stdio: ['inherit', 'inherit', 'inherit', 'pipe'],
     env: { ...process.env, INXT_LAUNCHER_PIPE: '3' },
@@ -107,6 +116,7 @@ function endWithLauncher(descriptor) {
   delete process.env.INXT_LAUNCHER_PIPE
   // For daemon/io/shutdown-signal.ts, and not for the children of this process.
   process.env.INXT_LAUNCHED = `${process.pid}`
+  const { Socket } = require('node:net')
   const pipe = new Socket({ fd: descriptor })
   pipe.on('error', () => {})
   pipe.on('close', () => process.kill(process.pid, 'SIGKILL'))
@@ -117,7 +127,7 @@ function installedNode() {
   const platform = process.platform === 'win32' ? 'win' : process.platform
   try {
     const name = `node-${platform}-${process.arch}/package.json`
-    const folder = dirname(createRequire(import.meta.url).resolve(name))
+    const folder = dirname(require.resolve(name))
     return [join(folder, 'bin', 'node'), join(folder, 'bin', 'node.exe')].find(existsSync)
   } catch {
     return undefined

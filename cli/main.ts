@@ -2,7 +2,7 @@
 
 import { constants } from 'node:os'
 import { onProxyBypass } from '../base/io/proxy-warning.ts'
-import { program } from './program.ts'
+import { programFor } from './program-for.ts'
 import { reportError } from './report-error.ts'
 import { printWarning } from './terminal.ts'
 
@@ -16,6 +16,7 @@ process.stdout.on('error', () => {
 })
 
 try {
+  const program = await programFor(process.argv[2])
   await program.parseAsync()
 } catch (error) {
   process.exit(reportError(error, process.argv.slice(2)))

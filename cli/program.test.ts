@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
 import { program } from './program.ts'
+import { groupByCommand, programFor } from './program-for.ts'
 
 /** All commands that run something, with their full names. */
 function runnable(
@@ -23,6 +24,19 @@ function helpOf(command: Command): string {
   command.outputHelp()
   return text
 }
+
+test('an everyday command has the same subcommands and options without the other groups', async () => {
+  for (const name of groupByCommand.keys()) {
+    const helpIn = (root: Command): string[] =>
+      runnable(root)
+        .filter(({ path }) => path[0] === name)
+        .map(({ command }) => helpOf(command))
+    const partial = await programFor(name)
+    assert.ok(partial.commands.length < program.commands.length / 2, name)
+    assert.notDeepEqual(helpIn(partial), [], name)
+    assert.deepEqual(helpIn(partial), helpIn(program), name)
+  }
+})
 
 test('the help of every command has a description, one example, and defaults', () => {
   assert.ok(commands.length >= 25, `${commands.length} commands`)

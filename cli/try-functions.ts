@@ -1,16 +1,13 @@
 // Starts the functions of a folder once before they are published: an error in their code then shows at its author, and
 // not at the first visitor. Prints what the start took, beside the limits of edges.
 
-import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { sizeText } from '../base/bytes.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { durationText } from '../client/duration-text.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import type { SelectionOptions } from '../content/io/excluded-files.ts'
 import { type FolderScan, scanFolder } from '../content/io/scan-folder.ts'
-import { optionsFile } from '../edge/sites/function-routes.ts'
 import { textResponse } from '../services/functions/binding-messages.ts'
 import { type FunctionProcess, startProcess } from '../services/functions/io/function-process.ts'
 import { readLocalSecrets } from '../services/functions/io/local-secrets.ts'
@@ -51,7 +48,6 @@ export async function tryFunctions(
   terminal: Terminal,
   mayHaveSecrets: () => Promise<boolean>,
 ): Promise<void> {
-  if (!selection.generated?.has(optionsFile) && !existsSync(join(folder, optionsFile))) return
   const { signal } = new AbortController()
   const program = await loadProgram(filesOf(await scanFolder(folder, selection)), stripTypes, '', signal)
   if (program === undefined) return

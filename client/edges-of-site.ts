@@ -10,7 +10,7 @@ import { isEdgeFailure } from '../base/api/response.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import type { EdgeEndpoint } from '../base/io/edge-client.ts'
 import { callEdge } from '../base/io/edge-client.ts'
-import { settingDefinitions } from '../config/all-settings.ts'
+import { zoneSettings } from '../config/zone-settings.ts'
 import { parseCid } from '../content/dag/cid.ts'
 import {
   addressesFileName,
@@ -90,7 +90,7 @@ export function admissionOf(
 export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {
   using blocks = readBlocksFrom(live)
   const read = (path: string): Promise<Uint8Array | undefined> =>
-    readSiteFile(blocks.get, parseCid(root), path, settingDefinitions['zones.bytesMax'].default)
+    readSiteFile(blocks.get, parseCid(root), path, zoneSettings['zones.bytesMax'].default)
   const zone = await read(zoneFileName)
   if (zone === undefined) throw new Fault('content/unsupported', `${root} has no file "${zoneFileName}"`)
   return { zone, addresses: await read(addressesFileName) }

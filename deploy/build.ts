@@ -13,10 +13,8 @@ import { build } from 'esbuild'
 import { commitOf } from '../base/io/version.ts'
 import { forgetBuild, isBuildCurrent, recordBuild } from '../cli/current-build.mjs'
 import { compileContracts } from '../registry-contract/io/deployment/compile.ts'
+import { bundleProgram } from './bundle-program.ts'
 import { bundledPackages, licenceTexts } from './bundled-packages.ts'
-import { withoutNameCalls } from './function-names.ts'
-import { programOptions } from './program-options.ts'
-import { withoutRepeatedImports } from './repeated-imports.ts'
 import { packageSbom } from './sbom.ts'
 
 const startedAt = Date.now()
@@ -24,19 +22,8 @@ const root = join(import.meta.dirname, '..')
 // The first `npx inxt` in a checkout links the checkout into npm's cache, and npm then calls `prepare` again.
 if (process.env['npm_command'] === 'exec' && isBuildCurrent()) process.exit()
 const dist = join(root, 'dist')
-/** Libraries in CommonJS call `require`. */
-const requireLine =
-  "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);"
-const withoutUnusedRequire = (text: string): string =>
-  /\brequire\b/.test(text.slice(requireLine.length)) ? text : text.replace(requireLine, '')
 
-const { metafile, outputFiles } = await build({
-  ...programOptions,
-  banner: { js: requireLine },
-})
-for (const { path, text } of outputFiles)
-  if (/^export default require_/m.test(text))
-    throw new Error(`${path}: add its CommonJS library to the external ones`)
+const program = await bundleProgram()
 
 const forBrowsers = {
   absWorkingDir: root,
@@ -72,15 +59,13 @@ const reader = await build({
   outdir: join(dist, encryption),
   format: 'iife',
 })
-const output = [...outputFiles, ...page.outputFiles, ...reader.outputFiles]
+const output = [...page.outputFiles, ...reader.outputFiles]
 const files = new Map<string, Uint8Array | string>(output.map(({ path, contents }) => [path, contents]))
-const bundles = outputFiles.filter(({ path }) => path.endsWith('.js'))
-for (const [path, text] of withoutRepeatedImports(new Map(bundles.map(({ path, text }) => [path, text]))))
-  files.set(path, withoutNameCalls(withoutUnusedRequire(text)))
 const add = (path: string, content: Uint8Array | string): void => void files.set(join(dist, path), content)
+for (const file of program.files) add(file.fileName, file.type === 'chunk' ? file.code : file.source)
 // For each import of a chunk, Node.js reads the nearest package.json, and that of the project is large.
 add('shared/package.json', '{ "type": "module" }\n')
-const bundled = bundledPackages([metafile, page.metafile, reader.metafile])
+const bundled = bundledPackages(program, [page.metafile, reader.metafile])
 add('LICENCES.txt', licenceTexts(root, bundled))
 add('sbom.cdx.json', `${JSON.stringify(packageSbom(root, bundled), null, 2)}\n`)
 add('registry-contract/artifacts.json', JSON.stringify(await compileContracts()))
@@ -121,9 +106,11 @@ const addOnOptions =
 execFileSync(process.execPath, [join(root, 'native', 'build.mjs'), ...addOnOptions], { stdio: 'inherit' })
 
 // Every start in a checkout examines these files. The lock files stand for the thousands that libraries have.
-const inputs = [metafile, page.metafile, reader.metafile]
-  .flatMap(({ inputs }) => Object.keys(inputs))
-  .filter(path => !path.includes('node_modules/'))
+const inputs = [
+  ...program.inputs,
+  ...Object.keys(page.metafile.inputs),
+  ...Object.keys(reader.metafile.inputs),
+].filter(path => !path.includes('node_modules'))
 const others = globSync(
   '{deploy/*.*,registry-contract/contracts/*.sol,examples/sites/{welcome,guestbook}/**/*.*}',
   {

@@ -3,17 +3,21 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Metafile } from 'esbuild'
+import type { BundledProgram } from './bundle-program.ts'
 
-/** Compiled into the contracts, where esbuild does not see it. */
+/** Compiled into the contracts, where no bundler sees it. */
 const solidityLibrary = 'node_modules/@openzeppelin/contracts'
 
 /** Returns their folders, as package-lock.json names them. Packages that tree shaking removed are left out. */
-export function bundledPackages(builds: readonly Metafile[]): string[] {
-  const folders = builds
+export function bundledPackages(program: BundledProgram, pages: readonly Metafile[] = []): string[] {
+  const inPages = pages
     .flatMap(({ outputs }) => Object.values(outputs))
     .flatMap(({ inputs }) => Object.entries(inputs))
     .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-    .flatMap(([path]) => /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(path)?.[0].slice(0, -1) ?? [])
+    .map(([path]) => path)
+  const folders = [...program.included, ...inPages].flatMap(
+    path => /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(path)?.[0].slice(0, -1) ?? [],
+  )
   return [...new Set(folders), solidityLibrary].sort()
 }
 

@@ -27,7 +27,7 @@ function run(program, words, options) {
 if (process.env.npm_config_global === 'true' && /_cacache.tmp.git-clone/.test(root))
   fail('npm cannot install inxt globally from git. Run `npm pack git+URL`, and install that file.')
 
-if (!['esbuild', 'typescript'].every(name => existsSync(join(modules, name)))) {
+if (!['esbuild', 'rolldown', 'typescript'].every(name => existsSync(join(modules, name)))) {
   // The npm 9.2 of Debian and Ubuntu fails at the overrides of package.json, and reports a missing lock file.
   if (/^npm\/\d\./.test(process.env.npm_config_user_agent ?? ''))
     fail('A checkout needs npm 10 or newer. Run `sudo npm install -g npm@11`, and open a new shell.')

@@ -1,4 +1,4 @@
-// `build.ts` adds this to the bundles. It gives each source file the path in dist/ that it would have without bundling.
+// `bundle-program.ts` adds this to the bundles. It gives each source file the path in dist/ that it would have without bundling.
 
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,5 +1,6 @@
 // `npm run bench -- builds [FOLDER…]` compares built checkouts: the CPU time and peak memory of commands, and of the
-// only edge of a private network. The builds take turns, and each figure is a median.
+// only edge of a private network. The builds take turns, and each figure is a median. The start of a command lasts until
+// its first connection.
 
 import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -22,8 +23,13 @@ const settings = [
   'domains.roots=127.0.97.53',
   'edge.shutdownDelayMs=0',
 ]
-const printUsage =
-  'data:text/javascript,process.on("exit",()=>console.error(JSON.stringify(process.resourceUsage())))'
+/** Runs in a command, and prints its use of resources at its first connection and at its end. */
+const printUsage = `data:text/javascript,
+  let start;
+  process.getBuiltinModule('diagnostics_channel').subscribe('net.client.socket', () => {
+    start ||= process.resourceUsage();
+  });
+  process.on('exit', () => console.error(JSON.stringify({ start, end: process.resourceUsage() })))`
 const samples: { row: string; ms: number; mib: number }[] = []
 
 async function measure(build: string): Promise<void> {
@@ -42,9 +48,11 @@ async function measure(build: string): Promise<void> {
     const sinceUs = cpuTimeUs(edge)
     const words = ['--import', printUsage, launcher, ...command.split(' '), ...values]
     const { stderr } = await promisify(execFile)(process.execPath, words, options)
-    const usage: NodeJS.ResourceUsage = JSON.parse(stderr.trim().split('\n').at(-1)!)
-    const ms = (usage.userCPUTime + usage.systemCPUTime) / 1000
-    samples.push({ row: `command, ${command}, ${build}`, ms, mib: usage.maxRSS / 1024 })
+    const usages: Record<string, NodeJS.ResourceUsage> = JSON.parse(stderr.trim().split('\n').at(-1)!)
+    for (const [moment, usage] of Object.entries(usages)) {
+      const ms = (usage.userCPUTime + usage.systemCPUTime) / 1000
+      samples.push({ row: `command, ${command}, ${moment}, ${build}`, ms, mib: usage.maxRSS / 1024 })
+    }
     sampleEdge(command, sinceUs)
   }
   let output = ''
@@ -61,6 +69,17 @@ async function measure(build: string): Promise<void> {
   mkdirSync(join(home.path, 'site'))
   writeFileSync(join(home.path, 'site', 'video.mp4'), randomBytes(20e6))
   await run('publish', 'site', 'site-0')
+  mkdirSync(join(home.path, 'page'))
+  for (const text of ['first', 'second']) {
+    writeFileSync(join(home.path, 'page', 'index.html'), text)
+    await run('publish page', 'site-1')
+  }
+  await run('sites')
+  await run('rollback', 'site-1')
+  await run('logs', 'site-1')
+  await run('rule add', 'site-1', 'block', '--address', '192.0.2.7')
+  await run('domain add', 'example.net', '--yes')
+  await run('domain dns add', 'example.net', 'note', 'TXT', 'text')
 }
 
 for (let round = 0; round < 3; round++) for (const build of builds) await measure(build)

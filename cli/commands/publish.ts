@@ -1,18 +1,21 @@
 // `inxt publish`: publishes a folder and prints the result, or one JSON object for scripts.
 
-import { setFlagsFromString } from 'node:v8'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { openToRead } from '../../client/open-to-read.ts'
 import { type PreparedSite, requireClearChoice } from '../../client/publish/prepared-site.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { startProgress } from '../brief-progress.ts'
 import { findEdges } from '../open-chain.ts'
 import { noticeTerminal, printNote } from '../terminal.ts'
-import { tryFunctions } from '../try-functions.ts'
 import { sessionOptions } from './publication-options.ts'
 import { withTarget } from './publish-target.ts'
 import { PublishCommand } from './run-publication.ts'
 import { isImport, type PublishOptions, siteOf } from './site-to-publish.ts'
+
+const shortRunMs = 500
 
 export async function publish(
   typedFolder: string | undefined,
@@ -27,8 +30,7 @@ export async function publish(
   requireClearChoice({ ...options, encrypt })
   const { hidden, include, newKey, publicCode, readerPassphraseFile } = options
   const network = await findEdges(options)
-  // V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files.
-  setFlagsFromString('--semi-space-growth-factor=1')
+  setTimeout(stopYoungGenerationGrowth, shortRunMs).unref()
   const verbose = options.verbose || options.dryRun
   using terminal = startProgress(`Publishing ${site.name}`, { ...options, verbose })
   for (const note of notes) printNote(noticeTerminal(options), note)
@@ -56,9 +58,21 @@ export async function publish(
     skipsMigrations: Boolean(options.print),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  if (!encrypt) await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
+  const hasFunctions = site.generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
+  if (hasFunctions && !encrypt) {
+    const { tryFunctions } = await import('../try-functions.ts')
+    await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
+  }
   await new PublishCommand(request, options, terminal).run(startedAt)
   await first?.remember()
+}
+
+/**
+ * V8 would double the space for new objects up to 32 MB, and fill it: 100 MB more for 20,000 files. Call it after the
+ * start, because V8 rejects all cached code once a flag has changed.
+ */
+function stopYoungGenerationGrowth(): void {
+  process.getBuiltinModule('node:v8').setFlagsFromString('--semi-space-growth-factor=1')
 }
 
 async function mayHaveSecrets(site: PreparedSite): Promise<boolean> {

@@ -10,7 +10,6 @@ import { printableLines } from '../../base/text/printable-text.ts'
 import { type SiteHealth, siteStateWords } from '../../client/health/site-state.ts'
 import { listPreviews } from '../../client/io/preview-list.ts'
 import type { Network } from '../../client/network-profile.ts'
-import { prepareFolder } from '../../client/project/folder-request.ts'
 import { commitSubjects } from '../../client/project/git-source.ts'
 import { compareVersions, type SiteTree } from '../../client/publish/compare-versions.ts'
 import { requireVersion, versionAt, versionIn } from '../../client/publish/find-version.ts'
@@ -119,6 +118,7 @@ async function sourceTexts(sources: readonly VersionSource[]): Promise<string[]>
 
 /** Reads a folder as `inxt publish` does. */
 async function siteIn(typed: string) {
+  const { prepareFolder } = await import('../../client/project/folder-request.ts')
   const { file, project, folder } = await openProject(typed, '')
   return { ...(await prepareFolder(project, folder, { skipUnsupported: true })), ignore: file.ignore ?? [] }
 }

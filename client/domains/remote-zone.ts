@@ -20,7 +20,7 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll, retry } from '../../base/io/poll.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
-import { settingDefinitions } from '../../config/all-settings.ts'
+import { zoneSettings } from '../../config/zone-settings.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { addsNewCheck, type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
@@ -77,7 +77,7 @@ const headStartMs = 3000
 const downloadMsMax = 120_000
 const claimPauseMs = 500
 const attemptsMax = 10
-const logBytesMax = settingDefinitions['zones.bytesMax'].max
+const logBytesMax = zoneSettings['zones.bytesMax'].max
 
 export class RemoteZone {
   #log: ChangeLog

@@ -1,6 +1,6 @@
 // Reads what a module exports, without running it: the form of its handlers, and its literal `config`.
 
-import { type AnyNode, parse } from 'acorn'
+import type { AnyNode, Program } from 'acorn'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { withoutTypes } from '../../content/io/bundle-functions.ts'
@@ -19,7 +19,10 @@ export const computed = Symbol('computed')
 
 /** `shown` is the path for errors. Faults: config/invalid, config/unreadable, tool/missing. */
 export async function readExports(path: string, shown: string): Promise<ModuleExports> {
-  const { body } = parseModule(await withoutTypes(await readTextFile(path, 16 * 1024 * 1024), shown), shown)
+  const { body } = await parseModule(
+    await withoutTypes(await readTextFile(path, 16 * 1024 * 1024), shown),
+    shown,
+  )
   const declared = new Map<string, AnyNode | null | undefined>()
   const exported = new Map<string, AnyNode>()
   const imports: string[] = []
@@ -77,7 +80,8 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
   }
 }
 
-function parseModule(code: string, shown: string): ReturnType<typeof parse> {
+async function parseModule(code: string, shown: string): Promise<Program> {
+  const { parse } = await import('acorn')
   try {
     return parse(code, { ecmaVersion: 'latest', sourceType: 'module' })
   } catch (cause) {

@@ -6,6 +6,7 @@
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
+import { onFirstUse } from '../../base/memoize.ts'
 import { errorTexts, firstErrorTexts } from './contract-functions.ts'
 
 export interface Revert {
@@ -41,7 +42,7 @@ function formOf(text: string): [selector: string, form: ErrorForm] {
 }
 
 const builtIn = ['error Error(string message)', 'error Panic(uint256 code)']
-const forms = new Map([...errorTexts, ...firstErrorTexts, ...builtIn].map(formOf))
+const forms = onFirstUse(() => new Map([...errorTexts, ...firstErrorTexts, ...builtIn].map(formOf)))
 
 /** The value in word `i`; undefined when the data end before it. */
 function valueAt(bytes: Uint8Array, i: number, type: string): string | undefined {
@@ -65,7 +66,7 @@ function textAt(bytes: Uint8Array, offset: bigint): string | undefined {
 /** Never throws, because the data come from an endpoint that is not trusted. */
 export function decodeRevert(data: string): Revert {
   const bytes = fromHex(data.slice(0, 2 + 2 * dataBytesMax))
-  const form = bytes && forms.get(toHex(bytes.subarray(0, 4)))
+  const form = bytes && forms().get(toHex(bytes.subarray(0, 4)))
   const values = form?.fields.map(({ type }, i) => valueAt(bytes!.subarray(4), i, type))
   if (form === undefined || values === undefined || values.includes(undefined)) {
     const shown = data.length > 2 ? `data ${data.slice(0, 74)}` : 'no data'

@@ -1,6 +1,7 @@
 // Reads a name from the registry contract at one block. No follower is needed, and expired names are returned, too.
 
 import { Interface } from 'ethers/abi'
+import { onFirstUse } from '../../base/memoize.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { firstRegistryCalls, registryCalls } from '../deployment/contract-functions.ts'
 import { childNode, requireLabel } from '../names/label.ts'
@@ -8,12 +9,12 @@ import type { NameRecord } from '../proofs/storage-layout.ts'
 import { createViewCaller } from './contract-call.ts'
 import { type Reader, zeroAddress } from './wallet/contract-reader.ts'
 
-const present = new Interface(registryCalls)
-const first = new Interface(firstRegistryCalls)
+const present = onFirstUse(() => new Interface(registryCalls))
+const first = onFirstUse(() => new Interface(firstRegistryCalls))
 
 /** Functions of the NameRegistry of this deployment. */
 export function registryInterface({ format }: Pick<Addresses, 'format'>): Interface {
-  return format === 1 ? first : present
+  return format === 1 ? first() : present()
 }
 
 /** Returns the record at any age. Faults: `name/invalid`, `chain/mismatch`, `chain/unreachable`. */

@@ -6,6 +6,10 @@ import { secp256k1 } from '@noble/curves/secp256k1.js'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { toHex } from '../../base/bytes.ts'
 
+// The first signature computes a table. With the default window of 6 bits, that takes longer than all the signatures of
+// a command.
+secp256k1.Point.BASE.precompute(4)
+
 export function hashOfText(signedText: string): Uint8Array {
   const text = Buffer.from(signedText)
   return keccak_256(Buffer.concat([Buffer.from(`\x19Ethereum Signed Message:\n${text.length}`), text]))

@@ -5,6 +5,7 @@ import { keccak_256 } from '@noble/hashes/sha3.js'
 import { AbiCoder, Interface } from 'ethers/abi'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
+import { onFirstUse } from '../../../base/memoize.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { memberCalls } from '../../deployment/contract-functions.ts'
@@ -38,7 +39,7 @@ export interface NewInvitation extends OpenInvitation {
   readonly secret: Uint8Array
 }
 
-const calls = new Interface(memberCalls)
+const calls = onFirstUse(() => new Interface(memberCalls))
 
 export function invitationAddress(invitation: Pick<Invitation, 'secret'>): string {
   return addressOfKey(invitationKey(invitation))
@@ -52,7 +53,7 @@ export function newInvitation(role: Role, hours: number, usesLeft: number): NewI
 
 export function inviteCall(members: string, { key, role, expiresAt, usesLeft }: OpenInvitation): Call {
   const values = [[key, roles.indexOf(role), expiresAt / 1000, usesLeft]]
-  return { to: members, data: calls.encodeFunctionData('invite', values) }
+  return { to: members, data: calls().encodeFunctionData('invite', values) }
 }
 
 /** Methods throw Faults of the chain. Those that send throw access/denied with the reason of the contract. */
@@ -129,11 +130,11 @@ export class Members {
   }
 
   #call(name: string, ...values: unknown[]): Call {
-    return { to: this.#contract, data: calls.encodeFunctionData(name, values) }
+    return { to: this.#contract, data: calls().encodeFunctionData(name, values) }
   }
 
   async #view(name: string): Promise<Record<string, unknown>[]> {
-    return [...(await createViewCaller(this.#reader)(this.#contract, calls, name))[0]]
+    return [...(await createViewCaller(this.#reader)(this.#contract, calls(), name))[0]]
   }
 }
 

@@ -8,6 +8,7 @@ import { domainToASCII } from 'node:url'
 import { Interface } from 'ethers/abi'
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { Fault } from '../../../base/fault.ts'
+import { onFirstUse } from '../../../base/memoize.ts'
 import { claimChangeData } from '../../built-in/team-calls.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { claimCalls } from '../../deployment/contract-functions.ts'
@@ -23,7 +24,7 @@ import { logsSince } from '../name-history.ts'
 import { readTeam } from '../read-team.ts'
 import type { Call, Reader } from './contract-reader.ts'
 
-const claims = new Interface(claimCalls)
+const claims = onFirstUse(() => new Interface(claimCalls))
 
 /** The domain as claims spell it: A-labels in lower case, no dot at the end. Fault `name/invalid`. */
 export function requireDomain(typed: string): string {
@@ -48,14 +49,14 @@ export function claimOf(addresses: Addresses, domain: string, owner: string, lab
 export function claimCall({ contracts }: Addresses, { name, site }: ClaimEntry): Call {
   return {
     to: contracts.DomainClaims.address,
-    data: claims.encodeFunctionData('claim', [claimSpelling(name), site]),
+    data: claims().encodeFunctionData('claim', [claimSpelling(name), site]),
   }
 }
 
 export function releaseCall({ contracts }: Addresses, domain: string): Call {
   return {
     to: contracts.DomainClaims.address,
-    data: claims.encodeFunctionData('release', [domainHash(domain)]),
+    data: claims().encodeFunctionData('release', [domainHash(domain)]),
   }
 }
 
@@ -99,7 +100,7 @@ export async function confirmClaims(
 ): Promise<ClaimEntry[]> {
   const to = addresses.contracts.DomainClaims.address
   const isReal = async (claim: ClaimEntry): Promise<boolean> => {
-    const data = claims.encodeFunctionData('siteOf', [claim.domain, claim.owner])
+    const data = claims().encodeFunctionData('siteOf', [claim.domain, claim.owner])
     return (await reader.read({ to, data })) === claim.site
   }
   const found = named.map(({ owner, label }) => claimOf(addresses, domain, owner, label))

@@ -9,6 +9,7 @@ import { Signature } from 'ethers/crypto'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { retry } from '../../../base/io/poll.ts'
+import { onFirstUse } from '../../../base/memoize.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { tokenCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../contract-call.ts'
@@ -35,16 +36,16 @@ const pauseMsMax = 2000
 /** Long, because the transaction that uses a permit may stay pending. */
 const permitLifeS = 24 * 60 * 60
 
-const calls = new Interface(tokenCalls)
+const calls = onFirstUse(() => new Interface(tokenCalls))
 
 /** INXT wei of an account. Faults: `chain/mismatch` when `token` is not INXT, and those of `reader.read`. */
 export async function inxtOf(reader: Reader, token: string, account: string): Promise<bigint> {
-  const [value] = await createViewCaller(reader)(token, calls, 'balanceOf', account)
+  const [value] = await createViewCaller(reader)(token, calls(), 'balanceOf', account)
   return BigInt(value)
 }
 
 export async function tokenName(reader: Reader, token: string): Promise<string> {
-  const [name] = await createViewCaller(reader)(token, calls, 'name')
+  const [name] = await createViewCaller(reader)(token, calls(), 'name')
   return String(name)
 }
 
@@ -57,7 +58,7 @@ export function approvalCall(token: string, spender: string, value: bigint): Cal
 export function createPayment({ wallet, token }: PaymentOptions) {
   const callView = createViewCaller(wallet)
   const read = async (name: string, ...values: unknown[]): Promise<bigint> => {
-    const [value] = await callView(token, calls, name, ...values)
+    const [value] = await callView(token, calls(), name, ...values)
     return BigInt(value)
   }
   /** Returns the INXT wei of the wallet. */

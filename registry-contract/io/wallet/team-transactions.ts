@@ -2,6 +2,7 @@
 
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
+import { onFirstUse } from '../../../base/memoize.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { teamAccountCalls, teamCalls } from '../../deployment/contract-functions.ts'
 import { changeKinds, type StoredChange, scopeBits, storedRoles } from '../../names/open-teams.ts'
@@ -10,8 +11,8 @@ import { registryInterface } from '../read-name.ts'
 import { type Call, type Reader, revertOf, zeroAddress } from './contract-reader.ts'
 import type { Wallet } from './wallet.ts'
 
-const teams = new Interface(teamCalls)
-const accounts = new Interface(teamAccountCalls)
+const teams = onFirstUse(() => new Interface(teamCalls))
+const accounts = onFirstUse(() => new Interface(teamAccountCalls))
 
 /** TEXT_LENGTH_MAX of TeamRegistry.sol. */
 const textBytesMax = 1400
@@ -30,7 +31,7 @@ export function teamRegistryOf({ contracts, builtIn }: Addresses): string {
 
 /** `name` is the sender's name in the new team. */
 export function createTeamCall(addresses: Addresses, name: string): Call {
-  return { to: teamRegistryOf(addresses), data: teams.encodeFunctionData('create', [Buffer.from(name)]) }
+  return { to: teamRegistryOf(addresses), data: teams().encodeFunctionData('create', [Buffer.from(name)]) }
 }
 
 /** Returns the text that a new member or key signs. */
@@ -56,7 +57,7 @@ export function teamChangeCall(addresses: Addresses, team: string, change: Wante
     })
   const bits = scopes.reduce((all, scope) => all | (1 << scopeBits[scope]), 0)
   const head = [team, changeKinds.indexOf(kind), storedRoles.indexOf(role), 0, 0, zeroAddress]
-  const data = teams.encodeFunctionData('change', [
+  const data = teams().encodeFunctionData('change', [
     [...head, bits, untilAt, account, ...texts],
     change.consent ?? '0x',
   ])
@@ -66,15 +67,15 @@ export function teamChangeCall(addresses: Addresses, team: string, change: Wante
 /** Returns the transaction that makes the account of a team send these calls. Their ether is the team's. */
 export function callAsTeam(team: string, ...calls: Call[]): Call {
   const all = calls.map(({ to, data, value = 0 }) =>
-    accounts.encodeFunctionData('execute', [to, value, data]),
+    accounts().encodeFunctionData('execute', [to, value, data]),
   )
-  return { to: team, data: all.length === 1 ? all[0]! : accounts.encodeFunctionData('multicall', [all]) }
+  return { to: team, data: all.length === 1 ? all[0]! : accounts().encodeFunctionData('multicall', [all]) }
 }
 
 /** Faults of the chain. */
 async function isTeam(reader: Reader, { contracts }: Addresses, account: string): Promise<boolean> {
   const contract = contracts.TeamRegistry?.address
-  return contract !== undefined && (await createViewCaller(reader)(contract, teams, 'isTeam', account))[0]
+  return contract !== undefined && (await createViewCaller(reader)(contract, teams(), 'isTeam', account))[0]
 }
 
 /** Returns the name that a call changes, if it changes one. */

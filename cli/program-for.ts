@@ -1,0 +1,29 @@
+// Defining all commands takes almost as long as starting Node.js, so an everyday command defines only its own group.
+
+import type { Command } from 'commander'
+import { addDomains } from './program/domains.ts'
+import { addFunctions } from './program/functions.ts'
+import { addPublishing } from './program/publishing.ts'
+import { addJsonErrors, rootCommand } from './program/root-command.ts'
+import { addRules } from './program/rules.ts'
+
+export const groupByCommand = new Map([
+  ['publish', addPublishing],
+  ['promote', addPublishing],
+  ['rollback', addPublishing],
+  ['history', addPublishing],
+  ['sites', addPublishing],
+  ['logs', addFunctions],
+  ['domain', addDomains],
+  ['rule', addRules],
+])
+
+/** Returns a program that can parse every command line that begins with `firstArgument`. */
+export async function programFor(firstArgument = ''): Promise<Command> {
+  const addGroup = groupByCommand.get(firstArgument)
+  if (addGroup === undefined) return (await import('./program.ts')).program
+  const program = rootCommand()
+  addGroup(program)
+  program.commands.forEach(addJsonErrors)
+  return program
+}

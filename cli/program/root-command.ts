@@ -1,0 +1,64 @@
+// The command `inxt` itself, to which the other files of this folder add their commands.
+
+import { Command, type Option, type ParseOptionsResult } from 'commander'
+import { Fault } from '../../base/fault.ts'
+import { versionText } from '../../base/io/version.ts'
+import { withoutKeys } from '../../base/text/endpoint-url.ts'
+import { respelled } from '../earlier-releases/spellings.ts'
+import { isRunnable, shortHelp } from './help.ts'
+import { groupItems } from './options.ts'
+
+/** Defaults that are false or empty are not worth a mention. */
+function optionDescription({ description, defaultValue }: Option): string {
+  const isShown =
+    typeof defaultValue === 'number' || (typeof defaultValue === 'string' && defaultValue !== '')
+  return isShown ? `${description} (default: ${defaultValue})` : description
+}
+
+/** An error in the command line is reported like every other error. */
+function throwUsageError(text: string, typed: readonly string[]): never {
+  const what = text
+    .trim()
+    .replace(/^error: /, '')
+    .replaceAll('\n', ' ')
+  // On other hosts, `deploy` publishes a site.
+  if (typed[0] === 'deploy' && !typed.some(word => word.startsWith('--rpc')))
+    throw new Fault('input/invalid', '`inxt deploy` does not publish a site', {
+      meaning: 'It is the earlier name of `inxt network deploy`, which needs --rpc and sets up contracts.',
+      hint: 'To deploy a site, run `inxt publish FOLDER NAME`. For containers, run `inxt app deploy`.',
+    })
+  throw new Fault('input/invalid', withoutKeys(what))
+}
+
+class Program extends Command {
+  /** The words of the latest command line, before earlier spellings are replaced. */
+  typed: readonly string[] = []
+
+  override parseOptions(words: string[]): ParseOptionsResult {
+    this.typed = words
+    return super.parseOptions(respelled(words))
+  }
+
+  override helpInformation(): string {
+    return shortHelp
+  }
+}
+
+export function rootCommand(): Command {
+  const program = new Program('inxt')
+  return (
+    program
+      .version(versionText())
+      .configureHelp({ groupItems, optionDescription })
+      .configureOutput({ outputError: text => throwUsageError(text, program.typed) })
+      // Options after a subcommand belong to the subcommand, even if its parent has an option of the same name.
+      .enablePositionalOptions()
+  )
+}
+
+/** Makes commands without a JSON result still report their errors as JSON. */
+export function addJsonErrors(command: Command): void {
+  if (isRunnable(command) && !command.options.some(({ long }) => long === '--json'))
+    command.option('--json', 'print an error as JSON')
+  command.commands.forEach(addJsonErrors)
+}

@@ -1,0 +1,64 @@
+// The chunks of the everyday commands. A bundler makes a chunk for each combination of commands that share a module, so
+// one command would load hundreds of files. Here only a few uses of the program count, and there are few combinations.
+//
+// Every use of a module is also a use of its imports, so these chunks cannot import each other in a cycle.
+
+import { join } from 'node:path'
+import type { ChunkingContext, CodeSplittingGroup } from 'rolldown'
+
+const entry = 'cli/main.ts'
+/** Sources that a command imports dynamically on its way to an edge. */
+const connecting = [
+  entry,
+  'cli/known-edges.ts',
+  'client/io/follow-network.ts',
+  'client/keys/network-of-key.ts',
+  'client/wallet/chain-access.ts',
+  'registry-contract/io/wallet/key-signer.ts',
+]
+/** The sources of each command, without those that they import statically. */
+export const everydayCommands = {
+  publish: [...connecting, 'cli/commands/publish.ts'],
+  versions: [...connecting, 'cli/commands/versions.ts'],
+  logs: [...connecting, 'cli/commands/logs.ts'],
+  records: [...connecting, 'cli/commands/dns/records.ts'],
+  rule: [...connecting, 'cli/commands/rule/rule.ts'],
+}
+/** Uses that share modules with these commands, and must not load the rest of their code. */
+const otherUses = {
+  help: [entry, 'cli/program.ts'],
+  edge: [entry, 'cli/commands/edge/edge.ts'],
+  resolver: [entry, 'cli/commands/resolver/resolver.ts'],
+}
+
+const pathOf = (source: string): string => join(import.meta.dirname, '..', source)
+
+export function commandChunks(): CodeSplittingGroup {
+  let usesByModule: Map<string, string[]> | undefined
+  return {
+    debugName: 'everyday commands',
+    includeDependenciesRecursively: false,
+    // The entry runs the command line, which an import of a chunk must not do.
+    test: path => path !== pathOf(entry),
+    name(path, graph) {
+      usesByModule ??= findUses(graph)
+      const uses = usesByModule.get(path) ?? []
+      return uses.some(use => use in everydayCommands) ? uses.join('-') : null
+    },
+  }
+}
+
+function findUses(graph: ChunkingContext): Map<string, string[]> {
+  const usesByModule = new Map<string, string[]>()
+  for (const [use, sources] of Object.entries({ ...everydayCommands, ...otherUses })) {
+    const paths = new Set(sources.map(pathOf))
+    for (const path of paths) {
+      const module = graph.getModuleInfo(path)
+      if (module === null)
+        throw new Error(`The chunks of ${use} name ${path}, which the program does not import`)
+      for (const imported of module.importedIds) paths.add(imported)
+      usesByModule.set(path, [...(usesByModule.get(path) ?? []), use])
+    }
+  }
+  return usesByModule
+}
