@@ -11,7 +11,7 @@ import { type Built, joinLeaves } from '../../content/dag/build-dag.ts'
 import { formatCid, isRawCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
-import { readChunk } from '../../content/io/file-chunks.ts'
+import { ChunkReader } from '../../content/io/file-chunks.ts'
 import { hashChunks } from '../../content/io/hash-chunks.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
 import {
@@ -194,7 +194,7 @@ async function hashesOf(
 }
 
 /**
- * Reads the blocks with these CIDs again. With `scratch`, as for `readChunk`, the bytes of a block are valid only until
+ * Reads the blocks with these CIDs again. With the buffer `scratch`, the bytes of a block are valid only until
  * the sink resolves. Fault config/unreadable for a file that has changed.
  */
 export async function readBlocks(
@@ -203,6 +203,7 @@ export async function readBlocks(
   sink: (block: Block) => Promise<void>,
   scratch?: Uint8Array,
 ): Promise<void> {
+  using reader = new ChunkReader(scratch)
   const waiting = new Set(wanted)
   const deliver = async (block: Block): Promise<void> => {
     if (waiting.delete(formatCid(block.cid))) await sink(block)
@@ -210,7 +211,7 @@ export async function readBlocks(
   for (const text of waiting) {
     const { from } = blocks.get(text)!
     const cid = parseCid(text)
-    if ('file' in from) await deliver({ cid, bytes: readChunk(from.file, from.index, scratch) })
+    if ('file' in from) await deliver({ cid, bytes: reader.read(from.file, from.index) })
     else if ('nodeOf' in from) await joinLeaves(leavesOf(from.nodeOf), deliver)
     else if ('read' in from) await deliver({ cid, bytes: await from.read(cid) })
     else await deliver(from)

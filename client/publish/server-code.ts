@@ -27,8 +27,9 @@ export async function refuseServerCode(
   const isIncluded = (path: string): boolean =>
     include.some(one => `${path}/`.startsWith(`${one.replace(/^(\.?\/)+|\/+$/g, '')}/`))
   for (const [path, { content, source, sizeBytes }] of files) {
+    if (!kinds.some(kind => kind[0].test(path))) continue
     const patterns = kinds.flatMap(([paths, ...contents]) => (paths.test(path) ? contents : []))
-    if (patterns.length === 0 || sizeBytes > moduleBytesMax || isIncluded(path)) continue
+    if (sizeBytes > moduleBytesMax || isIncluded(path)) continue
     const text = new TextDecoder().decode(content ?? (await readFile(source)))
     if (patterns.some(pattern => pattern.test(text)))
       throw new Fault('publish/discloses', `${path} is server code, but would be a public file`, {

@@ -104,7 +104,9 @@ const decodedDigest = decoded.subarray(4)
 function decodeCanonical(text: string): Codec | undefined {
   const codec = text.length === canonicalLength ? canonicalStarts.get(text.slice(0, 7)) : undefined
   if (codec === undefined) return undefined
-  let [length, bits, rest] = [0, 0, 0]
+  let length = 0
+  let bits = 0
+  let rest = 0
   for (let i = 1; i < canonicalLength; i++) {
     const value = base32Values[text.charCodeAt(i)] ?? -1
     if (value < 0) return undefined

@@ -130,7 +130,7 @@ export function createSelection(folder: string, options: SelectionOptions): Sele
     reasonToSkip(candidate) {
       const { path, isFolder } = candidate
       if (isSecret(candidate)) return 'secret'
-      const isInIncluded = [...included].some(one => path.startsWith(`${one}/`))
+      const isInIncluded = included.size > 0 && [...included].some(one => path.startsWith(`${one}/`))
       if (!isInIncluded && isIgnored(isFolder ? `${path}/` : path)) return 'ignored'
       const name = nameOf(path)
       return !hidden && name.startsWith('.') && name !== '.well-known' ? 'hidden' : undefined

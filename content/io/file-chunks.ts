@@ -18,34 +18,50 @@ export function chunkCount({ sizeBytes }: ScannedFile): number {
   return Math.max(1, Math.ceil(sizeBytes / chunkBytes))
 }
 
-/**
- * The result may be a view of `scratch`, which must have room for a chunk. Fault config/unreadable, also for a file
- * that has changed.
- */
-export function readChunk(file: ScannedFile, index: number, scratch?: Uint8Array): Uint8Array {
-  const offset = index * chunkBytes
-  const length = Math.min(chunkBytes, file.sizeBytes - offset)
-  const plain =
-    file.content?.subarray(offset, offset + length) ??
-    readInto(scratch?.subarray(0, length) ?? Buffer.allocUnsafeSlow(length), file, offset)
-  return file.key === undefined ? plain : cipherAt(file.key, offset).update(plain)
-}
+/** Keeps the last file open: a new descriptor would lose the kernel's read-ahead, and cost a round trip on NFS. */
+export class ChunkReader implements Disposable {
+  readonly #scratch: Uint8Array | undefined
+  #open: { readonly file: ScannedFile; readonly descriptor: number } | undefined
 
-function readInto(target: Uint8Array, file: ScannedFile, offset: number): Uint8Array {
-  let descriptor: number | undefined
-  try {
-    descriptor = openSync(file.source, flags)
-    for (let filled = 0; filled < target.length; ) {
-      const bytes = readSync(descriptor, target, filled, target.length - filled, offset + filled)
-      if (bytes === 0) throw fileChanged(file)
-      filled += bytes
+  /** With `scratch`, which must have room for a chunk, each read may overwrite the result of the last one. */
+  constructor(scratch?: Uint8Array) {
+    this.#scratch = scratch
+  }
+
+  /** Fault config/unreadable, also for a file that has changed. */
+  read(file: ScannedFile, index: number): Uint8Array {
+    const offset = index * chunkBytes
+    const length = Math.min(chunkBytes, file.sizeBytes - offset)
+    const plain = file.content?.subarray(offset, offset + length) ?? this.#readRange(file, offset, length)
+    return file.key === undefined ? plain : cipherAt(file.key, offset).update(plain)
+  }
+
+  [Symbol.dispose](): void {
+    const open = this.#open
+    this.#open = undefined
+    if (open !== undefined) closeSync(open.descriptor)
+  }
+
+  #readRange(file: ScannedFile, offset: number, length: number): Uint8Array {
+    const target = this.#scratch?.subarray(0, length) ?? Buffer.allocUnsafeSlow(length)
+    try {
+      const descriptor = this.#descriptorOf(file)
+      for (let filled = 0; filled < length; ) {
+        const bytes = readSync(descriptor, target, filled, length - filled, offset + filled)
+        if (bytes === 0) throw fileChanged(file)
+        filled += bytes
+      }
+      if (stampOf(fstatSync(descriptor, { bigint: true })) !== file.stamp) throw fileChanged(file)
+      return target
+    } catch (cause) {
+      throw isFault(cause) ? cause : unreadable(file.source, cause)
     }
-    if (stampOf(fstatSync(descriptor, { bigint: true })) !== file.stamp) throw fileChanged(file)
-    return target
-  } catch (cause) {
-    throw isFault(cause) ? cause : unreadable(file.source, cause)
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor)
+  }
+
+  #descriptorOf(file: ScannedFile): number {
+    if (this.#open?.file !== file) this[Symbol.dispose]()
+    this.#open ??= { file, descriptor: openSync(file.source, flags) }
+    return this.#open.descriptor
   }
 }
 

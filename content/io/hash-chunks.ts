@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { createYield } from '../../base/io/yield.ts'
 import { type Built, chunkBytes } from '../dag/build-dag.ts'
 import { cidOf, cidOfDigest, rawCodec } from '../dag/cid.ts'
-import { chunkCount, readChunk } from './file-chunks.ts'
+import { ChunkReader, chunkCount } from './file-chunks.ts'
 import type { ScannedFile } from './scan-folder.ts'
 
 /** A smaller chunk is hashed faster than it is passed to the thread pool. */
@@ -19,13 +19,13 @@ interface PendingChunk {
   readonly bytes: number
 }
 
-/** Calls `onFile` with the leaves of each file, in order. Throws as `readChunk`. */
+/** Calls `onFile` with the leaves of each file, in order. Throws as `ChunkReader.read`. */
 export async function hashChunks(
   files: readonly ScannedFile[],
   onFile: (file: ScannedFile, leaves: readonly Built[]) => Promise<void>,
   onBytes: (bytes: number) => void,
 ): Promise<void> {
-  const scratch = new Uint8Array(chunkBytes)
+  using reader = new ChunkReader(new Uint8Array(chunkBytes))
   const pause = createYield()
   const pending: PendingChunk[] = []
   const leaves: Built[] = []
@@ -38,7 +38,7 @@ export async function hashChunks(
   }
   for (const file of files) {
     for (let index = 0; index < chunkCount(file); index++) {
-      const chunk = readChunk(file, index, scratch)
+      const chunk = reader.read(file, index)
       pending.push({ file, cid: cidOfChunk(chunk), bytes: chunk.length })
       if (pending.length === pendingMax) await finishOldest()
     }

@@ -1,9 +1,10 @@
 // Turns a folder into blocks: the result equals `ipfs add --cid-version=1 -r` of the scanned files.
 
+import { setImmediate } from 'node:timers/promises'
 import { createYield } from '../../base/io/yield.ts'
 import type { Sink } from '../dag/block.ts'
 import { type Built, buildDirectory, buildFile } from '../dag/build-dag.ts'
-import { chunkCount, readChunk } from './file-chunks.ts'
+import { ChunkReader, chunkCount } from './file-chunks.ts'
 import { type FolderScan, isFile, type ScannedFile, type ScannedFolder } from './scan-folder.ts'
 
 export interface FolderOptions {
@@ -23,7 +24,8 @@ export async function importFolder(options: FolderOptions): Promise<Built> {
     for (const [name, entry] of folder.entries) {
       signal?.throwIfAborted()
       await pause()
-      entries.push({ name, ...(await (isFile(entry) ? importOne(entry) : build(entry))) })
+      const { cid, totalBytes } = await (isFile(entry) ? importOne(entry) : build(entry))
+      entries.push({ name, cid, totalBytes })
     }
     return buildDirectory(entries, sink)
   }
@@ -31,9 +33,9 @@ export async function importFolder(options: FolderOptions): Promise<Built> {
 }
 
 async function* chunksOf(file: ScannedFile): AsyncGenerator<Uint8Array> {
-  const pause = createYield()
+  using reader = new ChunkReader()
   for (let index = 0; index < chunkCount(file); index++) {
-    yield readChunk(file, index)
-    await pause()
+    if (index > 0) await setImmediate()
+    yield reader.read(file, index)
   }
 }

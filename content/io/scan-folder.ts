@@ -99,7 +99,7 @@ export function fileStamp(file: string): string {
 }
 
 export function stampOf({ ino, size, mtimeNs, ctimeNs }: BigIntStats): string {
-  return [ino, size, mtimeNs, ctimeNs].join()
+  return `${ino},${size},${mtimeNs},${ctimeNs}`
 }
 
 /**
@@ -314,7 +314,7 @@ function resolveEntry(
 ): Found | SkippedEntry['reason'] {
   try {
     const own = lstatSync(path.source, { bigint: true })
-    if (own.isFile() || own.isDirectory()) return { ...path, stats: own }
+    if (own.isFile() || own.isDirectory()) return { source: path.source, target: path.target, stats: own }
     if (!own.isSymbolicLink()) return 'special'
     const source = realpathSync(path.source)
     const target = relative(top, source).replaceAll(sep, '/')
