@@ -82,6 +82,7 @@ export async function addCloudflare(
     const isFirst = !draft.has(routesFile)
     const options = await optionsWithSecrets(draft, config, code, isFirst ? [main] : [])
     draft.setFunctions(options, code, isFirst ? everything : undefined)
+    draft.mayGuardPages = true
     return
   }
   const functions = pagesFunctionsOf(draft.root)
@@ -98,6 +99,7 @@ export async function addCloudflare(
       )
     const guards = entries.map(([, file]) => file).filter(mayGuard)
     draft.setFunctions({ ...(await optionsWithSecrets(draft, config, code, guards)), pages: true }, code)
+    draft.mayGuardPages = true
     if (config?.images !== undefined)
       draft.refuse(`${config.file}: "images"`, 'Publish the images already resized.')
   }
@@ -127,6 +129,7 @@ async function addWorker(draft: SiteDraft, config: Wrangler, runsTools: boolean)
   const first = assets?.run_worker_first
   const coversFiles = (path: string): boolean => path.startsWith('/') && draft.has(path.split('*', 1)[0]!)
   const isGuard = Array.isArray(first) ? first.some(coversFiles) : first === true
+  draft.mayGuardPages = Array.isArray(first) ? first.some(path => mayCoverPage(draft, path)) : first === true
   const options = await optionsWithSecrets(draft, config, code, isGuard ? [main] : [])
   const own = entry.before === undefined ? [] : [pagesPattern]
   if (!first && own.length > 0)
@@ -139,6 +142,13 @@ async function addWorker(draft: SiteDraft, config: Wrangler, runsTools: boolean)
   if (own.length > 0 && exclude.some(path => pagesPattern.startsWith(path.split('*', 1)[0]!)))
     throw new Fault('config/invalid', `${config.file}: "run_worker_first" must not exclude ${pagesPattern}`)
   draft.setFunctions({ ...options, answersRest: !isApplication }, code, { include, exclude })
+}
+
+/** `pattern` is an entry of `run_worker_first`. Only its first segment is compared. */
+function mayCoverPage(draft: SiteDraft, pattern: string): boolean {
+  if (pattern.startsWith('!')) return false
+  const [, name = ''] = pattern.split('/')
+  return name.includes('*') || draft.has(name) || draft.has(`${name}.html`)
 }
 
 /** Returns undefined if the upload has more modules than edges load. The other bundler joins them. */

@@ -36,6 +36,10 @@ export class SiteDraft {
   /** Both begin with the lines of the folder's own file. */
   redirects: string[] = []
   headers: string[] = []
+  /** The host's setting for all pages. The folder's own `_headers` takes precedence. */
+  urlStyle: Partial<UrlStyle> | undefined
+  /** Whether the author's code may decide who gets a page. */
+  mayGuardPages = false
   #sources: readonly string[] = []
 
   private constructor(root: string, folder: string | undefined) {
@@ -48,6 +52,7 @@ export class SiteDraft {
     if (folder === undefined) draft.omitted.push('*')
     draft.redirects = await draft.linesOf('_redirects')
     draft.headers = await draft.linesOf('_headers')
+    draft.mayGuardPages = draft.has(optionsFile)
     return draft
   }
 
@@ -93,9 +98,16 @@ export class SiteDraft {
       this.headers.push(...lines)
   }
 
-  /** Sets the style of all pages, except where the folder's own `_headers` has another. */
-  setUrlStyle(style: Partial<UrlStyle>): void {
+  #addUrlStyle(style: Partial<UrlStyle>): void {
     const own = parseHeaders(this.headers.join('\n')).headers
+    if (this.mayGuardPages) {
+      if (!own.setsTrailingSlash)
+        this.notes.push(
+          'the setting for final slashes is ignored, because a function may guard /admin/ but not /admin. ' +
+            `If yours treat both alike, add "X-Inxt-Trailing-Slash: ${style.trailingSlash}" for /* to _headers`,
+        )
+      return
+    }
     const lines = urlStyleLines('/*', style)
     // At the end, the block leaves the line numbers in messages as they are.
     this.headers = own.setsTrailingSlash ? [...lines, ...this.headers] : [...this.headers, ...lines]
@@ -143,6 +155,7 @@ export class SiteDraft {
 
   /** Writes the rule files that have changed. */
   async finish(): Promise<void> {
+    if (this.urlStyle !== undefined) this.#addUrlStyle(this.urlStyle)
     const files = { _redirects: this.redirects, _headers: this.headers }
     for (const [name, lines] of Object.entries(files)) {
       const text = lines.join('\n')

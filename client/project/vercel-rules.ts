@@ -66,7 +66,7 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
 }
 
 function addUrlStyle(draft: SiteDraft, { cleanUrls, trailingSlash }: Rules): void {
-  if (trailingSlash !== undefined) draft.setUrlStyle({ trailingSlash: trailingSlash ? 'always' : 'never' })
+  if (trailingSlash !== undefined) draft.urlStyle = { trailingSlash: trailingSlash ? 'always' : 'never' }
   if (!cleanUrls) return
   // Vercel redirects these paths even if they have no file.
   const folder = trailingSlash === false ? '/:splat' : '/:splat/'

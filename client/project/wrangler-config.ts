@@ -169,9 +169,9 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
     draft.notes.push(`${file}: the top-level settings apply; --env chooses those of ${unused.join(', ')}`)
   const handling = config.assets?.html_handling
   if (handling === 'force-trailing-slash')
-    draft.setUrlStyle({ trailingSlash: 'always', htmlExtension: 'never' })
+    draft.urlStyle = { trailingSlash: 'always', htmlExtension: 'never' }
   else if (handling === 'drop-trailing-slash')
-    draft.setUrlStyle({ trailingSlash: 'never', htmlExtension: 'never' })
+    draft.urlStyle = { trailingSlash: 'never', htmlExtension: 'never' }
   else if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
   draft.notes.push(...flagNotes(config).map(note => `${file}: ${note}`))

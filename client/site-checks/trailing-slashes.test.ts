@@ -90,3 +90,17 @@ test('a setting that contradicts the sitemap is ignored', async () => {
   assert.equal(await visit('/about/'), 'file')
   assert.match(warnings.join(), /would redirect most URLs of the sitemap, such as \/about\/\./)
 })
+
+test("the host's setting opens no second URL of a page behind a Worker", async () => {
+  const visit = async (html_handling: string, run_worker_first: boolean | string[], more: Files = {}) => {
+    const assets = { directory: '.', html_handling, run_worker_first }
+    const worker = { 'wrangler.json': JSON.stringify({ main: 'w.js', assets }), 'w.js': 'export default {}' }
+    return (await importFiles({ ...pages, ...worker, ...more })).visit('/about /news/')
+  }
+  for (const first of [true, ['/about/*'], ['/ab*'], ['/news']])
+    for (const handling of ['drop-trailing-slash', 'force-trailing-slash'])
+      assert.equal(await visit(handling, first), '/about/ /news', `${handling} ${first}`)
+  assert.equal(await visit('drop-trailing-slash', ['/api/*']), 'file /news')
+  const _headers = '/*\n X-Inxt-Trailing-Slash: never'
+  assert.equal(await visit('drop-trailing-slash', true, { _headers }), 'file /news')
+})
