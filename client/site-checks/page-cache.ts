@@ -21,6 +21,9 @@ const stored = v.object({ version: v.literal(1), pages: v.array(summary) })
 
 export type PageSummary = Infer<typeof summary>
 
+/** Enough to tell which URL a page was written for. A manual may link from every page to every other. */
+const linksMax = 50
+
 const isRelative = (url: string): boolean => !/^([a-z][a-z\d+.-]*:|[/\\#?]|$)/i.test(url)
 
 /** Returns summaries by path. Without `folder`, a real path, nothing is remembered. Fault config/unreadable. */
@@ -51,5 +54,7 @@ async function readCache(file: string): Promise<readonly PageSummary[]> {
 function summarise(page: ScannedFile): PageSummary {
   // A page that is too large to read may have relative links.
   const { canonical, base, all = ['.'] } = readPageLinks(page) ?? {}
-  return { stamp: page.stamp, canonical, relative: (base ? [base] : all).filter(isRelative) }
+  const relative = (base ? [base] : all).filter(isRelative).slice(0, linksMax)
+  // Without the copy, each string slice would retain the text of its whole page.
+  return structuredClone({ stamp: page.stamp, canonical, relative })
 }

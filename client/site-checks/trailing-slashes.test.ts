@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { headersBytesMax } from '../../edge/sites/headers.ts'
 import { type Files, importFiles } from './testing-site.ts'
 
 const pages = { 'index.html': '', 'about/index.html': '', 'news.html': '' }
@@ -103,4 +104,15 @@ test("the host's setting opens no second URL of a page behind a Worker", async (
   assert.equal(await visit('drop-trailing-slash', ['/api/*']), 'file /news')
   const _headers = '/*\n X-Inxt-Trailing-Slash: never'
   assert.equal(await visit('drop-trailing-slash', true, { _headers }), 'file /news')
+})
+
+test('relative links keep working if _headers has no room for a rule per page', async () => {
+  const { visit, warnings } = await importFiles({
+    ...pages,
+    ...Object.fromEntries([...'abcdefgh'].map(name => [`docs/${name}/index.html`, '<a href="../a/">'])),
+    ...vercel({ trailingSlash: false }),
+    _headers: '#\n'.repeat(headersBytesMax / 2 - 50),
+  })
+  assert.equal(await visit('/docs/b /docs/b/'), '/docs/b/ file')
+  assert.match(warnings.join(), /^Canonical URLs will redirect/)
 })

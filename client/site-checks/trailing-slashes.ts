@@ -52,8 +52,9 @@ interface Choice {
 /** The limit of sitemaps.org for one file, here for all together. */
 const sitemapBytesMax = 50 * 1024 * 1024
 const sampledPages = 5
-/** So few pages always get a rule each. */
+/** Up to this number, pages get one rule each instead of a rule for all paths. */
 const fewPages = 10
+const defaultLines = urlStyleLines('/*', { trailingSlash: 'auto' })
 
 /** Fault config/unreadable. */
 export async function withTrailingSlashes(scan: FolderScan, options: SlashOptions = {}): Promise<FolderScan> {
@@ -61,18 +62,24 @@ export async function withTrailingSlashes(scan: FolderScan, options: SlashOption
   const { headers } = parseHeaders(own)
   const site = { ...options, scan, headers, pages: pagesOf(scan), listed: await sitemapPaths(scan) }
   const { lines, held } = await (headers.setsTrailingSlash ? followSetting(site) : followDeclaredUrls(site))
+  const adapted = withLines(scan, own, lines)
+  if (adapted !== undefined) {
+    if (held.length > 0) options.onWarning?.(heldText(held))
+    return adapted
+  }
+  const withDefaults = headers.setsTrailingSlash ? withLines(scan, own, defaultLines) : scan
+  const effect = withDefaults === undefined ? 'Relative links may break' : 'Canonical URLs will redirect'
+  options.onWarning?.(`${effect}: _headers has no room for all rules about final slashes.`)
+  return withDefaults ?? scan
+}
+
+/** Returns undefined if `_headers`, whose text is `own`, has no room for the lines. */
+function withLines(scan: FolderScan, own: string, lines: readonly string[]): FolderScan | undefined {
+  if (lines.length === 0) return scan
   const text = [...(own === '' ? [] : [own.trimEnd()]), ...lines, ''].join('\n')
   const bytes = utf8(text)
-  if (lines.length > 0 && (bytes.length > headersBytesMax || parseHeaders(text).errors.length > 0)) {
-    const effect =
-      headers.setsTrailingSlash && held.length > 0
-        ? `Relative links will break in ${held.length} pages, such as ${held[0]!.file.path}`
-        : 'Canonical URLs will redirect'
-    options.onWarning?.(`${effect}: _headers has no room for all rules about final slashes.`)
-    return scan
-  }
-  if (held.length > 0) options.onWarning?.(heldText(held))
-  return lines.length === 0 ? scan : replaceFiles(scan, () => false, [generatedFile('_headers', bytes)])
+  if (bytes.length > headersBytesMax || parseHeaders(text).errors.length > 0) return undefined
+  return replaceFiles(scan, () => false, [generatedFile('_headers', bytes)])
 }
 
 const urlOf = (segments: readonly string[], hasSlash: boolean): string =>
@@ -101,7 +108,7 @@ async function followSetting(site: Site): Promise<Choice> {
         `${redirected[0]}. Give the generator and the host the same setting.`,
     )
     const { lines, held } = await followDeclaredUrls(site)
-    return { lines: [...urlStyleLines('/*', { trailingSlash: 'auto' }), ...lines], held }
+    return { lines: [...defaultLines, ...lines], held }
   }
   const isGuarded = await guardOf(scan)
   const moved = pages.filter(page => {
@@ -204,9 +211,10 @@ function workingLinks({ files }: FolderScan, { segments, directory }: Page, { re
     )
   }
   const counts = { atDefault: 0, atOther: 0 }
+  const [defaultUrl, otherUrl] = [urlOf(segments, directory), urlOf(segments, !directory)]
   for (const link of relative) {
-    const fromDefault = pathOfLink(link, urlOf(segments, directory))
-    const fromOther = pathOfLink(link, urlOf(segments, !directory))
+    const fromDefault = pathOfLink(link, defaultUrl)
+    const fromOther = pathOfLink(link, otherUrl)
     if (fromDefault === fromOther) continue
     if (exists(fromDefault)) counts.atDefault++
     if (exists(fromOther)) counts.atOther++
