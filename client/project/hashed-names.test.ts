@@ -23,3 +23,13 @@ test("in a project's output, Vite's files are immutable and copied ones are not"
   for (const [name, value] of Object.entries(expected))
     assert.equal(rules.headers.find({ segments: ['assets', name] })?.set[0]?.[1], value, name)
 })
+
+test('a build without hashes gets no rules', async () => {
+  const names = ['index.js', 'index.css', 'logo-DarkMode.png']
+  const files = {
+    'package.json': '{ "devDependencies": { "vite": "7" } }',
+    'dist/index.html': '',
+    ...Object.fromEntries(names.map(name => [`dist/assets/${name}`, ''])),
+  }
+  assert.equal((await importFiles(files, 'dist')).rules.headers.blocks, 0)
+})

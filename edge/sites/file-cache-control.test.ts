@@ -54,7 +54,10 @@ test('names that people give, in any folder', () => {
   const names = `Report-FY2025Q3.pdf price-list-2026Spring.pdf datasheet-STM32F407.pdf banner-Summer2x.png
     chart-FY2025Q3.png data-FY2025Q3.js style-20250101a.css menu-01dec2025.jpg firmware-3f9a1c2b.bin
     photo-DSC0042a.jpg logo-v2FinalB.svg hero-XL-2x-v2.webp shot-iPhone15.png form-W9a2B3c4.pdf
-    theme-Dark2Blue.css wall-1920x1080HD.jpg scan-123e4567-e89b-12d3-a456-4266141740ab.png`
+    theme-Dark2Blue.css wall-1920x1080HD.jpg scan-123e4567-e89b-12d3-a456-4266141740ab.png
+    index-Homepage.js index-DarkMode.css index-IE11-fix.css index-FY2025Q3.js jquery.jPlayer2.js app-i18nUtil.js
+    app-S3Upload.js chart-Q1_sales.png chart-H1report.png cover-A4_print.png logo-CMYK_blk.png Museo-W01XBold.woff
+    house-facade01.jpg menu-cafe2025.jpg report-2025dec31.png item-a1234567.jpg style-01012025a.css`
   for (const name of names.split(/\s+/))
     for (const folder of [[], ['assets'], ['static', 'img']])
       assert.equal(isHashed([...folder, name]), false, [...folder, name].join('/'))

@@ -21,8 +21,6 @@ const media = /\.(png|jpe?g|gif|svg|webp|avif|ico|mp[34]|webm)$/
 const font = /\.(woff2?|[ot]tf|eot)$/
 const ending = /(\.(chunk|min|bundle|module|lean))?\.\w+(\.map)?$/
 
-export const viteEntry = /^assets\/index-[\w-]{8}\.(js|css)$/
-
 export const isCode = (path: string): boolean => /\.([cm]?js|css|wasm)(\.map)?$/.test(path)
 
 /** Whether a build tool has put a hash of the content into the file name; `segments` are decoded. */
@@ -53,13 +51,18 @@ const stemOf = (path: string): string => (ending.test(path) ? path.replace(endin
 const shortHashOf = (path: string): string | undefined => /[^/][.-]([\w-]{8})$/.exec(stemOf(path))?.[1]
 const isHex = (text: string): boolean => /^[\da-f]+$/.test(text) && /\d/.test(text) && /[a-f]/.test(text)
 
+const hexDate = /^(19|20)\d\d[01]\d[0-3]|^\d{8,}[a-f]$|^\d*(feb|dec)\d+$/
+/** Such as "cafe2025", or the article number "a1234567". */
+const wordAndNumber = /^([a-f]+\d+|\d+[a-f]+)$/
+
 /** The form of webpack, Docusaurus, Hugo, Parcel and others. */
 function hasHexHash(path: string): boolean {
   const stem = stemOf(path)
   const [, separator, text = ''] = /[^/]([.-])(\w{8,128})$/.exec(stem) ?? []
-  const isDate = /^((19|20)\d{5,12}[a-f]|(\d\d)?(feb|dec)\d+)$/.test(text)
   const isUuid = /-[\da-f]{4}-[\da-f]{12}$/.test(stem)
-  if (!isHex(text) || isDate || isUuid) return false
+  if (!isHex(text) || isUuid) return false
+  if (text.length < 16 && (hexDate.test(text) || (separator === '-' && wordAndNumber.test(text))))
+    return false
   if (isCode(path) || font.test(path)) return true
   // Downloads are often named after a commit or an order.
   return (separator === '.' || assetFolder.test(path)) && (media.test(path) || text.length >= 20)
@@ -68,18 +71,20 @@ function hasHexHash(path: string): boolean {
 /** People write words, capitals and numbers, in parts of two or more characters. A hash rarely divides so. */
 const writtenParts = /^i?(?:[-_]?(?:[A-Z][a-z]+|[a-z]{2,}|[A-Z]{2,}|[vV]?\d+x?))+[-_]?[A-Z]?$/
 const word = /(?=[A-Za-z][a-z]{2})(?:[AEIOU]|.{0,2}[aeiouy])/
+/** Four letters with a vowel, wherever they are: "S3Upload". */
+const longWord = /(?=[A-Za-z][a-z]{3})(?:[AEIOU]|.{0,2}[aeiou])/
 const sizeOrVersion = /(19|20)\d\d|[-_].*[-_]|\dx$|v\d+$/
 
 /** Eight characters: base64url from Vite and Rollup, or base32 from esbuild. */
 function hasShortHash(path: string): boolean {
   const text = shortHashOf(path)
   if (text === undefined || !/[A-Z]/.test(text)) return false
-  if (viteEntry.test(path)) return true
-  if (sizeOrVersion.test(text)) return false
+  if (sizeOrVersion.test(text) || longWord.test(text)) return false
   if (!/[a-z]/.test(text)) return isCode(path) && /^[A-Z2-7]+$/.test(text) && /\d[A-Z]/.test(text)
   if (writtenParts.test(text) && word.test(text)) return false
   const isOfVite = viteHashOf(path) !== undefined
   if (isCode(path) || font.test(path)) return isOfVite || /\d[A-Za-z]/.test(text)
-  // People name many more images than scripts, so a number or one longer word is enough.
-  return isOfVite && media.test(path) && !/\d{3}|[A-Z](?=[a-z]{3})[a-z]?[aeiou]/.test(text)
+  // People name many more images than scripts, so a subfolder, a number, an acronym or a separator rules one out.
+  const isInAssets = /(^|\/)assets\/[^/]+$/.test(path)
+  return isInAssets && media.test(path) && !/\d{3}|[A-Z]{3}|.[-_]./.test(text)
 }
