@@ -4,11 +4,13 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import type { TLSSocket } from 'node:tls'
 import type { HttpRequestOptions, HttpResponse } from '../http-client.ts'
 
-/** Shorter than an edge's own limit, so that no request meets the end of the connection. */
+/** Below the default of `http.keepAliveMs`, so that the edge does not close the connection as a request is sent. */
 const idleMs = 10_000
 /** The largest block arrives without waiting for a window update. */
 const streamWindowBytes = 2 * 1024 * 1024
 const windowBytes = 16 * 1024 * 1024
+/** Unsent bodies count against this limit, above which Node.js resets streams. Its default is 10. */
+const sessionMegabytesMax = 64
 
 export class Http2Client {
   readonly #session: ClientHttp2Session
@@ -23,12 +25,13 @@ export class Http2Client {
     this.#socket = socket
     this.#session = connect('https://edge', {
       createConnection: () => socket,
+      maxSessionMemory: sessionMegabytesMax,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
     })
     this.#session.setLocalWindowSize(windowBytes)
     // Each open stream gets the error too.
     this.#session.on('error', () => {})
-    this.#rest()
+    this.#becomeIdle()
   }
 
   get isUsable(): boolean {
@@ -36,10 +39,10 @@ export class Http2Client {
     return this.#streams > 0 || Math.abs(Date.now() - this.#usedAt) < idleMs
   }
 
-  /** Takes no more requests, and closes the connection after the last response. */
+  /** Accepts no more requests, and closes the connection after the last response. */
   retire(): void {
     this.#isRetired = true
-    if (this.#streams === 0) this.#rest()
+    if (this.#streams === 0) this.#becomeIdle()
   }
 
   /** Only the signal limits the time. Returns undefined if the server did not begin the request (RFC 9113 §8.7). */
@@ -71,11 +74,11 @@ export class Http2Client {
       return response && { ...response, receivedBytes: this.#socket.bytesRead }
     } finally {
       if (!stream.closed && !stream.destroyed) stream.close(constants.NGHTTP2_CANCEL)
-      if (--this.#streams === 0) this.#rest()
+      if (--this.#streams === 0) this.#becomeIdle()
     }
   }
 
-  #rest(): void {
+  #becomeIdle(): void {
     clearTimeout(this.#idleTimer)
     this.#session.unref()
     this.#usedAt = Date.now()
