@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { readJson, writeWhole } from '../../base/io/file.ts'
 import type { Identity } from '../../overlay/io/identity.ts'
 import { type Admission, admissionText } from '../../services/discovery/discovery-admission.ts'
-import type { NetworkEdge } from '../network-profile.ts'
 import { ownName } from '../publish/point-name.ts'
 import { openSession, type SessionOptions } from '../publish/publication-session.ts'
 import { openMachineKey } from './machine-key.ts'
@@ -21,7 +20,7 @@ export interface ServiceKey {
   /** The kept permission for a site, if it lasts until `untilAt`. */
   kept(site: string, untilAt: number): Promise<Admission | undefined>
   /** Has the wallet sign a new permission, and stores it. Faults of `admitKey`. */
-  admit(site: string, options: SessionOptions, edges: readonly NetworkEdge[]): Promise<Admission>
+  admit(site: string, options: SessionOptions): Promise<Admission>
 }
 
 /**
@@ -50,8 +49,8 @@ export async function openServiceKey(network: string): Promise<ServiceKey> {
         ? { untilAt: kept.untilAt, signature: kept.signature }
         : undefined
     },
-    async admit(site, options, edges) {
-      const admission = await admitKey(site, identity.id, options, edges)
+    async admit(site, options) {
+      const admission = await admitKey(site, identity.id, options)
       const text = JSON.stringify({ version: 1, key: identity.id, ...admission }, null, 2)
       await writeWhole(fileOf(site), `${text}\n`, { folder: 0o700, file: 0o600 })
       return admission

@@ -103,7 +103,7 @@ export class Registrar {
         if (!isFault(error, 'service/refused') && !isFault(error, 'name/invalid')) throw error
       }
     }
-    const record = signed(await this.#key.admit(site, this.#session, this.#edges))
+    const record = signed(await this.#key.admit(site, this.#session))
     await sendRecord(this.#edges, record, true)
     return record
   }
@@ -111,8 +111,7 @@ export class Registrar {
   /** Has the owner admit this machine's key, unless that has been done. Faults of the wallet. */
   async admit(domain: string): Promise<void> {
     const site = siteOf(domain)
-    if ((await this.#key.kept(site, Date.now())) === undefined)
-      await this.#key.admit(site, this.#session, this.#edges)
+    if ((await this.#key.kept(site, Date.now())) === undefined) await this.#key.admit(site, this.#session)
   }
 
   /** Withdraws a registration of this machine. */
