@@ -8,6 +8,7 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
+import { missingFeature } from '../edge-features.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { actAsMember } from '../io/as-member.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
@@ -123,16 +124,11 @@ export async function openSession(
   label: string,
   preparing?: Promise<LocalVersion>,
 ): Promise<Session> {
-  const { network, passphrase = noPassphrase } = options
+  const { network } = options
   const readReports = readAhead(() => edgeReports(network))
-  // A prompt must not meet the progress of other work.
-  const askLater = async (file: string): Promise<string> => {
-    await preparing
-    return passphrase(file)
-  }
-  const opening = openChainOf({ ...options, passphrase: askLater }, network.edges).then(chain => {
-    const channel = openChannelOnce(chain)
-    if (chain.addresses.builtIn !== undefined) channel().catch(() => {})
+  const opening = openChainOf(withPromptsAfter(preparing, options), network.edges).then(chain => {
+    const channel = chain.addresses.builtIn && openChannelOnce(chain)
+    channel?.().catch(() => {})
     return { chain, channel, rights: readAhead(() => readRights(chain, label)) }
   })
   opening.catch(() => {})
@@ -141,16 +137,31 @@ export async function openSession(
     const reports = await readReports()
     const edges = local?.chooseEdges(reports) ?? requireLive(reports).map(({ edge }) => edge)
     const copies = copiesNeeded(network.edges.length, options.copies)
-    const { chain, channel, rights } = await opening
+    const early = await opening
+    // Only a few edges are asked for events that an endpoint cannot list, so these must be live.
+    const chain = { ...early.chain, edges }
+    const channel = early.channel ?? openChannelOnce(chain)
     const account = { chain, ...(await chain.openRegistrar()) }
-    return new Session(options, { account, edges, reports, copies, channel, local, rights: await rights() })
+    const rights = await early.rights()
+    return new Session(options, { account, edges, reports, copies, channel, local, rights })
   } catch (error) {
     opening.then(({ chain }) => chain[Symbol.asyncDispose]()).catch(() => {})
     throw error
   }
 }
 
-/** The channel ends with the chain. */
+/** Delays the wallet's prompts until `work` has succeeded, because its progress would overwrite them. */
+function withPromptsAfter(work: Promise<unknown> | undefined, options: SessionOptions): SessionOptions {
+  const { passphrase = noPassphrase, openWallet } = options
+  const done = Promise.resolve(work)
+  return {
+    ...options,
+    passphrase: file => done.then(() => passphrase(file)),
+    openWallet: openWallet && ((rpc, chainId) => done.then(() => openWallet(rpc, chainId))),
+  }
+}
+
+/** The channel is closed with the chain. */
 function openChannelOnce(chain: OpenChain): () => Promise<PrivateEdges> {
   let opening: Promise<PrivateEdges> | undefined
   chain.stack.defer(async () => {
@@ -197,7 +208,9 @@ export class Session implements Delivery, AsyncDisposable {
     this.channel = channel
     this.#rights = rights
     this.isTeam = chain.addresses.builtIn !== undefined && rights.team.rosterOf() !== undefined
-    if (this.isTeam && wallet.signsUnasked) actAsMember(chain, wallet, channel())
+    // An edge of 0.4.0 needs no grant for reads, and accepts one only at its overlay port, which may be unreachable.
+    const needsGrant = this.isTeam && missingFeature(reports, 'required-keys') === undefined
+    if (needsGrant && wallet.signsUnasked) actAsMember(chain, wallet, channel())
     const stored = chain.stack.use(readBlocksFrom(edges, chain))
     this.blocks = { get: async cid => (await local?.get(cid).catch(withoutFault)) ?? stored.get(cid) }
     this.monitor = monitorEdges(edges, reports)
@@ -265,6 +278,8 @@ export class Session implements Delivery, AsyncDisposable {
     const root = formatCid(cid)
     const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
     const noting = keepVersions(this, name, { ...keeping, root }, await this.#readNotes(name))
+    // It may fail before `pointName` awaits it.
+    noting.catch(() => {})
     const { blockNumber, hasZone, ...pointed } = await steps.step(
       `${label} points to the ${isUndo ? 'last version again' : 'new content'}`,
       () => pointName(account, name, cid, noting),
@@ -301,7 +316,7 @@ export class Session implements Delivery, AsyncDisposable {
     }
   }
 
-  /** What was read ahead counts only once, because each change of the name brings a new note. */
+  /** Uses the notes that were read ahead only once, because each change of the name adds a note. */
   async #readNotes({ label, isNew }: OwnedName): Promise<NoteList> {
     const early = this.#earlyNotes
     this.#earlyNotes = undefined

@@ -1,0 +1,108 @@
+// The reads that a publication starts early, on a real chain and with the recorded statuses of released edges.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
+import { after, before, describe, type TestContext, test } from 'node:test'
+import { withdrawKeys } from '../base/io/key-proofs.ts'
+import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
+import { actsAsMember } from '../client/io/as-member.ts'
+import { parseProfile } from '../client/network-profile.ts'
+import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
+import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
+import { edgeReports } from '../client/status.ts'
+import { cidOf, rawCodec } from '../content/dag/cid.ts'
+import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
+import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
+import { TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
+import { accessMethod } from '../registry-contract/built-in/public-methods.ts'
+import { type RpcRequest, rpcText, signText } from '../registry-contract/built-in/signatures.ts'
+
+const version = (number: number) => cidOf(rawCodec, Uint8Array.of(number))
+
+describe('a publication session', () => {
+  let chain: TestNetwork
+  before(async () => {
+    chain = await TestNetwork.found([{ kind: 'founded', administrators: [] }])
+  })
+  after(() => chain[Symbol.asyncDispose]())
+
+  /** The first edge of the profile gives no status. */
+  async function serve(t: TestContext, release = '0.5.0', access = () => 'public'): Promise<SessionOptions> {
+    const { addresses, folder } = chain
+    const sequencer = chain.edges[0]!
+    const file = join(import.meta.dirname, 'releases', release, 'responses.json')
+    const status = JSON.parse(await readFile(file, 'utf8'))['GET /inxt/status']
+    const server = createPinnedServer(async (request, response) => {
+      if (request.method === 'GET') return void response.end(JSON.stringify(status))
+      const body = (await json(request)) as RpcRequest
+      const result =
+        body.method === accessMethod ? access() : await sequencer.rpc.call(body.method, body.params)
+      const signature = signText(sequencer.key, 'rpc', rpcText(body, { result }, rpc))
+      response.end(JSON.stringify({ jsonrpc: '2.0', id: body.id, result, edges: rpc, signature }))
+    }, sequencer.key)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => server.close().closeAllConnections())
+    const httpPort = (server.address() as AddressInfo).port
+    const live = { address: '127.0.0.1', httpPort, peerKey: sequencer.peerKey }
+    const rpc: string = edgeUrls([live])
+    const edges = [await startEdge(t), live].map(edge => ({ ...edge, dnsPort: 53 }))
+    const profile = JSON.stringify({ version: 1, suffix: addresses.suffix, addresses, rpc, edges })
+    return {
+      network: { ...parseProfile(profile, 'the profile'), walletFile: join(folder, 'absent.json') },
+      openWallet: () => sequencer.wallet(),
+    }
+  }
+
+  test('only live edges stand in for the endpoint', async t => {
+    const options = await serve(t)
+    await using session = await openSession(options, 'shop')
+    assert.deepEqual(session.account.chain.edges, options.network.edges.slice(1))
+  })
+
+  test('reads carry a grant from the start, except with an edge of 0.4.0', async t => {
+    for (const release of ['0.4.0', '0.5.0']) {
+      await using session = await openSession(await serve(t, release), 'shop')
+      assert.ok(session.isTeam)
+      assert.equal(actsAsMember(session.account.chain), release === '0.5.0')
+      await session.channel()
+    }
+  })
+
+  test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
+    t.after(() => withdrawKeys())
+    const denied = Promise.withResolvers<void>()
+    const options = await serve(t, '0.5.0', () => {
+      denied.resolve()
+      return 'denied'
+    })
+    const openWallet = t.mock.fn(options.openWallet!)
+    const hash = async (): Promise<LocalVersion> => {
+      await denied.promise
+      // The denial arrives during this round trip.
+      await edgeReports(options.network)
+      throw new Error('a file is unreadable')
+    }
+    await assert.rejects(openSession({ ...options, openWallet }, 'shop', hash()), /unreadable/)
+    assert.equal(openWallet.mock.callCount(), 0)
+  })
+
+  test('the name is not changed if the note fails, or if a colleague publishes while it is signed', async t => {
+    await using session = await openSession(await serve(t), 'blog')
+    const { account, confirm, steps } = session
+    const name = await ownName(account, 'blog', version(1), confirm, steps)
+    await assert.rejects(
+      pointName(account, name, version(1), Promise.reject(new Error('refused'))),
+      /refused/,
+    )
+    const signSlowly = async (): Promise<void> => {
+      await account.registrar.setContenthash('blog', contenthashOf(version(2)))
+      t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 1000 })
+    }
+    await assert.rejects(pointName(account, name, version(1), signSlowly()), { code: 'publish/conflict' })
+    assert.equal((await account.registrar.record('blog')).contenthash, contenthashOf(version(2)))
+  })
+})
