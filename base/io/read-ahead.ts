@@ -1,4 +1,4 @@
-// Starts a read before its result is needed, so that its round trip passes during other work.
+// Starts a read before its result is needed, so that its round trip overlaps with other work.
 
 /** Longer than the steps of a quick operation. After a slow one, another round trip does not matter. */
 const usualAgeMsMax = 2000

@@ -12,7 +12,7 @@ interface FirstReads {
 }
 
 const edgesAgeMsMax = 2000
-/** Each opening of a network makes new addresses, so nothing passes from one command of a process to the next. */
+/** Keyed by identity: each opening of a network creates new `Addresses`, so commands in one process share nothing. */
 const reads = new WeakMap<Addresses, FirstReads>()
 
 /** Call it only if the chain at `rpc` has the id in `addresses`. */

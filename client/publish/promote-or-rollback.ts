@@ -67,7 +67,7 @@ export async function switchVersion(
   await requireSupported(request, blocks.get, cid)
   const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
-  // Its own connections, so that many folders do not delay the smoke test.
+  // With HTTP/1.1, a separate reader keeps many folders from delaying the smoke test.
   using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, compared.get, cid)
   const originWarning = await replaced.keepOrigin(request)

@@ -8,6 +8,8 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, afterEach, describe, test } from 'node:test'
 import type { CID } from 'multiformats/cid'
+import { inUseBytesMin } from '../../base/bytes-in-use.ts'
+import { disposeBytes, markDisposable } from '../../base/disposable-bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -358,4 +360,16 @@ test('a block that is uploaded while its fetch fails is not missing', async () =
   })
   const { blocks } = world([lacking])
   assert.deepEqual(await blocks.get(block.cid), block.bytes)
+})
+
+test('an uploaded block stays readable after its bytes are freed', async () => {
+  const { blocks } = world([])
+  // The memory cache copies small blocks, but only refers to large ones that are in use.
+  for (const sizeBytes of [5000, inUseBytesMin]) {
+    const { cid, bytes } = blockOf(rawCodec, noise(2, sizeBytes))
+    const uploaded = markDisposable(Uint8Array.from(bytes))
+    await blocks.put({ cid, bytes: uploaded })
+    disposeBytes(uploaded)
+    assert.deepEqual(Buffer.from(await blocks.get(cid)), Buffer.from(bytes))
+  }
 })
