@@ -32,7 +32,7 @@ export async function readSettings(path: string): Promise<Settings> {
 
 /** Accepts repeated keys and the tags of Python. */
 async function parseYaml(text: string): Promise<unknown> {
-  const { parseDocument } = await import('./yaml-parser.ts')
+  const { parseDocument } = await import('yaml')
   return parseDocument(text, { logLevel: 'silent', uniqueKeys: false }).toJS()
 }
 
