@@ -35,7 +35,8 @@ async function send(site: SiteBlocks, cids: Iterable<string> = site.blocks.keys(
     try {
       const body = Readable.from([await buffer(request)])
       const { blocks } = await readCar(body, { blocksMax: 100_000, bytesMax: uploadBytesMax })
-      const received = await Array.fromAsync(blocks, ({ cid }) => formatCid(cid))
+      const received: string[] = []
+      for await (const { cid } of blocks) received.push(formatCid(cid))
       requests.push(received)
       response.end(JSON.stringify({ stored: received.length }))
     } catch (error) {
