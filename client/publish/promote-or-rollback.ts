@@ -8,18 +8,15 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
-import { scanFolder } from '../../content/io/scan-folder.ts'
-import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { requireSupported } from './earlier-edges.ts'
-import { hashFiles, type Imported } from './hash-folder.ts'
+import { importVersion } from './import-version.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
-import { sealPrivateFiles } from './seal-private-files.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
@@ -126,7 +123,7 @@ class StoredVersion {
         })
       }
     }
-    const { imported } = await this.#import(folder)
+    const { imported } = await importVersion(folder, this.#root, this.#request)
     return uploadMissingBlocks(this.#session, imported, this.#grant)
   }
 
@@ -139,7 +136,8 @@ class StoredVersion {
       if (folder === undefined || !isFault(error, 'net/unreachable')) throw error
     })
     if (isStored) return
-    const key = folder === undefined ? undefined : (await this.#import(folder)).key
+    const key =
+      folder === undefined ? undefined : (await importVersion(folder, this.#root, this.#request)).key
     if (key === undefined)
       throw new Fault(
         'content/missing',
@@ -149,41 +147,5 @@ class StoredVersion {
         },
       )
     await sendCodeKey(this.#session, name, this.#grant, key)
-  }
-
-  /** Fault input/invalid unless the folder is this version, with private or with public code. */
-  async #import(
-    folder: string,
-    include = this.#request.include ?? [],
-  ): Promise<{ imported: Imported; key?: Uint8Array }> {
-    const root = this.#root
-    const scan = await scanFolder(folder, { ...this.#request, include })
-    const { withTrailingSlashes } = await import('../site-checks/trailing-slashes.ts')
-    let found = ''
-    // Release 0.5.0 added no rules for final slashes.
-    for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
-      const imported = await hashFiles(files)
-      found = formatCid(imported.root)
-      if (found === root) return { imported }
-      if (!scan.files.has(optionsFile)) continue
-      const encrypted = await sealPrivateFiles(files)
-      const again = await hashFiles(encrypted.scan)
-      if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
-    }
-    if (!scan.files.has(optionsFile))
-      throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
-        hint: 'Check out the files of that version first.',
-      })
-    // Release 0.4.0 published them as files.
-    const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))
-    if (migrations.some(path => !include.includes(path)))
-      return this.#import(folder, [...include, ...migrations])
-    throw new Fault(
-      'input/invalid',
-      `${folder} is not the version ${root}, or another machine has encrypted its code`,
-      {
-        hint: 'Check out the files of that version, and publish them with `inxt publish`.',
-      },
-    )
   }
 }

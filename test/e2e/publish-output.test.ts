@@ -95,6 +95,19 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.deepEqual(await origins(), [])
   })
 
+  test('a dry run, promote and rollback warn of a changed immutable file', async () => {
+    const script = join(network.folder, 'site', 'app.3f9a1c2b.js')
+    await writeFile(script, 'one')
+    await succeed('publish site shop')
+    await writeFile(script, 'two')
+    await succeed('publish site shop --preview')
+    for (const args of ['publish site shop --dry-run', 'promote shop', 'rollback shop']) {
+      const { code, stderr } = await run(args)
+      assert.equal(code, 0, stderr)
+      assert.match(stderr, /immutable have changed: app\.3f9a1c2b\.js/, args)
+    }
+  })
+
   test('with one of two edges down, the hint does not offer a single copy', async () => {
     await network.kill(network.edges[1]!)
     await write('alone')

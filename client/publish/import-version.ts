@@ -1,0 +1,46 @@
+// Rebuilds a published version from its folder, for `promote --folder` and `rollback --folder`.
+
+import { Fault } from '../../base/fault.ts'
+import { formatCid } from '../../content/dag/cid.ts'
+import type { SelectionOptions } from '../../content/io/excluded-files.ts'
+import { scanFolder } from '../../content/io/scan-folder.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { hashFiles, type Imported } from './hash-folder.ts'
+import { sealPrivateFiles } from './seal-private-files.ts'
+
+/** Fault input/invalid unless the folder is this version, with private or with public code. */
+export async function importVersion(
+  folder: string,
+  root: string,
+  selection: SelectionOptions,
+): Promise<{ imported: Imported; key?: Uint8Array }> {
+  const { include = [] } = selection
+  const scan = await scanFolder(folder, selection)
+  const { withTrailingSlashes } = await import('../site-checks/trailing-slashes.ts')
+  let found = ''
+  // Release 0.5.0 added no rules for final slashes.
+  for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
+    const imported = await hashFiles(files)
+    found = formatCid(imported.root)
+    if (found === root) return { imported }
+    if (!scan.files.has(optionsFile)) continue
+    const encrypted = await sealPrivateFiles(files)
+    const again = await hashFiles(encrypted.scan)
+    if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
+  }
+  if (!scan.files.has(optionsFile))
+    throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
+      hint: 'Check out the files of that version first. If an earlier release generated its rules, use `inxt publish`.',
+    })
+  // Release 0.4.0 published them as files.
+  const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))
+  if (migrations.some(path => !include.includes(path)))
+    return importVersion(folder, root, { ...selection, include: [...include, ...migrations] })
+  throw new Fault(
+    'input/invalid',
+    `${folder} is not the version ${root}, or another machine has encrypted its code`,
+    {
+      hint: 'Check out the files of that version, and publish them with `inxt publish`.',
+    },
+  )
+}
