@@ -23,7 +23,7 @@ const installInxt = [
 ]
 const publishLive = 'inxt publish --production --yes'
 const publishPreview =
-  'inxt publish --preview --yes --json > /tmp/preview.json || { cat /tmp/preview.json; exit 1; }'
+  'inxt publish --preview --yes --json > /tmp/preview.json || { grep -v inxt-preview= /tmp/preview.json; exit 1; }'
 const readLink = (visibility: string): string[] => [
   `link=$(node -p 'require("/tmp/preview.json").url')`,
   '# The token in the link opens the preview for everybody who can read it.',
