@@ -1,5 +1,5 @@
-// The last line of a terminal, which shows a spinner and what is running. A process has one, because its standard output
-// and standard error share the screen.
+// The last line of a terminal, which shows a spinner and what is running. A process has one, because its standard
+// output and standard error share the screen.
 
 import { styleText } from 'node:util'
 

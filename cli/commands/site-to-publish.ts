@@ -41,8 +41,8 @@ function refuseEnsName(folder: string | undefined, name: string | undefined): vo
   throw new Fault('input/invalid', `${ens} is an ENS name`, {
     meaning: 'This command publishes a folder under a name of the network.',
     hint:
-      `Run \`inxt publish FOLDER NAME --verbose\`, and set the content hash of ${ens} to ipfs:// and the CID that it prints. ` +
-      `To serve what ${ens} shows now, run \`inxt follow NAME ${ens}\`.`,
+      `Run \`inxt publish FOLDER NAME --verbose\`, and set the content hash of ${ens} to ipfs:// and the CID ` +
+      `that it prints. To serve what ${ens} shows now, run \`inxt follow NAME ${ens}\`.`,
   })
 }
 

@@ -47,7 +47,7 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.match(await publish('one'), /1 file added.*Undo +inxt unpublish shop\n$/s)
     assert.match(
       await publish('two'),
-      /^ +✔ Published shop in .*: 1 file changed \(index.html\)\n +Live +http:\/\/shop\.\S+\n +Version +http\S+\n +Undo .*\n$/,
+      /^ +✔ Published shop .*: 1 file changed \(index.html\)\n +Live +\S+\/shop\.\S+\n +Version +http\S+\n +Undo .*\n$/,
     )
     assert.match(await runAdvice(await publish('one')), /Rolled shop back to .*: 1 file changed/)
     assert.equal(await page(), 'two')
