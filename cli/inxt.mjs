@@ -32,7 +32,7 @@ if (Number(process.versions.node.split('.')[0]) >= majorMin) {
 
 /**
  * Keeps compiled code on disk, which shortens a start and saves memory: in the installation, or in the user's cache if
- * the installation is not writable. A service sets NODE_COMPILE_CACHE. Without any folder everything works, only slower.
+ * the installation is not writable. A service sets NODE_COMPILE_CACHE. Without any folder, starts are only slower.
  */
 function cacheCompiledCode() {
   const project = dirname(dirname(fileURLToPath(import.meta.url)))

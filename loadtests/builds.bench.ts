@@ -1,6 +1,6 @@
 // `npm run bench -- builds [FOLDER…]` compares built checkouts: the CPU time and peak memory of commands, and of the
-// only edge of a private network. The builds take turns, and each figure is a median. The start of a command lasts until
-// its first connection.
+// only edge of a private network. The builds take turns, and each figure is a median. The start of a command
+// lasts until its first connection.
 
 import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
