@@ -22,8 +22,8 @@ import { proofHeaders } from './key-proofs.ts'
 import { secretHeaders } from './local-secret.ts'
 import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
+import { graceMs, MultiplexedConnection } from './pinned/multiplexed-connection.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
-import { graceMs, SharedConnection } from './pinned/shared-connection.ts'
 
 /** Without `peerKey`, calls use plain HTTP. That suits a process on this machine. */
 export interface EdgeEndpoint extends EdgePlace {
@@ -128,7 +128,7 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
 const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
-const sharedConnections = new LRUCache<string, SharedConnection>({ max: 256 })
+const sharedConnections = new LRUCache<string, MultiplexedConnection>({ max: 256 })
 const placeOf = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peerKey}`
 
 /** Makes later calls to this edge share one connection, if the edge supports that. */
@@ -136,7 +136,7 @@ export function shareConnection(edge: EdgeEndpoint): void {
   if (sharedConnections.has(placeOf(edge))) return
   const dial = (place: EdgePlace, signal: AbortSignal) =>
     openPinned({ ...place, offersHttp2: true }, dialMs, signal)
-  sharedConnections.set(placeOf(edge), new SharedConnection(dial))
+  sharedConnections.set(placeOf(edge), new MultiplexedConnection(dial))
 }
 
 /** Returns whether this process has a connection to the port on which the edge itself ends TLS. */
@@ -144,7 +144,7 @@ export function isConnectedDirectly(edge: EdgeEndpoint, port: number): boolean {
   return sharedConnectionTo(edge)?.port === port
 }
 
-function sharedConnectionTo(edge: EdgeEndpoint): SharedConnection | undefined {
+function sharedConnectionTo(edge: EdgeEndpoint): MultiplexedConnection | undefined {
   return edge.ownKey === undefined ? sharedConnections.get(placeOf(edge)) : undefined
 }
 

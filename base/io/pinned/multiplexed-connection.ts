@@ -20,7 +20,7 @@ const bodyBytesMax = 256 * 1024
 /** Time for which a connection that missed its request is still kept for the next one. */
 export const graceMs = 1000
 
-export class SharedConnection {
+export class MultiplexedConnection {
   readonly #dial: Dial
   #client: Http2Client | undefined
   readonly #opening = createSingleFlight<void>()
