@@ -149,6 +149,11 @@ test('the address reaches the generator through the scripts of a package', async
   }
 })
 
+test('a configured prefix of Eleventy is replaced', async t => {
+  const top = await repositoryWith(t, { '.eleventy.js': 'return { pathPrefix: "/repo/" }' })
+  assert.equal((await planFor(top)).command, 'eleventy --pathprefix /./')
+})
+
 test('without "url", a project is built as it is configured', async t => {
   const top = await repositoryWith(t, {
     'hugo.toml': 'baseURL = "https://b.test/repo/"',

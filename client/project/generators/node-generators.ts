@@ -76,6 +76,8 @@ export function findEleventy(folder: string): Generator | undefined {
   if (evidence === undefined) return undefined
   const code = codeOf(join(folder, evidence))
   const folders = /\bdir\s*[:=]\s*\{[^{}]*\}/.exec(code)?.[0] ?? ''
+  // Eleventy takes "/" for no option, and keeps the configured prefix.
+  const rootPath = /\bpathPrefix\b/.test(code) && literalOf(code, 'pathPrefix') !== '/' ? '/./' : '/'
   return {
     id: 'eleventy',
     name: 'Eleventy',
@@ -87,7 +89,7 @@ export function findEleventy(folder: string): Generator | undefined {
     address: basePathOf(code, 'pathPrefix'),
     takesHost: false,
     needsNodePackages: true,
-    override: (_, keepsPath) => (keepsPath ? {} : { options: { '--pathprefix': '/' } }),
+    override: (_, keepsPath) => (keepsPath ? {} : { options: { '--pathprefix': rootPath } }),
   }
 }
 
