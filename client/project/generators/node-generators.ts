@@ -41,7 +41,9 @@ export function findDocusaurus(folder: string): Generator | undefined {
   const evidence = firstExisting(folder, modules('docusaurus.config'))
   if (evidence === undefined) return undefined
   const code = codeOf(join(folder, evidence))
-  const overrideFile = '.inxt-docusaurus.config.cjs'
+  // Docusaurus 2 reads only CommonJS. Docusaurus 3 compiles what a TypeScript file requires, but not what CommonJS does.
+  const needsCompiler = evidence.endsWith('ts') || /^(import|export) /m.test(code)
+  const overrideFile = `.inxt-docusaurus.config.${needsCompiler ? 'ts' : 'cjs'}`
   return {
     id: 'docusaurus',
     name: 'Docusaurus',
