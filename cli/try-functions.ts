@@ -59,7 +59,9 @@ export async function tryFunctions(
   if (isFault(running)) {
     if (!skipTrial && !(await mayHaveSecrets()))
       throw new Fault('function/failed', running.message, {
-        hint: 'Correct the error. If the code needs a secret to load, run `inxt secret set`, put a value into .dev.vars, or add --skip-trial.',
+        hint:
+          'Correct the error. If the code needs a secret to load, run `inxt secret set`, ' +
+          'put a value into .dev.vars, or add --skip-trial.',
       })
     return printNote(
       terminal,

@@ -9,8 +9,9 @@ import { chooseTarget, type WantedTarget } from './production-branch.ts'
 
 test('only the production branch goes live', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-branch-'))
+  const author = '-c user.name=a -c user.email=a@example.org'
   const git = (args: string): string =>
-    `${execFileSync('git', `-c user.name=a -c user.email=a@example.org ${args}`.split(' '), { cwd: folder.path, stdio: 'pipe' })}`.trim()
+    `${execFileSync('git', `${author} ${args}`.split(' '), { cwd: folder.path, stdio: 'pipe' })}`.trim()
   const target = async (variables = {}, wanted: WantedTarget = {}): Promise<string> => {
     const { isPreview, branch } = chooseTarget('main', await readCheckout(folder.path, variables), wanted)
     return `${isPreview ? 'preview' : 'live'} ${branch}`

@@ -35,7 +35,7 @@ export function chooseTarget(
       hint: 'Add --production or --preview.',
     })
   if (checkout.kind === 'branch' && checkout.name === productionBranch) return { isPreview: false, branch }
-  const note = `${describe(checkout)} becomes a preview: only the branch ${productionBranch} goes live without --production`
+  const note = `${describe(checkout)} becomes a preview: only ${productionBranch} goes live without --production`
   return { isPreview: true, branch, note }
 }
 

@@ -1,6 +1,6 @@
 // The CI workflows that publish the production branch, and previews of pull requests.
 //
-// The link of a private preview is a credential. It never appears in a log, and reaches a pull request only in a private
+// The link of a private preview is a credential. It appears in no log, and reaches a pull request only in a private
 // repository, or if the variable INXT_PUBLIC_LINKS is true. Elsewhere, reviewers get the address without its token.
 
 import { stringify } from 'yaml'

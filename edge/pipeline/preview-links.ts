@@ -4,7 +4,7 @@
 // that neither scripts nor Referer have it. Other clients get the response at once. Functions and origins see neither
 // form of the token.
 //
-// A page that was built for the host of its branch cannot load its assets from another origin. So the browser is sent to
+// A page that was built for the host of its branch cannot load its assets from another origin. So the browser goes to
 // that host with a pinned token, `<version id>~<token>`, which shows only this version there.
 
 import type { Privacy, Sites } from '../dependencies.ts'

@@ -1,5 +1,5 @@
-// From a repository to a reviewer's browser, on a private network of one edge: the production branch, the commands of the
-// generated workflows, the links of previews, and secrets before the first publication.
+// From a repository to a reviewer's browser, on a private network of one edge: the production branch, the commands of
+// the generated workflows, the links of previews, and secrets before the first publication.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
