@@ -58,7 +58,8 @@ export async function publish(
     skipsMigrations: Boolean(options.print),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
-  const hasFunctions = site.generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
+  const generated = 'generated' in site ? site.generated : undefined
+  const hasFunctions = generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
   if (hasFunctions && !encrypt) {
     const { tryFunctions } = await import('../try-functions.ts')
     await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
