@@ -9,7 +9,7 @@ import module from 'node:module'
 
 // An `import` of a built-in module also loads the parts that Node.js would load only on demand.
 const require = module.createRequire(import.meta.url)
-const { existsSync, readFileSync } = require('node:fs')
+const { existsSync, readFileSync, statSync } = require('node:fs')
 const { constants } = require('node:os')
 const { dirname, join } = require('node:path')
 const { fileURLToPath } = require('node:url')
@@ -39,7 +39,16 @@ function cacheCompiledCode() {
   const folder = process.env.NODE_COMPILE_CACHE ?? join(project, 'node_modules', '.cache', 'inxt')
   if (module.enableCompileCache(folder).status !== module.constants.compileCacheStatus.FAILED) return
   const cache = process.env.XDG_CACHE_HOME || cacheInHome()
-  if (cache) module.enableCompileCache(join(cache, 'inxt', 'code'))
+  if (cache && isOwnFolder(cache)) module.enableCompileCache(join(cache, 'inxt', 'code'))
+}
+
+/** Whoever can write to the cache can run code as this user, as with XDG_CACHE_HOME=/tmp or `sudo -E`. */
+function isOwnFolder(folder) {
+  if (process.platform === 'win32') return true
+  const existing = [folder, dirname(folder)].find(existsSync)
+  if (existing === undefined) return false
+  const { uid, mode } = statSync(existing)
+  return uid === process.geteuid() && (mode & 0o022) === 0
 }
 
 function cacheInHome() {
