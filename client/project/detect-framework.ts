@@ -49,6 +49,7 @@ const inconclusive =
 
 /** Generators whose files often lie beside those of an application. */
 const forDocumentation = ['vitepress', 'mkdocs', 'sphinx']
+const pageFolders = ['src', 'public', 'dist', 'build', 'out', 'www']
 
 /** What the configuration of a host says about the build. */
 export interface HostBuild {
@@ -106,8 +107,13 @@ function documentsApplication(
   if (!forDocumentation.includes(generator.id)) return false
   if (findCall(host.command ?? `${scripts['build']}`, generator, scripts) !== undefined) return false
   if (host.output) return resolve(root, host.output) !== resolve(root, generator.output)
-  const hasPage = firstExisting(root, ['public/index.html', 'src/index.html']) !== undefined
-  return host.hasServer === true || ('build' in scripts && hasPage)
+  if (host.hasServer) return true
+  const hasPage = (folder: string): boolean =>
+    resolve(root, folder) !== resolve(root, generator.output) && existsSync(join(root, folder, 'index.html'))
+  if ('build' in scripts) return pageFolders.some(hasPage)
+  // Elsewhere, such a page is more likely left from an earlier build of the documentation.
+  const isHosted = firstExisting(root, ['vercel.json', 'netlify.toml', 'functions']) !== undefined
+  return isHosted && ['.', ...pageFolders].some(hasPage)
 }
 
 /** A script may run the generator through a program of its own. Beside documentation, it builds the product. */

@@ -5,6 +5,7 @@ import { basename, dirname, join, relative } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { findDescription, findProject, projectOfOutput } from './find-project.ts'
 import { planBuild } from './plan-build.ts'
+import { Project } from './project.ts'
 import { parseProject } from './project-file.ts'
 import { git } from './run-git.ts'
 
@@ -216,4 +217,31 @@ test('the output is found where older Netlify sites name it, or where the build 
   assert.equal(basename((await project.site()).folder), 'dist')
   await utimes(join(computed, 'dist/index.html'), 0, 0)
   await assert.rejects(project.site(), /_site does not exist/)
+})
+
+test('documentation beside a site neither replaces it nor takes its middleware away', async t => {
+  const docs = { 'mkdocs.yml': '', 'site/index.html': '' }
+  const rows: [files: Files, output: string][] = [
+    [{ 'vercel.json': {} }, 'public'],
+    [{ 'package.json': { scripts: { build: 'webpack' } } }, 'dist'],
+  ]
+  for (const [files, output] of rows) {
+    const top = await repositoryWith(t, { ...docs, ...files, [`${output}/index.html`]: '' })
+    assert.equal(basename((await (await Project.open(top)).site()).folder), output)
+  }
+  const middleware = { 'functions/_middleware.js': 'export function onRequest() {}' }
+  const guarded = await repositoryWith(t, { ...docs, ...middleware, 'public/index.html': '' })
+  assert.equal((await Project.around(join(guarded, 'public')))?.root, guarded)
+})
+
+test('Hugo does not empty a work tree of git', async t => {
+  const top = await repositoryWith(t, { 'hugo.toml': '', '.gitignore': 'public/', 'public/.git': '' })
+  await git(top, 'init')
+  assert.equal((await planFor(top)).variables['HUGO_CLEANDESTINATIONDIR'], undefined)
+})
+
+test('no packages are installed for a build that may run elsewhere', async t => {
+  const project = await findProject(await repositoryWith(t, { 'package.json': library, 'index.html': '' }))
+  assert.equal((await planBuild(project, 'docker compose run site')).installer, undefined)
+  assert.equal((await planBuild(project, 'vite build --mode a')).installer?.name, 'npm')
 })

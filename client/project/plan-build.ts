@@ -66,6 +66,8 @@ async function mayClean({ base, framework, addressedGenerator }: Project, comman
     /^(cd "[^"]*" && )?hugo( [^&;|]*)?$/.test(command) &&
     !/ (-[ds]|--(destination|source|config))\b/.test(command)
   if (addressedGenerator?.id !== 'hugo' || !isOnlyHugo) return false
+  // The output may be a work tree of the branch gh-pages.
+  if (existsSync(join(base, `${framework.folder}/.git`))) return false
   return (await git(base, 'check-ignore', '--', `${framework.folder}/index.html`)) !== undefined
 }
 
@@ -85,10 +87,14 @@ function requireThemes({ base, framework }: Project, command: string): void {
   })
 }
 
-function needsInstallation({ base, framework }: Project, command: string): boolean {
+function needsInstallation({ base, framework, build }: Project, command: string): boolean {
   if (framework.id === undefined || /\b(npm|pnpm|yarn|bun) (ci|i|install)\b/.test(command)) return false
+  const { generator, scripts } = framework
+  // The author's own command may build elsewhere, such as in a container.
+  const runsFramework =
+    command === build || (generator && findCall(command, generator, scripts)) !== undefined
   const usesPackages =
-    framework.generator?.needsNodePackages !== false || /\b(npm|npx|pnpm|yarn|bun)\b/.test(command)
+    (runsFramework && generator?.needsNodePackages !== false) || /\b(npm|npx|pnpm|yarn|bun)\b/.test(command)
   return usesPackages && lacksPackages(base, framework.packages)
 }
 
