@@ -16,7 +16,7 @@ import type { CostSummary, Expense } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import type { AccountOptions } from './open-chain.ts'
-import { canAsk } from './standard-streams.ts'
+import { canAsk, isAttended } from './standard-streams.ts'
 import { pauseStatusLine } from './status-line.ts'
 import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
@@ -112,10 +112,9 @@ export function askerFor({ json = false, yes, weakenProtection }: ConsentOptions
   }
 }
 
-/** Returns undefined unless a person would see the question. Some build servers run their jobs in a terminal. */
+/** Returns undefined unless a person would see the question. */
 export function askerAtTerminal(options: ConsentOptions & AccountOptions): Ask<ConsentQuestion> | undefined {
-  const isAttended = canAsk() && process.stderr.isTTY && !process.env['CI']
-  return isAttended && !options.yes && !options.print ? askerFor(options) : undefined
+  return isAttended() && !options.yes && !options.print ? askerFor(options) : undefined
 }
 
 export async function askYesOrNo(question: string): Promise<boolean> {

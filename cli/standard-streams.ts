@@ -7,6 +7,11 @@ export function canAsk(): boolean {
   return process.stdin.isTTY === true
 }
 
+/** Whether a person would see a question. Some build servers run their jobs in a terminal. */
+export function isAttended(): boolean {
+  return canAsk() && process.stderr.isTTY === true && !process.env['CI']
+}
+
 /** Faults: bytes/too-large. */
 export function readInput(): Promise<string> {
   return readStandardInput(fileLimits.text)

@@ -15,7 +15,7 @@ import { printBuildNote } from '../build-note.ts'
 import { askYesOrNo } from '../cost-confirmation.ts'
 import { findNetwork } from '../open-chain.ts'
 import { fromHere, placeOf, siteLabel } from '../project.ts'
-import { canAsk } from '../standard-streams.ts'
+import { isAttended } from '../standard-streams.ts'
 import type { PublishingOptions } from './publication-options.ts'
 
 interface PublishOptions extends PublishingOptions {
@@ -74,7 +74,7 @@ export class FirstPublication {
     if ((await readName(chain.reader, chain.addresses, name)).owner === zeroAddress) return
     this.#mayReplace =
       !this.#options.yes &&
-      canAsk() &&
+      isAttended() &&
       (await askYesOrNo(`  A site named ${name} exists already. Publish this project to it?`))
     if (this.#mayReplace) return
     throw new Fault('input/invalid', `a site named ${name} exists already`, {

@@ -11,7 +11,7 @@ import type { AccountOptions } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'
 import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
-import { canAsk, readInput } from '../standard-streams.ts'
+import { canAsk, isAttended, readInput } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 type SecretOptions = AccountOptions & {
@@ -43,7 +43,7 @@ async function secretRequest(
 /** Keeps a mistyped name from costing money, or from taking the secret that a live site should get. */
 async function approveSite({ name, similar, hasRent }: NewSite, { yes }: SecretOptions): Promise<boolean> {
   if ((await readProject()).name === name) return true
-  if (canAsk() && !yes)
+  if (isAttended() && !yes)
     return askYesOrNo(
       `The site ${name} does not exist${similar ? `, but ${similar} does` : ''}. Create ${name}?`,
     )
