@@ -20,3 +20,16 @@ test('a narrow terminal keeps the percentage', () => {
   assert.equal(statusText(status, 41), 'Publishing shop  50 %')
   assert.equal(statusText(status, 14), 'Publish…  50 %')
 })
+
+test('the progress says what is running, and never a result that is still to come', async t => {
+  const timer = t.mock.method(globalThis, 'setInterval')
+  const stream = new PassThrough({ encoding: 'utf8' })
+  using terminal = startProgress('Publishing shop', { json: false }, stream as unknown as NodeJS.WriteStream)
+  const logProgress = timer.mock.calls[0]!.arguments[0] as () => void
+  await terminal.bar({ title: 'uploaded 4 blocks', activity: 'uploading' }, 4, async advance => {
+    advance(1)
+    logProgress()
+  })
+  await terminal.step('shop points to the new content', async () => logProgress())
+  assert.match(stream.read(), /^ +Publishing shop: uploading \S+ +25 %\n +Publishing shop\n$/)
+})

@@ -12,28 +12,28 @@ export interface ProgressTerminal extends Terminal, Disposable {}
 const logIntervalMs = 30_000
 const logColumns = 120
 
-/** `activity` is like "Publishing mysite". */
+/** `heading` is like "Publishing mysite". */
 export function startProgress(
-  activity: string,
+  heading: string,
   { json, verbose }: { readonly json: boolean; readonly verbose?: boolean | undefined },
   stream: NodeJS.WriteStream = process.stdout,
 ): ProgressTerminal {
   const terminal = json ? quiet : createTerminal(stream)
   if (json || verbose) return { ...terminal, [Symbol.dispose]() {} }
-  const status: Status = { title: activity }
+  const status: Status = { title: heading }
   const stack = new DisposableStack()
   if (canRedraw(stream)) stack.use(showStatus(stream, status))
   else stack.use(setInterval(() => terminal.line(`  ${statusText(status, logColumns)}`), logIntervalMs))
   const running = new Map<number, Status>()
-  const onProgress: OnProgress = ({ step, state, share, ...event }) => {
+  const onProgress: OnProgress = ({ step, state, share, activity, ...event }) => {
     const title = printableText(event.title)
     const note = noteIn(title)
-    if (state === 'running') running.set(step, { title, share })
+    if (state === 'running' && activity !== undefined) running.set(step, { title: activity, share })
     else running.delete(step)
     if (state === 'done' && note !== undefined) printNote(terminal, note)
     if (state === 'failed') terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
     const newest = [...running.values()].at(-1)
-    status.title = newest === undefined ? activity : `${activity}: ${newest.title}`
+    status.title = newest === undefined ? heading : `${heading}: ${newest.title}`
     status.share = newest?.share
   }
   return { ...terminal, ...createSteps(onProgress), onProgress, [Symbol.dispose]: () => stack.dispose() }

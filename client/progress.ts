@@ -6,6 +6,8 @@ export interface ProgressEvent {
   readonly step: number
   /** English title, which may change while the step runs. */
   readonly title: string
+  /** What a long step is doing, such as "uploading". The title describes its result. */
+  readonly activity?: string
   readonly state: 'running' | 'done' | 'failed'
   /** Completed part of the step, from 0 to 1; undefined if its total is unknown. */
   readonly share?: number
@@ -13,11 +15,13 @@ export interface ProgressEvent {
 
 export type OnProgress = (event: ProgressEvent) => void
 
+type StepName = string | Pick<ProgressEvent, 'title' | 'activity'>
+
 export interface Steps {
   /** Reports `action` as one step; `rename` changes its title. Errors are reported and rethrown. */
-  step<T>(title: string, action: (rename: (title: string) => void) => Promise<T>): Promise<T>
+  step<T>(name: StepName, action: (rename: (title: string) => void) => Promise<T>): Promise<T>
   /** A step with a known total: `action` calls `advance` with the units that it has completed. */
-  bar<T>(title: string, total: number, action: (advance: (units: number) => void) => Promise<T>): Promise<T>
+  bar<T>(name: StepName, total: number, action: (advance: (units: number) => void) => Promise<T>): Promise<T>
   /** Reports a remark as a step that ends at once. */
   note(text: string): Promise<void>
 }
@@ -33,16 +37,17 @@ let steps = 0
 
 export function createSteps(onProgress: OnProgress = () => {}): Steps {
   const run = async <T>(
-    first: string,
-    action: (update: (title: string, share?: number) => void) => Promise<T>,
+    name: StepName,
+    action: (update: (change: { title?: string; share?: number }) => void) => Promise<T>,
   ): Promise<T> => {
     const step = ++steps
-    let title = first
-    const update = (next: string, share?: number): void => {
-      title = next
-      onProgress({ step, title, state: 'running', ...(share !== undefined && { share }) })
+    const first = typeof name === 'string' ? { title: name } : name
+    let { title } = first
+    const update = (change: { title?: string; share?: number }): void => {
+      title = change.title ?? title
+      onProgress({ step, ...first, title, state: 'running', ...change })
     }
-    update(title)
+    update({})
     try {
       const result = await action(update)
       onProgress({ step, title, state: 'done' })
@@ -53,15 +58,15 @@ export function createSteps(onProgress: OnProgress = () => {}): Steps {
     }
   }
   return {
-    step: (title, action) => run(title, update => action(next => update(next))),
+    step: (name, action) => run(name, update => action(title => update({ title }))),
     note: text => run(notePrefix + text, async () => {}),
-    bar: (title, total, action) =>
-      run(title, update => {
+    bar: (name, total, action) =>
+      run(name, update => {
         let completed = 0
-        update(title, 0)
+        update({ share: 0 })
         return action(units => {
           completed += units
-          update(title, total === 0 ? 1 : Math.min(1, completed / total))
+          update({ share: total === 0 ? 1 : Math.min(1, completed / total) })
         })
       }),
   }

@@ -45,7 +45,8 @@ export function awaitEdges(
   onWait?: () => Promise<void>,
 ): Promise<Resolution[]> {
   const edges = monitor.live()
-  return steps.bar('every live edge answers with it', edges.length, async advance => {
+  const step = { title: 'every live edge answers with it', activity: 'waiting for the edges' }
+  return steps.bar(step, edges.length, async advance => {
     const startedAt = performance.now()
     let checkedAt = startedAt
     const current: Resolution[] = []

@@ -116,7 +116,8 @@ export async function importSite(
   if (!hasFunctions || sealed !== undefined) await refuseServerCode(scan, selection.include)
   await refusePrivateValues(scan, selection)
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))
-  return steps.bar(`hashed ${selection.isTemporary ? 'the files' : folder}`, scan.bytes, async advance => {
+  const title = `hashed ${selection.isTemporary ? 'the files' : folder}`
+  return steps.bar({ title, activity: 'reading the files' }, scan.bytes, async advance => {
     const imported = await hashFiles(scan, advance, cache)
     const folders = [...imported.blocks].flatMap(([cid, { from }]) => ('cid' in from ? cid : []))
     await cache?.save(formatCid(imported.root), folders)

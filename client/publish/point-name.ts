@@ -158,7 +158,7 @@ export async function ownName(
   const allowed = roster
     ? `${rights.nameOf(wallet.address)} may publish the site ${name}`
     : `${name} ${role} this ${signer}`
-  const isNew = await steps.step(allowed, async rename => {
+  const isNew = await steps.step({ title: allowed, activity: 'registering the name' }, async rename => {
     if (!isFree) return false
     const price = isPrivate ? '' : `, ${amountText(rent + premium)} INXT for a year`
     const registered = `${name} was free and is registered${price}`

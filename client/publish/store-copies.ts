@@ -116,7 +116,7 @@ class Copies {
     const signal = monitor.signalOf(source)
     this.#holders.add(source.address)
     const title = copies === 1 ? 'the edge stores all of it' : `at least ${copies} edges store all of it`
-    const waited = steps.bar(title, copies, async advance => {
+    const waited = steps.bar({ title, activity: 'storing copies' }, copies, async advance => {
       const isOnlyEdge = monitor.statusOf(source)?.serving.every(address => address === source.address)
       if (copies === 1 && isOnlyEdge) return true
       const startedAt = performance.now()

@@ -84,7 +84,7 @@ class Upload {
       missing.size === 0
         ? 'nothing to upload: the edge has all blocks'
         : `uploaded ${missing.size} block${missing.size === 1 ? '' : 's'}`
-    await this.#steps.bar(title, bytes, async advance => {
+    await this.#steps.bar({ title, activity: 'uploading' }, bytes, async advance => {
       const isComplete = await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
       if (!isComplete) await callEdge(this.#edge, publisherApi.complete, this.#call)
     })

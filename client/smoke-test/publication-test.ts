@@ -169,7 +169,8 @@ export class PublicationTest implements Disposable {
     }
     await withLiveState(async () => {
       await deployment.prepare?.()
-      await this.#session.steps.step('the new version is tested', async rename =>
+      const step = { title: 'the new version is tested', activity: 'testing the new version' }
+      await this.#session.steps.step(step, async rename =>
         rename(await this.#tryVersion(target, before, changes)),
       )
     })
