@@ -15,8 +15,8 @@ import { pathWithin } from './site-draft.ts'
 const depthMax = 3
 const foldersMax = 2000
 const usualName = /^(docs?|documentation|(docs?-|web|example)?site|www|web|homepage)$/i
-const neverSite =
-  /^([._].*|node_modules|vendor|third.party|venv|dist|build|target|themes|e2e|testdata|(test|spec|fixture|example|sample|template|benchmark)s?)$/i
+const toolFolder = /^([._].*|node_modules|vendor|third.party|venv|dist|build|target|themes)$/i
+const sampleFolder = /^(e2e|testdata|(test|spec|fixture|example|sample|template|benchmark)s?)$/i
 
 /** Returns the project of `folder` itself if no site is found. Faults: input/invalid, and those of `Project.open`. */
 export async function findProject(folder: string, target: BuildTarget = {}): Promise<Project> {
@@ -44,7 +44,7 @@ export async function projectOfOutput(folder: string, output: string, target: Bu
   return own
 }
 
-/** Returns the folder of an `inxt.json` that already describes the project. Faults: config/invalid, config/unreadable. */
+/** Returns the folder of an `inxt.json` that already describes the project. Faults: config/*. */
 export async function findDescription({ root, base, framework }: Project): Promise<string | undefined> {
   const sources = resolve(base, framework.generator?.sources ?? '')
   for (const folder of new Set([sources, ...foldersUpToRepository(base)])) {
@@ -85,7 +85,7 @@ async function sitesBelow(root: string): Promise<string[]> {
 async function subfolders(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => [])
   return entries
-    .filter(entry => entry.isDirectory() && !neverSite.test(entry.name))
+    .filter(entry => entry.isDirectory() && !toolFolder.test(entry.name) && !sampleFolder.test(entry.name))
     .map(({ name }) => name)
     .filter(name => repositoryOf(join(folder, name)) !== join(folder, name))
     .sort()

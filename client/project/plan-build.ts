@@ -60,7 +60,7 @@ async function withAddress(plan: BuildPlan, project: Project, origin: string): P
   return { ...plan, command, variables: { ...plan.variables, ...variables }, files, notes }
 }
 
-/** Hugo leaves deleted pages and the drafts of a preview in its output. Only a folder that git ignores is disposable. */
+/** Hugo leaves deleted pages and earlier drafts in its output. Only a folder that git ignores is disposable. */
 async function mayClean({ base, framework, addressedGenerator }: Project, command: string): Promise<boolean> {
   const isOnlyHugo =
     /^(cd "[^"]*" && )?hugo( [^&;|]*)?$/.test(command) &&

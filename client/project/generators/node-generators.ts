@@ -41,7 +41,7 @@ export function findDocusaurus(folder: string): Generator | undefined {
   const evidence = firstExisting(folder, modules('docusaurus.config'))
   if (evidence === undefined) return undefined
   const code = codeOf(join(folder, evidence))
-  // Docusaurus 2 reads only CommonJS. Docusaurus 3 compiles what a TypeScript file requires, but not what CommonJS does.
+  // Docusaurus 2 reads only CommonJS. Docusaurus 3 compiles what a TypeScript file requires, and nothing else.
   const needsCompiler = evidence.endsWith('ts') || /^(import|export) /m.test(code)
   const overrideFile = `.inxt-docusaurus.config.${needsCompiler ? 'ts' : 'cjs'}`
   return {
