@@ -41,6 +41,8 @@ import { addWebFunctions, type WebFunctions } from './web-functions.ts'
 import { checkWrangler, readWrangler, redirectFile, type Wrangler, wranglerFiles } from './wrangler-config.ts'
 
 export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'> {
+  /** For `importVersion`. */
+  readonly earlierGenerated: ReadonlyMap<string, Uint8Array>
   readonly folder: string
   readonly notes: readonly string[]
   readonly unsupported: readonly Unsupported[]
@@ -329,10 +331,19 @@ export class Project {
       if (existsSync(join(root, file)) && !draft.has(file))
         draft.notes.push(`${file} is not read: its rules have no effect`)
     if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
+    const earlierGenerated = new Map([...draft.generated, ...(await draft.changedRuleFiles())])
     addHashedNames(draft, this.framework)
     await draft.finish()
     const { generated, omitted, bundled, notes, unsupported } = draft
-    return { folder: relative('.', folder ?? root) || '.', generated, omitted, bundled, notes, unsupported }
+    return {
+      folder: relative('.', folder ?? root) || '.',
+      generated,
+      earlierGenerated,
+      omitted,
+      bundled,
+      notes,
+      unsupported,
+    }
   }
 
   /** Returns what the configuration shows before the build. Faults: config/invalid, config/unreadable, tool/missing. */

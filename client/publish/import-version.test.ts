@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
-import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { formatCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { createSteps } from '../progress.ts'
+import { prepareFolder } from '../project/folder-request.ts'
+import { Project } from '../project/project.ts'
 import { hashFiles, importSite } from './hash-folder.ts'
 import { importVersion } from './import-version.ts'
 
@@ -20,4 +22,16 @@ test('a folder restores its version, with or without rules for final slashes', a
     assert.equal(formatCid((await importVersion(path, root, {})).imported.root), root)
   await writeFile(join(path, 'news.html'), 'changed')
   await assert.rejects(importVersion(path, withRules, {}), { code: 'input/invalid' })
+})
+
+test("a project restores its version of release 0.5.0, which ignored the host's setting", async () => {
+  await using project = await mkdtempDisposable(join(tmpdir(), 'inxt-version-'))
+  const path = join(project.path, 'public')
+  await mkdir(path)
+  await writeFile(join(path, 'news.html'), 'news')
+  await writeFile(join(project.path, 'vercel.json'), '{"trailingSlash":true,"outputDirectory":"public"}')
+  const root = formatCid((await hashFiles(await scanFolder(path))).root)
+  const files = await prepareFolder(await Project.around(path, { isPreview: false }), path, {})
+  assert.ok(files.generated?.has('_headers'))
+  assert.equal(formatCid((await importVersion(path, root, files)).imported.root), root)
 })

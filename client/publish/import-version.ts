@@ -8,11 +8,16 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { sealPrivateFiles } from './seal-private-files.ts'
 
+export interface VersionFiles extends SelectionOptions {
+  /** What release 0.5.0 generated for the project: no rules for final slashes or hashed names. */
+  readonly earlierGenerated?: SelectionOptions['generated'] | undefined
+}
+
 /** Fault input/invalid unless the folder is this version, with private or with public code. */
 export async function importVersion(
   folder: string,
   root: string,
-  selection: SelectionOptions,
+  { earlierGenerated, ...selection }: VersionFiles,
 ): Promise<{ imported: Imported; key?: Uint8Array }> {
   const { include = [] } = selection
   const scan = await scanFolder(folder, selection)
@@ -28,9 +33,11 @@ export async function importVersion(
     const again = await hashFiles(encrypted.scan)
     if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
   }
+  if (earlierGenerated !== undefined)
+    return importVersion(folder, root, { ...selection, generated: earlierGenerated })
   if (!scan.files.has(optionsFile))
     throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
-      hint: 'Check out the files of that version first. If an earlier release generated its rules, use `inxt publish`.',
+      hint: 'Check out the files of that version first.',
     })
   // Release 0.4.0 published them as files.
   const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))

@@ -7,13 +7,13 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
-import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { requireSupported } from './earlier-edges.ts'
+import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
@@ -21,7 +21,7 @@ import { type StoredSite, storeCopies } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 
-export interface SwitchRequest extends SessionOptions, SelectionOptions {
+export interface SwitchRequest extends SessionOptions, VersionFiles {
   /** Name without the suffix. */
   readonly name: string
   /** CID of the version. */
