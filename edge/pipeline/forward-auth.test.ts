@@ -148,3 +148,14 @@ test('a page behind the service gets no second URL, which the rules of the servi
   assert.equal((await send('/private/')).status, 401)
   assert.equal((await send('/private/', { headers: { cookie: 'ann' } })).headers.location, '/private')
 })
+
+test('the service is not asked about a second URL of a page that a rule names by its file', async t => {
+  const files = { _redirects: '', _headers: '/*\n X-Inxt-Trailing-Slash: always', 'private.html': 'a' }
+  const { send, service } = await start(t, {}, url => ({
+    files,
+    rules: [checkRule({ action: 'auth', url: `${url}/check`, when: { paths: ['/private.html'] } })],
+  }))
+  assert.equal((await send('/private/?b')).headers.location, '/private.html?b')
+  assert.equal(service.seen.length, 0)
+  assert.equal((await send('/private.html', { headers: { cookie: 'ann' } })).text, 'a')
+})
