@@ -143,6 +143,7 @@ export interface FunctionTable {
    */
   match(
     segments: readonly string[],
+    hasFinalSlash?: boolean,
   ): { readonly route: string; readonly guardsFiles?: boolean } | 'source' | undefined
   /** Whether a function answers what the site has no file for. */
   readonly answersRest: boolean

@@ -44,7 +44,8 @@ export function functions(
     const site = required(context, 'site')
     const go = (table: FunctionTable | undefined): Answer => {
       if (table === undefined || isByHash(required(context, 'authority').host)) return next(context)
-      const match = table.match(required(context, 'target').segments)
+      const { segments, directory } = required(context, 'target')
+      const match = table.match(segments, directory)
       if (match === 'source') return notPublic()
       if (match !== undefined) return answer(context, match.route)
       if (!table.answersRest) return next(context)

@@ -143,5 +143,6 @@ async function isPlainFile(sources: EarlierSources, root: string, context: Reque
   const { proxy } = await ruleCache.load(root, context.request.signal)
   if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
   const table = await functions?.find({ ...site, root }, context.request)
-  return table?.match(required(context, 'target').segments) === undefined
+  const { segments, directory } = required(context, 'target')
+  return table?.match(segments, directory) === undefined
 }

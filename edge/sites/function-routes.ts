@@ -103,11 +103,13 @@ export class FunctionRoutes {
   }
 
   /** Returns the functions that answer a decoded path, whatever files the site has. */
-  match(segments: readonly string[]): RouteMatch | 'source' | undefined {
+  match(segments: readonly string[], hasFinalSlash = false): RouteMatch | 'source' | undefined {
     const path = segments.join('/')
     const { invokes } = this.#options
     const source = this.isSource(path) ? 'source' : undefined
-    if (invokes?.(`/${path}`) === false) return source
+    // The rule /admin/* covers /admin/ too.
+    const spellings = hasFinalSlash && path !== '' ? [`/${path}`, `/${path}/`] : [`/${path}`]
+    if (invokes !== undefined && !spellings.some(invokes)) return source
     // An author who names the paths of the program wants it to precede the files.
     if (this.worker !== undefined) return source ?? (invokes && toWorker)
     const routes = positionsOf(this.routes, parts => fits(parts, segments))

@@ -42,6 +42,14 @@ describe('the functions of a site', () => {
     for (const [path, match] of rows) assert.deepEqual(table.match(path === '' ? [] : path.split('/')), match)
   })
 
+  test('a rule of _routes.json for a folder covers its index page', async () => {
+    const site = { '_functions.json': '', '_worker.js': '', '_routes.json': '{"include":["/admin/*"]}' }
+    const table = new ProgramTable(await load(site))
+    assert.deepEqual(table.match(['admin'], true), to([], []))
+    assert.equal(table.match(['admin'], false), undefined)
+    assert.equal(table.match([], true), undefined)
+  })
+
   test('_routes.json says for which paths a program precedes the files', async () => {
     const site = { '_functions.json': '', '_worker.js': '' }
     const rules = '{ "version": 1, "include": ["/*"], "exclude": ["/assets/*", "/robots.txt"] }'

@@ -39,10 +39,10 @@ export class RouteTable implements FunctionTable {
     }
   }
 
-  match(segments: readonly string[]): ReturnType<FunctionTable['match']> {
+  match(segments: readonly string[], hasFinalSlash?: boolean): ReturnType<FunctionTable['match']> {
     if (this.#routes === undefined)
       return ['functions', workerName, optionsFile, routesFile].includes(segments[0]!) ? 'source' : undefined
-    const match = this.#routes.match(segments)
+    const match = this.#routes.match(segments, hasFinalSlash)
     if (typeof match !== 'object') return match
     const guardsFiles = match.middleware.length > 0 && !this.#isPrivate
     return { route: JSON.stringify(match), ...(guardsFiles && { guardsFiles }) }

@@ -80,7 +80,8 @@ export function trialRoute(
     const fields: Field[] = [['Host', page.host], ...Object.entries(headers), ['X-Forwarded-Proto', 'https']]
     const visit = { method: 'GET', fields, client: '127.0.0.1', signal }
     const table = await functions.find({ label, root }, visit)
-    const match = table?.match(parseTarget('GET', page.path).segments)
+    const { segments, directory } = parseTarget('GET', page.path)
+    const match = table?.match(segments, directory)
     if (match === 'source') return { status: 404 }
     if (typeof match !== 'object') {
       const file = await pipeline()!({
