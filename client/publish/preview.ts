@@ -1,13 +1,13 @@
 // Publishes a folder under addresses of its own. The site of the name stays as it is.
 
-import { fromUtf8 } from '../../base/bytes.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
 import type { Imported } from './hash-folder.ts'
 import { cidOf } from './point-name.ts'
+import { previewLabelsInStartPage } from './preview-build.ts'
 import { keepsPrivate, withLinkTokens } from './preview-links.ts'
 import type { Session } from './publication-session.ts'
 import { localTree } from './read-local-folder.ts'
@@ -94,12 +94,9 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   })
 }
 
-/** Ignores the suffix, which is `localhost` in a build for a devnet. */
 async function startPageNames(imported: Imported, host: string): Promise<boolean> {
-  const page = await versionFiles(localTree(imported).get, imported.root)
-    .read('index.html')
-    .catch(withoutFault)
-  return (page && fromUtf8(page))?.includes(`//${host.split('.')[0]}.ipfs.`) === true
+  const labels = await previewLabelsInStartPage(versionFiles(localTree(imported).get, imported.root))
+  return labels.includes(host.split('.')[0]!)
 }
 
 /** Whether the version is live, or one of the earlier ones that the site keeps. */

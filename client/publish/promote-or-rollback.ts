@@ -12,9 +12,11 @@ import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
+import { versionFiles } from '../smoke-test/version-files.ts'
 import { requireSupported } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
+import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
@@ -62,6 +64,7 @@ export async function switchVersion(
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await requireSupported(request, blocks.get, cid)
+  if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
   // With HTTP/1.1, a separate reader keeps many folders from delaying the smoke test.
