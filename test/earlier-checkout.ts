@@ -32,14 +32,19 @@ function builtCommitOf(folder: string): string | undefined {
   return JSON.parse(readFileSync(join(folder, 'dist', 'build.json'), 'utf8')).commit
 }
 
+export function cloneWithPackages(commit: string, folder: string): void {
+  const options = { cwd: folder, stdio: 'inherit' } as const
+  git('clone', '--quiet', '--shared', '--no-checkout', '.', folder)
+  execFileSync('git', ['checkout', '--quiet', '--detach', commit], options)
+  execFileSync(...withRegistries('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund']), options)
+}
+
 /** Builds in a temporary folder, because Node.js runs no TypeScript below node_modules. */
 function install(id: string, target: string): void {
   console.log(`Installing and building ${id}`)
   using temporary = mkdtempDisposableSync(join(tmpdir(), 'inxt-earlier-'))
   const options = { cwd: join(temporary.path, 'checkout'), stdio: 'inherit' } as const
-  git('clone', '--quiet', '--shared', '--no-checkout', '.', options.cwd)
-  execFileSync('git', ['checkout', '--quiet', '--detach', id], options)
-  execFileSync(...withRegistries('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund']), options)
+  cloneWithPackages(id, options.cwd)
   execFileSync(process.execPath, [join('deploy', 'build.ts')], options)
   // A move between file systems is a copy, which an interruption would leave incomplete.
   const incomplete = `${target}.incomplete`

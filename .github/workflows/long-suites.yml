@@ -32,7 +32,7 @@ jobs:
     container:
       image: node:24-bookworm
       options: --privileged --init
-    timeout-minutes: ${{ matrix.name == 'installation' && 120 || 45 }}
+    timeout-minutes: ${{ matrix.name == 'installation-kernel' && 120 || 45 }}
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { copyFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ran } from '../harness/processes.ts'
-import { withRegistries } from '../private-network.ts'
+import { isNetworkPrivate, withRegistries } from '../private-network.ts'
 
 export const timeoutMs = 1_800_000
 export const shellVariables = [
@@ -30,6 +30,7 @@ export function runInSystem(root: string, command: string): Promise<string> {
 }
 
 export async function createSystem(root: string): Promise<void> {
+  assert.ok(process.getuid?.() === 0 && isNetworkPrivate(), 'This suite needs root and network namespaces.')
   const options = ['--variant=apt', '--include=sudo', '--dpkgopt=force-unsafe-io']
   await onHost(...withRegistries('mmdebstrap', [...options, 'trixie', root]))
   await copyFile('/etc/hosts', join(root, 'etc/hosts'))

@@ -20,6 +20,7 @@ export interface Suite {
 
 const hosting = ['services/hosting', 'client/applications']
 const archive = ['deploy', 'native', 'cli/commands/upgrade', 'cli/inxt.mjs']
+const installation = [...archive, 'docs/installation.md']
 const wordpress = [
   'wordpress',
   'wordpress-theme-twentytwentythree',
@@ -52,11 +53,25 @@ function e2eTests(names: readonly string[]): Pick<Suite, 'command' | 'env'> {
 
 /** Suites start in this order. The long ones come first, so that none runs alone at the end. */
 export const suites: Readonly<Record<string, Suite>> = {
-  installation: {
-    summary: 'docs/installation.md word for word on an empty Debian 13 (x64), with the last commit',
-    command: 'test/installation/main.ts',
-    covers: [...archive, 'package.json', 'docs/installation.md'],
-    debian: ['mmdebstrap', 'qemu-system-x86', 'systemd-container', 'openssh-client'],
+  'installation-kernel': {
+    summary: 'a server with AppArmor and cgroup v2 in QEMU, through an upgrade and a reboot',
+    command: 'test/installation/kernel.check.ts',
+    preparation: 'test/installation/prepare.ts',
+    covers: [...installation, 'cli/commands/edge', 'services/io/bubblewrap.ts'],
+    debian: ['mmdebstrap', 'qemu-system-x86', 'openssh-client'],
+  },
+  'installation-server': {
+    summary: 'docs/installation.md word for word on an empty Debian 13: packages, firewalls and upgrades',
+    command: 'test/installation/server.check.ts',
+    preparation: 'test/installation/prepare.ts --earlier',
+    covers: [...installation, 'cli/commands/edge'],
+    debian: ['mmdebstrap', 'systemd-container'],
+  },
+  'installation-build': {
+    summary: 'a release and the npm package are built from the last commit on an empty Debian 13',
+    command: 'test/installation/build.check.ts',
+    covers: [...installation, 'package.json'],
+    debian: ['mmdebstrap'],
   },
   chaos: {
     summary: 'edges of an open network die, freeze, lie and lose blocks, while visitors check every byte',

@@ -2,26 +2,21 @@
 // The checks themselves cannot reach a registry.
 
 import { execFileSync } from 'node:child_process'
-import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readOptionalText } from '../../base/io/file.ts'
 import { root } from '../groups.ts'
+import { prepareOnce, sourceState } from '../prepared-files.ts'
 import { archiveFor, clusterPrograms, downloads, giteaProgram } from './downloads.ts'
 
 /** Runs a command, unless it has made `path` before, with the same words and `input`. */
 async function make(path: string, [program, ...words]: readonly string[], input = ''): Promise<void> {
-  const stampFile = `${path}.stamp`
-  const stamp = hash('sha256', words.join() + input)
-  if (existsSync(path) && (await readOptionalText(stampFile)) === stamp) return
-  execFileSync(program!, words, { cwd: downloads, stdio: 'inherit' })
-  writeFileSync(stampFile, stamp)
+  const run = () => execFileSync(program!, words, { cwd: downloads, stdio: 'inherit' })
+  await prepareOnce(path, words.join() + input, run)
 }
 
 function bundle(arch: string): Promise<void> {
-  const git = (...words: string[]) => execFileSync('git', words, { cwd: root, maxBuffer: 1 << 30 })
   const command = [process.execPath, join(root, 'deploy', 'bundle.ts'), '--arch', arch]
-  return make(archiveFor(arch), command, `${git('rev-parse', 'HEAD')}${git('diff', 'HEAD')}`)
+  return make(archiveFor(arch), command, sourceState())
 }
 
 function installFromConda(prefix: string, packages: readonly string[]): Promise<void> {

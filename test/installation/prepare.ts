@@ -1,0 +1,43 @@
+// `node test/installation/prepare.ts [--earlier]`: builds the releases for the servers of this folder, unless they are
+// there. The option adds the archive of the earlier release.
+
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { packageIn } from '../../cli/commands/upgrade/assemble-release.ts'
+import { packDebian } from '../../deploy/debian-package.ts'
+import { cloneWithPackages } from '../earlier-checkout.ts'
+import { root } from '../groups.ts'
+import { prepareOnce, sourceState } from '../prepared-files.ts'
+import { earlier, earlierFolder, next, raiseVersion, releasesFolder, version } from './releases.ts'
+
+using work = mkdtempDisposableSync(join(tmpdir(), 'inxt-releases-'))
+
+function bundle(checkout: string, ...args: string[]): void {
+  execFileSync(process.execPath, ['deploy/bundle.ts', ...args], { cwd: checkout, stdio: 'inherit' })
+}
+
+function deriveNextRelease(): void {
+  const [presentName, nextName] = [`inxt-${version}-linux-x64`, `inxt-${next}-linux-x64`]
+  const release = join(work.path, nextName)
+  const tar = (...args: string[]) => execFileSync('tar', args, { cwd: work.path })
+  tar('-xf', join(releasesFolder, `${presentName}.tar.gz`))
+  renameSync(join(work.path, presentName), release)
+  raiseVersion(packageIn(release))
+  tar('-I', 'gzip --fast', '-cf', join(releasesFolder, `${nextName}.tar.gz`), nextName)
+  packDebian(release, next, 'x64', releasesFolder)
+}
+
+await prepareOnce(releasesFolder, sourceState(), () => {
+  rmSync(releasesFolder, { recursive: true, force: true })
+  bundle(root, '--release', '--arch', 'x64', '--out', releasesFolder)
+  deriveNextRelease()
+})
+
+if (process.argv.includes('--earlier'))
+  await prepareOnce(earlierFolder, earlier.commit, () => {
+    const checkout = join(work.path, 'earlier')
+    cloneWithPackages(earlier.commit, checkout)
+    bundle(checkout, '--out', earlierFolder)
+  })
