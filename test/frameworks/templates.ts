@@ -11,7 +11,11 @@ import { parseArgs } from 'node:util'
 import { startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { inxt, type Ran, ran } from '../harness/processes.ts'
+import { enterPrivateNetwork, withRegistries } from '../private-network.ts'
 import { writeFiles } from './sample-project.ts'
+
+// Builds, functions and pages of the templates call services on the internet.
+enterPrivateNetwork()
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -34,7 +38,8 @@ const data = ['--data', join(place.folder, '.inxt')]
 const tests = stack.adopt(await mkdtemp(join(folder, 'inxt-tests-')), path => rm(path, { recursive: true }))
 await cp(join(folder, 'playwright-tests'), tests, { recursive: true })
 // One template loads this version from a CDN and checks its hash. The tests have no route to the CDN.
-await ran('npm', ['install', '--prefix', join(tests, 'cdn'), '--ignore-scripts', 'swagger-ui-dist@5.17.14'])
+const swagger = ['--prefix', join(tests, 'cdn'), '--ignore-scripts', 'swagger-ui-dist@5.17.14']
+await ran(...withRegistries('npm', ['install', ...swagger]))
 const swaggerFolder = join(tests, 'cdn', 'node_modules', 'swagger-ui-dist')
 await writeFiles(tests, {
   'fixtures.ts': `import { basename } from 'node:path'
