@@ -55,6 +55,15 @@ test('without a devnet, the error names a network that was added and not chosen'
   await assert.rejects(openDevnet(join(folder, 'nothing')), { hint: /inxt network use cdn\.example\.org/ })
 })
 
+test('without a network, the error names an empty INXT_KEY', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-networks-'))
+  t.after(() => rm(folder, { recursive: true }))
+  useSettings(t, folder)
+  process.env['INXT_KEY'] = ''
+  t.after(() => delete process.env['INXT_KEY'])
+  await assert.rejects(openDevnet(join(folder, 'nothing')), { meaning: /INXT_KEY is empty/ })
+})
+
 test('a profile that cannot be downloaded has a cause, and a way without HTTPS', async () => {
   await assert.rejects(addNetwork('https://127.0.0.1:1/network.json', {}), {
     message: /network\.json: \S/,

@@ -3,7 +3,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { settingsFolder } from '../../base/io/environment-variables.ts'
+import { fromEnvironment, keyVariable, settingsFolder } from '../../base/io/environment-variables.ts'
 import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
@@ -56,6 +56,11 @@ export async function openDevnet(folder: string): Promise<Network> {
     const running = other === '' ? undefined : await readNetwork(other).catch(() => undefined)
     if (!isFault(error, 'config/unreadable')) throw error
     if (running !== undefined && isRunning(running.chainPid)) return running
+    if (fromEnvironment(keyVariable) === '')
+      throw new Fault('config/unreadable', 'no network is selected', {
+        meaning: `${keyVariable} is empty, as when a CI job does not get its secret.`,
+        hint: 'Store a token from `inxt key new` in that secret, and check that this job may read it.',
+      })
     const [added] = await listNetworks()
     throw new Fault('config/unreadable', 'no network is selected', {
       meaning: error.cause ? `${error.message}.` : `This user has chosen none, and ${folder} has no devnet.`,
