@@ -4,13 +4,14 @@ import { test } from 'node:test'
 import { startProgress } from './brief-progress.ts'
 import { statusText } from './status-line.ts'
 
-test('a log gets notes and failed steps, and no other step', async () => {
+test('a log gets notes, each failed step once, and no other step', async () => {
   const stream = new PassThrough({ encoding: 'utf8' })
   using terminal = startProgress('Publishing shop', { json: false }, stream as unknown as NodeJS.WriteStream)
   await terminal.step('hashed', async () => {})
   await terminal.note('a rule has no effect')
   await terminal.step('tested', async rename => rename('note: not tested'))
-  await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
+  for (let attempt = 0; attempt < 2; attempt++)
+    await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
   assert.equal(stream.read(), '  note a rule has no effect\n  note not tested\n  ✖ stored\n')
 })
 

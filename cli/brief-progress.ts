@@ -25,13 +25,17 @@ export function startProgress(
   if (canRedraw(stream)) stack.use(showStatus(stream, status))
   else stack.use(setInterval(() => terminal.line(`  ${statusText(status, logColumns)}`), logIntervalMs))
   const running = new Map<number, Status>()
+  const failed = new Set<string>()
   const onProgress: OnProgress = ({ step, state, share, activity, ...event }) => {
     const title = printableText(event.title)
     const note = noteIn(title)
     if (state === 'running' && activity !== undefined) running.set(step, { title: activity, share })
     else running.delete(step)
     if (state === 'done' && note !== undefined) printNote(terminal, note)
-    if (state === 'failed') terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
+    if (state === 'failed' && !failed.has(title)) {
+      failed.add(title)
+      terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
+    }
     const newest = [...running.values()].at(-1)
     status.title = newest === undefined ? heading : `${heading}: ${newest.title}`
     status.share = newest?.share
