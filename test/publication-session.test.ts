@@ -13,8 +13,9 @@ import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network-profile.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
+import { keepVersions } from '../client/publish/version-notes.ts'
 import { edgeReports } from '../client/status.ts'
-import { cidOf, rawCodec } from '../content/dag/cid.ts'
+import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
 import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
 import { TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
@@ -88,6 +89,18 @@ describe('a publication session', () => {
     }
     await assert.rejects(openSession({ ...options, openWallet }, 'shop', hash()), /unreadable/)
     assert.equal(openWallet.mock.callCount(), 0)
+  })
+
+  test('the list of kept versions is not replaced after a colleague has published', async t => {
+    await using session = await openSession(await serve(t), 'wiki')
+    const { account, confirm, steps } = session
+    const name = await ownName(account, 'wiki', version(1), confirm, steps)
+    await pointName(account, name, version(2))
+    const theirs = { at: 1, isPreview: false, versions: [{ root: formatCid(version(2)) }], signature: '0x' }
+    await assert.rejects(
+      keepVersions(session, name, { root: formatCid(version(1)) }, { notes: [theirs], listedAt: [1] }),
+      { code: 'publish/conflict' },
+    )
   })
 
   test('the name is not changed if the note fails, or if a colleague publishes while it is signed', async t => {

@@ -251,10 +251,14 @@ export async function pointName(
   }
 }
 
-/** Fault publish/conflict if the name does not point to `root` any more. */
-export async function requirePointed({ chain }: Account, label: string, root: CID): Promise<void> {
+/** Fault publish/conflict if the name does not point to one of `roots` any more. */
+export async function requirePointed(
+  { chain }: Account,
+  label: string,
+  ...roots: (CID | string)[]
+): Promise<void> {
   const { contenthash } = await readName(chain.reader, chain.addresses, label)
-  if (contenthash.toLowerCase() !== contenthashOf(root)) throw conflict(label, contenthash)
+  if (!roots.map(contenthashOf).includes(contenthash.toLowerCase())) throw conflict(label, contenthash)
 }
 
 function conflict(label: string, contenthash: string): Fault {

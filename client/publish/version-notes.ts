@@ -21,7 +21,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { readRights, type SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { registrationWaiter } from './await-registration.ts'
-import { type Account, cidOf, type OwnedName } from './point-name.ts'
+import { type Account, cidOf, type OwnedName, requirePointed } from './point-name.ts'
 import type { Delivery } from './store-copies.ts'
 import { readAccess } from './version-access.ts'
 
@@ -141,7 +141,8 @@ export interface NextLiveVersion {
 
 /**
  * Tells the edges which versions the site keeps. Call it before the name changes. The earlier versions are dropped if
- * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: chain/*, wallet/*.
+ * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: publish/conflict, chain/*,
+ * wallet/*.
  */
 export async function keepVersions(
   session: NoteSession,
@@ -150,6 +151,9 @@ export async function keepVersions(
   { notes, listedAt }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
+  // Edges keep one list. If a colleague has published meanwhile, replacing it would take all earlier versions offline.
+  if (notes.some(note => !note.isPreview && note.versions[0]?.root !== live))
+    await requirePointed(session.account, name.label, name.contenthash, parseCid(root))
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
   const kept = last?.versions ?? (live === undefined ? [] : [{ root: live }])
   const earlier = kept.filter(version => version.root !== root)
