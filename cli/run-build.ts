@@ -9,9 +9,11 @@ import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
 import { printableLines } from '../base/text/printable-text.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
+import { packageManagerOf } from '../client/project/package-manager.ts'
 import { type BuildPlan, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
 import type { Project } from '../client/project/project.ts'
 import { projectFileName } from '../client/project/project-file.ts'
+import { unbuiltPackages } from '../client/project/workspace-packages.ts'
 import { printBuildNote } from './build-note.ts'
 
 /** Exit code of a POSIX shell for a program that it cannot find. */
@@ -36,10 +38,25 @@ export async function runBuild(project: Project, command: string, at?: Deploymen
     await writeFile(path, text, { flag: 'wx' })
     stack.defer(() => rm(path, { force: true }))
   }
-  await run(plan.command, project.root, environmentOf(plan), () => [
-    ...prerequisitesOf(project),
-    `For another command, set "build" in ${projectFileName}, which \`inxt init\` writes.`,
-  ])
+  const build = () =>
+    run(plan.command, project.root, environmentOf(plan), () => [
+      ...prerequisitesOf(project),
+      `For another command, set "build" in ${projectFileName}, which \`inxt init\` writes.`,
+    ])
+  try {
+    await build()
+  } catch (error) {
+    // Only a failure shows that they are needed: many sites import the sources of these packages.
+    const unbuilt = command === project.build ? await unbuiltPackages(project.base) : []
+    if (unbuilt.length === 0) throw error
+    printBuildNote('the site depends on unbuilt packages of its workspace: building them, and trying again')
+    const script = `${packageManagerOf(project.base).name} run build`
+    for (const folder of unbuilt)
+      await run(script, folder, environmentOf(plan), () => [
+        'Build the packages of the workspace yourself, and run this command again.',
+      ])
+    await build()
+  }
 }
 
 /** Variable names are case-insensitive on Windows. */

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { Project } from '../client/project/project.ts'
+import { runBuild } from './run-build.ts'
+
+test('a failed build is repeated after those of the unbuilt workspace packages that it depends on', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-workspace-')))
+  t.after(() => rm(top, { recursive: true }))
+  const scripts = { build: 'echo $npm_package_name >> ../order && touch out.js' }
+  const packages = {
+    site: {
+      scripts: { build: 'test -f ../theme/out.js' },
+      devDependencies: { theme: '*', ready: '*' },
+    },
+    theme: { scripts, exports: { '.': { import: './out.js' } }, dependencies: { core: '*' } },
+    core: { scripts, main: 'out', devDependencies: { theme: '*' } },
+    ready: { scripts, exports: { '.': './package.json', './*': './*.js', './private': null } },
+    unused: { scripts, main: 'out.js' },
+  }
+  for (const folder of ['.git', 'node_modules']) await mkdir(join(top, folder))
+  await writeFile(join(top, 'package.json'), JSON.stringify({ workspaces: Object.keys(packages) }))
+  for (const [name, manifest] of Object.entries(packages)) {
+    await mkdir(join(top, name))
+    await writeFile(join(top, name, 'package.json'), JSON.stringify({ name, ...manifest }))
+    await symlink(join(top, name), join(top, 'node_modules', name))
+  }
+  const project = await Project.open(join(top, 'site'), {})
+  const order = () => readFile(join(top, 'order'), 'utf8')
+
+  await assert.rejects(runBuild(project, 'exit 1'), { code: 'build/failed' })
+  await assert.rejects(order(), { code: 'ENOENT' }, "the author's own command is not repeated")
+  await runBuild(project, project.build!)
+  assert.equal(await order(), 'core\ntheme\n')
+})
