@@ -1,4 +1,4 @@
-// `inxt publish` in a project without `inxt.json`: guesses a name, and writes the file once the site is published.
+// `inxt publish` in a project without `inxt.json`: guesses a name, and writes the file once the site is registered.
 
 import { realpathSync } from 'node:fs'
 import { Fault } from '../../base/fault.ts'
@@ -83,7 +83,7 @@ export class FirstPublication {
     })
   }
 
-  /** Call it after the publication has succeeded. */
+  /** Call it once the name belongs to this project. */
   async remember(): Promise<void> {
     const { dryRun, print, network, encrypt, env, preview } = this.#options
     if (dryRun || print) return

@@ -56,6 +56,8 @@ export async function publish(
     readerPassphraseFile,
     builtFor,
     skipsMigrations: Boolean(options.print),
+    // Otherwise an interrupted command would find its own name taken.
+    onRegistered: async () => first?.remember(),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }
   const generated = 'generated' in site ? site.generated : undefined

@@ -41,6 +41,8 @@ export interface FolderRequest extends SessionOptions, SelectionOptions, Private
   readonly publicCode?: boolean | undefined
   /** Shown by `inxt history`. */
   readonly source?: VersionSource | undefined
+  /** Called before the upload if this publication has registered a new name. */
+  readonly onRegistered?: () => Promise<void>
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
 }
@@ -95,6 +97,7 @@ export async function prepareUpload(
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
+  if (owned.isNew) await request.onRegistered?.()
   if (isLive) await session.keepProtection(owned, imported)
   await request.siteKey?.store?.()
   const { root } = summary

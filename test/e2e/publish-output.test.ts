@@ -1,6 +1,8 @@
 // What the publishing commands print and ask on a private network of two edges, and that their advice works.
 
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -106,6 +108,21 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
       assert.equal(code, 0, stderr)
       assert.match(stderr, /immutable have changed: app\.3f9a1c2b\.js/, args)
     }
+  })
+
+  test('an interrupted first publication does not find its guessed name taken', async () => {
+    const cwd = join(network.folder, 'diary')
+    await mkdir(cwd)
+    const command = 'mkdir -p out && echo page > out/index.html'
+    await writeFile(join(cwd, 'netlify.toml'), `build = { publish = "out", command = "${command}" }`)
+    const env = { PATH: process.env['PATH'], HOME: join(network.folder, 'ada') }
+    const start = () => spawn(process.execPath, [inxtPath, 'publish', '--verbose'], { cwd, env })
+    const first = start()
+    first.stdout.on('data', text => {
+      if (text.includes('accepts the upload')) first.kill('SIGKILL')
+    })
+    assert.deepEqual(await once(first, 'exit'), [null, 'SIGKILL'])
+    assert.deepEqual(await once(start(), 'exit'), [0, null])
   })
 
   test('with one of two edges down, the hint does not offer a single copy', async () => {
