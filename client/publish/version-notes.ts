@@ -141,8 +141,8 @@ export interface NextLiveVersion {
 
 /**
  * Tells the edges which versions the site keeps. Call it before the name changes. The earlier versions are dropped if
- * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: publish/conflict, chain/*,
- * wallet/*.
+ * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: publish/conflict,
+ * chain/*, wallet/*.
  */
 export async function keepVersions(
   session: NoteSession,
