@@ -1,4 +1,4 @@
-// Builds a release and the npm package as docs/installation.md says, on an empty Debian 13 with clones of the last commit.
+// Builds a release and the npm package as docs/installation.md says, on an empty Debian 13 from the last commit.
 
 import assert from 'node:assert/strict'
 import { mkdtemp } from 'node:fs/promises'

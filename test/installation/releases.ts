@@ -13,7 +13,7 @@ export const earlier = { version: '0.4.0', commit: '12232fd3' }
 export const releasesFolder = join(testCache, 'installation', 'releases')
 export const earlierFolder = join(testCache, 'installation', 'earlier')
 
-/** Gives an unpacked npm package the next version, which saves a second build. Bundles contain copies of package.json. */
+/** Gives an unpacked npm package the next version, which saves a second build. Bundles contain package.json. */
 export function raiseVersion(packageFolder: string): void {
   const field = /(name"?:\s*"inxt",\s*"?version"?:\s*)"[^"]+"/g
   const files = globSync(['package.json', 'dist/**/*.{js,cjs,mjs}'], { cwd: packageFolder })
