@@ -190,6 +190,12 @@ export const publisherApi = defineRoutes({
     refusal: 'publish/refused',
     rate: { perS: 10, burst: 50 },
     bytesMax: 32 * 1024,
+    query: v.object({
+      listedAt: about(
+        v.optional(numberParameter(0, 8.64e15)),
+        'Refuses the note if the edge has a later list of kept versions than this.',
+      ),
+    }),
     body: versionNote,
     response: v.object({ expiresAt: about(v.optional(wholeNumber), 'Only previews expire.') }),
   },

@@ -2,7 +2,7 @@
 // which points a name to content that edges store.
 
 import type { CID } from 'multiformats/cid'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readAhead } from '../../base/io/read-ahead.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
@@ -232,7 +232,8 @@ export class Session implements Delivery, AsyncDisposable {
     const { account, edges } = this
     const { makePublic } = this.#options
     const rights = this.#rights
-    if (isLive && !rights.isFree && account.wallet.signsUnasked)
+    const hasConditions = missingFeature(this.reports, 'conditional-notes') === undefined
+    if (isLive && hasConditions && !rights.isFree && account.wallet.signsUnasked)
       this.#earlyNotes = readAhead(() => readNoteList(account.chain, this.monitor.live(), next.name, rights))
     await keepEncrypted(
       account.chain,
@@ -277,7 +278,7 @@ export class Session implements Delivery, AsyncDisposable {
     const { label } = name
     const root = formatCid(cid)
     const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
-    const noting = keepVersions(this, name, { ...keeping, root }, await this.#readNotes(name))
+    const noting = this.#keepVersions(name, { ...keeping, root })
     // It may fail before `pointName` awaits it.
     noting.catch(() => {})
     const { blockNumber, hasZone, ...pointed } = await steps.step(
@@ -317,11 +318,22 @@ export class Session implements Delivery, AsyncDisposable {
   }
 
   /** Uses the notes that were read ahead only once, because each change of the name adds a note. */
-  async #readNotes({ label, isNew }: OwnedName): Promise<NoteList> {
+  async #keepVersions(name: OwnedName, next: NextLiveVersion): ReturnType<typeof keepVersions> {
     const early = this.#earlyNotes
     this.#earlyNotes = undefined
-    if (isNew) return { notes: [], listedAt: [] }
-    return early?.() ?? readNoteList(this.account.chain, this.monitor.live(), label)
+    if (name.isNew) return keepVersions(this, name, next, { notes: [], listedAt: [] })
+    try {
+      if (early !== undefined)
+        return await keepVersions(this, name, next, { ...(await early()), isEarly: true })
+    } catch (error) {
+      if (!isFault(error, 'publish/conflict')) throw error
+    }
+    return keepVersions(
+      this,
+      name,
+      next,
+      await readNoteList(this.account.chain, this.monitor.live(), name.label),
+    )
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

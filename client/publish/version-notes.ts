@@ -82,6 +82,8 @@ export interface NoteList {
   readonly notes: VersionNote[]
   /** Times that the next list of kept versions must exceed. */
   readonly listedAt: readonly number[]
+  /** Whether the notes were read ahead. Edges then refuse a list that would replace a later one. */
+  readonly isEarly?: boolean
 }
 
 /** `rights` saves reading them. Faults: chain/*. */
@@ -148,7 +150,7 @@ export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
   { root, source, dropEarlier }: NextLiveVersion,
-  { notes, listedAt }: NoteList,
+  { notes, listedAt, isEarly }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
   // Edges keep one list. If a colleague has published meanwhile, replacing it would take all earlier versions offline.
@@ -164,11 +166,14 @@ export async function keepVersions(
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
   const at = timeAfter([last?.at ?? 0, ...listedAt], Date.now())
-  const sent = await sendNote(session, name.label, { at, isPreview: false, versions }).catch(error => {
-    // A contract cannot sign a note. It publishes without one, unless earlier versions must go offline.
-    if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error
-    return { edges: [], refusal: error, expiresAt: undefined }
-  })
+  const condition = isEarly ? { listedAt: Math.max(0, ...listedAt) } : {}
+  const sent = await sendNote(session, name.label, { at, isPreview: false, versions }, condition).catch(
+    error => {
+      // A contract cannot sign a note. It publishes without one, unless earlier versions must go offline.
+      if (isDropped || !session.account.wallet.print || !isFault(error, 'wallet/refused')) throw error
+      return { edges: [], refusal: error, expiresAt: undefined }
+    },
+  )
   const isIgnored = isDropped && sent.edges.length === 0
   if (isIgnored)
     await session.steps.note(
@@ -186,11 +191,12 @@ async function addsGuard({ blocks }: NoteSession, live: string, next: string): P
   return wanted.size > 0 && !wanted.isSubsetOf(await guardsOf(live))
 }
 
-/** Signs a note and sends it to every live edge. Faults: wallet/*. */
+/** Signs a note and sends it to every live edge. Faults: wallet/*, publish/conflict. */
 export async function sendNote(
   { account, monitor, isTeam }: NoteSession,
   name: string,
   given: Omit<VersionNote, 'signature'>,
+  query: { readonly listedAt?: number } = {},
 ): Promise<SentNote> {
   const note = { ...given, versions: withSubjects(given.versions, isTeam) }
   const signature = await account.wallet.sign(noteText(networkIdOf(account.chain.addresses), name, note))
@@ -199,14 +205,20 @@ export async function sendNote(
   const live = monitor.live()
   const whenRegistered = registrationWaiter(monitor, name)
   const sending = live.map(async edge => {
-    const call = { params: { name }, body: { ...note, signature }, timeoutMs, signal: monitor.signalOf(edge) }
+    const call = {
+      params: { name },
+      query,
+      body: { ...note, signature },
+      timeoutMs,
+      signal: monitor.signalOf(edge),
+    }
     try {
       expiries.set(
         edge,
         (await whenRegistered(() => callEdge(edge, publisherApi.keepVersions, call))).expiresAt,
       )
     } catch (error) {
-      if (!isFault(error)) throw error
+      if (!isFault(error) || error.code === 'publish/conflict') throw error
       refusal = error
     }
   })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { publisherApi } from '../../base/api/publisher.ts'
+import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
@@ -196,13 +197,19 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
           .filter(({ by, note }) => signer === undefined || !note.isPreview || by === signer)
         return { notes: visible.map(({ note }) => note), listedAt: kept.listedAt(name) }
       }),
-      ...serve(publisherApi.keepVersions, async ({ params, body }) => {
+      ...serve(publisherApi.keepVersions, async ({ params, query, body }) => {
         // After name/invalid, the publisher would wait a minute for the registration.
         if (denied.sites().has(params.name)) throw deniedFault(params.name)
         await (body.isPreview ? access.caughtUp() : access.confirmRights())
         const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
         if (by !== undefined && rules.mayPreview(by, params.name))
           for (const { root } of body.versions) await guard?.requireVersion(by, root)
+        const listedAt = kept.listedAt(params.name) ?? 0
+        // Another edge may have passed this note on already.
+        const isOutdated = query.listedAt !== undefined && listedAt > query.listedAt && listedAt !== body.at
+        // Others must not learn when the site was published.
+        if (isOutdated && rules.mayPublish(signerOfNote(rules.network, params.name, body) ?? '', params.name))
+          throw new Fault('publish/conflict', `the kept versions of ${params.name} have changed`)
         const added = kept.add(params.name, body)
         if (cancelChange !== undefined) changed()
         // The publisher sends to all live edges too, so it need not wait for a silent one here.

@@ -6,7 +6,10 @@ import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { findEdges } from '../../cli/open-chain.ts'
+import { publishFolder } from '../../client/publish/publish.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/reader.ts'
 import { toolsMissing } from '../tools.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
@@ -123,6 +126,30 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     })
     assert.deepEqual(await once(first, 'exit'), [null, 'SIGKILL'])
     assert.deepEqual(await once(start(), 'exit'), [0, null])
+  })
+
+  test('a publication that a colleague overtakes leaves the kept versions alone', async t => {
+    const edge = network.edges[0]!
+    const hostIn = (output: string): string => new URL(/Version +(\S+)/.exec(output)![1]!).hostname
+    const dropped = hostIn(await publish('dropped'))
+    let theirs = ''
+    await write('late')
+    // What the publication has read ahead stays fresh, as if the colleague were very quick.
+    const startedAt = Date.now() + 30_000
+    t.mock.method(Date, 'now', () => startedAt)
+    const late = publishFolder({
+      network: await findEdges({ data: edge.data }),
+      folder: join(network.folder, 'site'),
+      name: 'shop',
+      isTemporary: true,
+      async onStored() {
+        theirs = hostIn(await publish('theirs', '--drop-earlier'))
+      },
+    })
+    await assert.rejects(late, { code: 'publish/conflict' })
+    await publish('next')
+    assert.equal(`${(await fetchSite(edge, theirs, '/')).body}`, 'theirs')
+    assert.equal((await fetchSite(edge, dropped, '/')).status, 404)
   })
 
   test('with one of two edges down, the hint does not offer a single copy', async () => {
