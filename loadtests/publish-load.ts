@@ -132,8 +132,8 @@ process.once('SIGINT', () => void stack.disposeAsync().finally(() => process.exi
 const folder = await temporaryFolder('bench', stack)
 const bed = stack.adopt(await openTestbed(rtts), opened => opened.close())
 const program = resolve(flags.checkout ?? projectRoot, 'cli', 'inxt.mjs')
-const edges = await startEdges({ bed, folder, stack }, program, flags.profile && resolve(flags.profile))
-const destinations = { inxt: edges, rsync: await startRsync({ bed, folder, stack }) }
+const profiles = flags.profile && resolve(flags.profile)
+const overSsh = await startRsync({ bed, folder, stack })
 
 if (!flags.json)
   printLine(
@@ -142,7 +142,10 @@ if (!flags.json)
     '(CPU seconds: command / servers)',
   )
 for (const row of rows.filter(({ name }) => flags.row?.includes(name) ?? true)) {
-  await edges.growTo(row.servers)
+  // Each row has a new network, because servers that join later would copy the sites of earlier rows meanwhile.
+  await using network = stack.use(new AsyncDisposableStack())
+  const setup = { bed, folder: await temporaryFolder('bench', network), stack: network }
+  const destinations = { inxt: await startEdges(setup, row.servers, program, profiles), rsync: overSsh }
   const { inxt, rsync } = await measure(row, destinations, join(folder, 'sites'))
   const ratio = rounded(inxt.s / rsync.s)
   const elapsed = [inxt.s, rsync.s, ratio].map(value => value.toFixed(2))

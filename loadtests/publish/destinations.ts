@@ -30,12 +30,13 @@ interface Setup {
 
 const suffix = 'cdn.test'
 
-/** Starts a private network on machine 1. `profiles` is the folder for CPU profiles. */
+/** Starts a private network on the first `count` machines. `profiles` is the folder for CPU profiles. */
 export async function startEdges(
   { bed, folder, stack }: Setup,
+  count: number,
   program: string,
   profiles: string | undefined,
-): Promise<Destination & { growTo(count: number): Promise<void> }> {
+): Promise<Destination> {
   const launchOf = (name: string, machine: number) => ({
     program,
     cwd: folder,
@@ -61,11 +62,9 @@ export async function startEdges(
   }
   const founder = await addEdge(`network create --domain ${suffix} --authority local`)
   await run(['network', 'join', await invitationFor('publisher', founder)], 1)
+  while (servers.length < count) await addEdge(`edge join ${await invitationFor('edge', founder)}`)
   return {
     servers,
-    async growTo(count) {
-      while (servers.length < count) await addEdge(`edge join ${await invitationFor('edge', founder)}`)
-    },
     copy: (site, machine) => run(['publish', site.folder, site.name], machine),
     read: (site, path) =>
       Promise.all(servers.map((_, i) => download(bed.address(i + 1), `${site.name}.${suffix}`, path))),
