@@ -10,7 +10,10 @@ test('a change that no edge confirms is not shown as applied, and is no error', 
   await using server = createServer(socket => socket.destroy()).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const chain = {
-    rpc: { call: () => Promise.reject(new Fault('chain/unreachable', 'no answer')) },
+    rpc: {
+      url: 'http://chain.test',
+      call: () => Promise.reject(new Fault('chain/unreachable', 'no answer')),
+    },
     addresses: { contracts: { EdgeRegistry: {} } },
     edges: [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }],
   }

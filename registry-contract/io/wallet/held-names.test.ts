@@ -29,6 +29,7 @@ function endpointWith(logs: readonly object[]): Rpc {
     [latestLogsMethod]: mined,
   }
   return {
+    url: 'http://chain.test',
     call: async (method: string) => results[method],
     request: async (method: string) =>
       method in results ? { result: results[method] } : { refusal: { code: -32601 } },
