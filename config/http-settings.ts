@@ -3,6 +3,7 @@
 // Only limits that depend on the machine or on its clients are settings; the others are constants in
 // edge/io/http-limits.ts.
 
+import { headBytesMax } from '../base/limits/head-sizes.ts'
 import { kib, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
 
 export const httpSettings = {
@@ -91,12 +92,12 @@ export const httpSettings = {
     advice: 'Each response holds one chunk of at most 256 KiB in memory.',
   },
   'http.headBytesMax': {
-    default: 16 * kib,
+    default: headBytesMax,
     unit: 'bytes',
     min: 8000,
     max: 256 * kib,
     description: 'Maximum size of a request line with its header fields.',
-    advice: 'Browsers send about 1 KiB. RFC 9110 requires at least 8,000 bytes for the request line.',
+    advice: 'The default admits the 64 KiB of cookies that single sign-on may need.',
   },
   'http.headTimeoutMs': {
     default: 10_000,

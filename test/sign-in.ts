@@ -102,10 +102,21 @@ test('a server behind a router', async t => {
     }
   }
 
+  async function checkLargeHeads(): Promise<void> {
+    const session = Array.from({ length: 16 }, (_, i) => `part${i}=`.padEnd(4096, 'a'))
+    const headers = { host: 'home.inxt', cookie: session.join('; ') }
+    const options = { path: '/session', headers, maxHeaderSize: 1 << 20, rejectUnauthorized: false }
+    for (const { address: host, httpsPort: port } of edges) {
+      const [response] = await once(request({ ...options, host, port, agent: false }).end(), 'response')
+      assert.deepEqual([response.resume().statusCode, response.headers['set-cookie']], [200, session])
+    }
+  }
+
   const origin = await startOrigin(t, async (from, to) => {
     const { headers, method, url } = from
     to.setHeader('Cache-Control', url!.startsWith('/private/') ? 'max-age=600' : 'no-store')
     to.setHeader('Content-Type', 'application/json')
+    if (url === '/session') to.setHeader('Set-Cookie', headers.cookie!.split('; '))
     to.end(JSON.stringify({ ...headers, method, url, body: await text(from) }))
   })
   origin.server.on('upgrade', ({ headers }, socket) => {
@@ -149,6 +160,7 @@ test('a server behind a router', async t => {
       }
     }
     await checkWebSockets()
+    await checkLargeHeads()
     assert.match(await inxt('proxy stranger tunnel:nas.home'), /answers 502/)
   })
 
@@ -166,6 +178,7 @@ test('a server behind a router', async t => {
     assert.equal((await curl('/', ['-A', 'Crawler'])).status, 403)
     assert.deepEqual(await all(), without)
     await checkWebSockets()
+    await checkLargeHeads()
   })
 
   await t.test('knows its users through oauth2-proxy', async () => {

@@ -130,7 +130,7 @@ describe('incomplete responses', () => {
   function upgrade(...[request]: Parameters<RequestListener>): void {
     request.socket.end('HTTP/1.1 101 Yes\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n')
   }
-  const endless = `HTTP/1.1 200 OK\r\nx: ${'x'.repeat(20_000)}`
+  const endless = `HTTP/1.1 200 OK\r\nx: ${'x'.repeat(90_000)}`
 
   test('single bytes reset the idle limit', async () => {
     const { url } = await serve((_, response) => {

@@ -9,6 +9,7 @@ import * as https from 'node:https'
 import { isIPv6, type LookupFunction, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createKeyedSemaphore } from '../concurrency/keyed-semaphore.ts'
+import { headBytesMax } from '../limits/head-sizes.ts'
 import { TransientMap } from '../transient-map.ts'
 import { ClosedConnections } from './closed-connections.ts'
 import { openTcp, proxyFor, startTls } from './https-proxy.ts'
@@ -117,7 +118,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const [closingsBefore, dropping] = [closings, stream ? undefined : closedConnections.drop()]
       if (dropping) await dropping
       if (closings > closingsBefore) throw clientClosed()
-      const request = send(url, { method, headers, ...way })
+      const request = send(url, { method, headers, maxHeaderSize: headBytesMax, ...way })
       const id = requests++
       running.set(id, request)
       try {

@@ -9,6 +9,7 @@ import { connect as connectTls } from 'node:tls'
 import { type Check, isHttp } from '../health/check-definition.ts'
 import { checkUserAgent, judgeResponse, secureRedirectOf, timedOut } from '../health/check-http.ts'
 import { type CheckResult, failing, healthy } from '../health/check-results.ts'
+import { headBytesMax } from '../limits/head-sizes.ts'
 import { http } from './node-http.ts'
 
 export interface ProbedServer {
@@ -51,7 +52,9 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
   let redirect: URL | undefined
   const result = await withSocket(place, check, async socket => {
     const headers = { host, 'user-agent': checkUserAgent, accept: '*/*', connection: 'close' }
-    const request = http.request({ createConnection: () => socket, path, headers }).on('error', () => {})
+    const request = http
+      .request({ createConnection: () => socket, path, headers, maxHeaderSize: headBytesMax })
+      .on('error', () => {})
     const body = await new Promise<IncomingMessage>((resolve, reject) => {
       request.once('response', resolve).once('error', reject)
       request.once('close', () => reject(new Error('it closed the connection without a response'))).end()

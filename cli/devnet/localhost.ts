@@ -9,6 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { http } from '../../base/io/node-http.ts'
+import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { localHostField } from '../../services/functions/io/function-requests.ts'
 
@@ -24,7 +25,7 @@ export async function serveOnLocalhost(
   suffix: string,
   edges: readonly NetworkEdge[],
 ): Promise<LocalSites | undefined> {
-  const server = http.createServer((incoming, response) => {
+  const server = http.createServer({ maxHeaderSize: relayedHeadBytesMax }, (incoming, response) => {
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
     if (site !== undefined) return forward(incoming, response, `${site}${suffix}`, edges)
     response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
@@ -90,6 +91,7 @@ function forward(
       port: edge.httpPort,
       method,
       path: url,
+      maxHeaderSize: relayedHeadBytesMax,
       headers: { ...headers, host: `${host}:${edge.httpPort}`, [localHostField]: headers.host },
     },
     answer => {

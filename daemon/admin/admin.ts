@@ -59,7 +59,14 @@ export async function openAdmin(
   let server: HttpServer
   try {
     // Its requests are not counted among those of clients.
-    server = await serveHttp({ address, port, ingress, log, meter: createMeter() })
+    server = await serveHttp({
+      address,
+      port,
+      ingress,
+      log,
+      meter: createMeter(),
+      limits: { cookielessHost: '*' },
+    })
   } catch (error) {
     if (!isFault(error, 'net/port-taken') || port !== settingDefinitions['admin.port'].default) throw error
     log.warn({ what: error.message }, 'no admin interface: set admin.port')

@@ -210,7 +210,11 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
   stack.use(readers)
   stack.defer(() => services.functions?.drain())
   const listeners = new HttpListeners(context, options =>
-    readers.serve({ ...options, identity: sources.network.overlay.key }),
+    readers.serve({
+      ...options,
+      limits: { ...options.limits, cookielessHost: settings['edge.suffix'] },
+      identity: sources.network.overlay.key,
+    }),
   )
   context.onReload(() => listeners.applySettings())
   const secure = certificates && {

@@ -17,6 +17,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
 import { isMissingIpv6 } from '../../base/io/missing-address.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
+import { discardedCookieBytesMax, headBytesMax } from '../../base/limits/head-sizes.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { HttpLimits } from '../../edge/io/http-limits.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
@@ -90,6 +91,8 @@ function caddyConfig(
     protocols: ['h3'],
     // Anybody could replay a request that arrives before the handshake has ended.
     allow_0rtt: false,
+    // The edge decides what is too large, and needs the whole head for that.
+    max_header_bytes: headBytesMax + discardedCookieBytesMax,
     automatic_https: { disable: true },
     tls_connection_policies: [{}],
     routes: [{ handle: [proxy] }],

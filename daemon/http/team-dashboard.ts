@@ -16,6 +16,7 @@ import {
   fieldValue,
   type Handler,
   type IngressResponse,
+  isNamed,
   withFields,
 } from '../../edge/semantics/message.ts'
 import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
@@ -77,7 +78,10 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
       throw isFault(error) ? notSignedIn() : error
     })
     finished(stream, () => forwarded.release(network))
-    return forwardRequest(stream, request)
+    // The dashboard needs none, and that of release 0.5.0 refuses more than 16 KiB.
+    const fields = request.fields.filter(([name]) => !isNamed(name, 'cookie'))
+    const { method, target, body, signal } = request
+    return forwardRequest(stream, { method, target, fields, body, signal })
   }
   const handler: Handler = async request => withFields(await route(request).catch(asJson), isolation)
   return () => (isOn() ? handler : undefined)

@@ -17,7 +17,9 @@ export async function startDashboard(
 ): Promise<Pick<HttpServer, 'port' | 'close'>> {
   const dashboard = createDashboard(findNetwork, options, await readPageFiles())
   const log = createLog({ name: 'dashboard', level: 'error' })
-  const server = await serveHttp({ ...at, ingress: dashboard.handler, log, meter: createMeter() })
+  // Browsers send it the cookies of every other port of localhost.
+  const limits = { cookielessHost: '*' }
+  const server = await serveHttp({ ...at, ingress: dashboard.handler, log, meter: createMeter(), limits })
   return {
     port: server.port,
     async close(deadlineMs) {

@@ -38,15 +38,20 @@ export function matchesVariant(
 /** A response in the language that the client prefers is what the origin would choose again. */
 function hasPreferredLanguage(response: readonly Field[], request: readonly Field[]): boolean {
   const languages = fieldLines(response, 'content-language')
-  const favourites = preferences(fieldValue(request, 'accept-language') ?? '')
+  const accepted = fieldValue(request, 'accept-language') ?? ''
+  const favourites = accepted.length > normalisedCharactersMax ? [] : preferences(accepted)
   if (languages.length !== 1 || favourites.length === 0) return false
   const [first, second] = favourites
   const clear = second === undefined || second.quality < first!.quality
   return clear && first!.what === languages[0]!.trim().toLowerCase()
 }
 
+/** Longer values are compared literally, because thousands of members would take milliseconds for each variant. */
+const normalisedCharactersMax = 2048
+
 function normalised(name: string, value: string | undefined): string {
   if (value === undefined) return '-'
+  if (value.length > normalisedCharactersMax) return `~${value}`
   return /^accept(-language|-encoding|-charset)?$/.test(name)
     ? byPreference(value)
     : `=${members(value).join(',')}`

@@ -25,7 +25,7 @@ const patterns = {
 
 /** The last of several equal keys wins. Undefined for invalid text; an empty text is an empty dictionary. */
 export function parseDictionary(text: string): ReadonlyMap<string, Bare> | undefined {
-  const cursor = { text: text.replace(/^ +| +$/g, ''), at: 0 }
+  const cursor = { text: text.replace(/^ +|(?<! ) +$/g, ''), at: 0 }
   const dictionary = new Map<string, Bare>()
   while (cursor.at < cursor.text.length) {
     const key = take(cursor, 'key')?.[0]

@@ -33,8 +33,9 @@ export class InvalidRequest extends Error {
 }
 
 const requestLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+) ([\x21-\x7e\x80-\xff]+) HTTP\/(\d\.\d)(?:\r\n|$)/
+// Without the lookahead, an invalid character after a long run of spaces would take quadratic time.
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern excludes them
-const fieldLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*([^\0-\x08\x0a-\x1f\x7f]*)$/
+const fieldLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+):[ \t]*(?![ \t])([^\0-\x08\x0a-\x1f\x7f]*)$/
 
 /**
  * `text` is latin1, without the empty line at its end. Clients repeat requests, and their header fields with each

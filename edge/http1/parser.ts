@@ -4,6 +4,8 @@
 // requests are answered one after the other, because in parallel one packet could start hundreds of fetches. The caller
 // bounds the kept bytes by not reading the socket while `isWaiting`.
 
+import { discardedCookieBytesMax } from '../../base/limits/head-sizes.ts'
+import { type CookielessHost, needsNoCookies } from '../semantics/cookieless-host.ts'
 import type { Field } from '../semantics/message.ts'
 import { type Head, InvalidRequest, parseFields, parseHead } from './parse-head.ts'
 
@@ -14,7 +16,7 @@ export type ParserEvent =
   /** The connection can only be closed after this event. */
   | { readonly kind: 'invalid'; readonly error: InvalidRequest }
 
-export interface ParserOptions {
+export interface ParserOptions extends CookielessHost {
   readonly headBytesMax: number
   readonly fieldsMax: number
 }
@@ -33,9 +35,19 @@ const cr = 0x0d
 const lf = 0x0a
 const empty = Buffer.alloc(0)
 const bareLine = 'A line ends without a carriage return.'
+const tooLong = 'The request line or the header fields are too long.'
 const endWithoutTrailers: ParserEvent = { kind: 'ended', trailers: [] }
 
-type State = 'head' | 'length' | 'chunk size' | 'chunk' | 'chunk end' | 'trailers' | 'waiting' | 'failed'
+type State =
+  | 'head'
+  | 'cookie'
+  | 'length'
+  | 'chunk size'
+  | 'chunk'
+  | 'chunk end'
+  | 'trailers'
+  | 'waiting'
+  | 'failed'
 
 export class Http1Parser {
   /** Whether the chunks of a response have departed from the syntax. */
@@ -50,6 +62,8 @@ export class Http1Parser {
   #isForResponse = false
   /** Whether the one empty line that may precede a request was skipped. */
   #hasSkippedLine = false
+  /** The Cookie line of a head that is too long: where it begins, and how much of it is discarded. */
+  #cookie: { readonly at: number; bytes: number } | undefined
 
   constructor(options: ParserOptions) {
     this.#options = options
@@ -77,6 +91,11 @@ export class Http1Parser {
     return this.#rest.length
   }
 
+  /** Size of the last head, which is kept until `forgetHead`. */
+  get lastHeadBytes(): number {
+    return this.#head?.text.length ?? 0
+  }
+
   /** Frees the memory of the last head, which makes parsing a similar one faster. */
   forgetHead(): void {
     this.#head = undefined
@@ -96,8 +115,10 @@ export class Http1Parser {
 
   /** The bytes after the request. Parsing ends, because another protocol follows. */
   takeRest(): Buffer {
+    const rest = this.#rest
     this.#state = 'failed'
-    return this.#rest
+    this.#rest = empty
+    return rest
   }
 
   #run(): ParserEvent[] {
@@ -119,6 +140,7 @@ export class Http1Parser {
     if (this.#state === 'length' || this.#state === 'chunk') return this.#body(events)
     if (this.#state === 'chunk size') return this.#chunkSize()
     if (this.#state === 'chunk end') return this.#chunkEnd()
+    if (this.#state === 'cookie') return this.#discardCookie(this.#cookie!)
     return this.#state === 'trailers' && this.#trailers(events)
   }
 
@@ -133,8 +155,12 @@ export class Http1Parser {
     const firstEnd = sole === undefined ? this.#rest.indexOf(lf) : -1
     const isBare = firstEnd > 0 && this.#rest[firstEnd - 1] !== cr
     const text = sole ?? (isBare ? this.#bareBlock() : this.#block())
-    if (text === undefined) return false
+    if (text === undefined) return this.#state === 'cookie'
     const head = parseHead(text, this.#options.fieldsMax, this.#head)
+    if (this.#cookie !== undefined) {
+      if (!needsNoCookies(this.#options, head.fields)) throw new InvalidRequest(431, tooLong)
+      this.#cookie = undefined
+    }
     if (isBare && head.body !== 0) throw new InvalidRequest(400, bareLine)
     this.#head = head
     events.push({ kind: 'head', head })
@@ -277,12 +303,37 @@ export class Http1Parser {
     for (let at = bytes.indexOf(lf); at !== -1; at = bytes.indexOf(lf, at + 1))
       if (at === 0 || bytes[at - 1] !== cr) throw new InvalidRequest(400, bareLine)
     if (this.#rest.length >= this.#options.headBytesMax) {
+      if (this.#findCookie(bytes)) return
       const line = bytes.indexOf('\r\n') === -1 && this.#state === 'head'
-      throw new InvalidRequest(line ? 414 : 431, 'The request line or the header fields are too long.')
+      throw new InvalidRequest(line ? 414 : 431, tooLong)
     }
     if (this.#state !== 'head' || bytes.length === 0) return
     const mayBeEmptyLine = bytes[0] === cr && bytes.length === 1 && !this.#hasSkippedLine
     if (!mayBeEmptyLine) this.#checkStart(bytes[0]!)
+  }
+
+  /** Begins to discard the Cookie line of a head that is too long. Its host may be named after that line. */
+  #findCookie(head: Buffer): boolean {
+    if (this.#state !== 'head' || this.#cookie !== undefined || this.#options.cookielessHost === undefined)
+      return false
+    const found = head.toString('latin1').search(/\r\ncookie:/i)
+    if (found === -1) return false
+    this.#cookie = { at: found + 2, bytes: 0 }
+    this.#state = 'cookie'
+    return true
+  }
+
+  #discardCookie(cookie: { readonly at: number; bytes: number }): boolean {
+    const rest = this.#rest
+    const end = rest.indexOf(lf, cookie.at)
+    // The last byte stays, because it may be the line's carriage return.
+    const next = end === -1 ? rest.length - 1 : end + 1
+    cookie.bytes += next - cookie.at
+    if (cookie.bytes > discardedCookieBytesMax) throw new InvalidRequest(431, tooLong)
+    if (end !== -1 && rest[end - 1] !== cr) throw new InvalidRequest(400, bareLine)
+    this.#rest = Buffer.concat([rest.subarray(0, cookie.at), rest.subarray(next)])
+    if (end !== -1) this.#state = 'head'
+    return end !== -1
   }
 
   #checkStart(first: number): void {

@@ -191,7 +191,7 @@ test('a head that never ends is refused', () => {
   const parser = new ResponseParser('GET', { interim() {}, data() {} })
   parser.receive(Buffer.from('HTTP/1.1 200 OK\r\n'))
   assert.throws(() => {
-    for (let i = 0; i < 30; i++) parser.receive(Buffer.from(`A: ${'b'.repeat(1000)}\r\n`))
+    for (let i = 0; i < 90; i++) parser.receive(Buffer.from(`A: ${'b'.repeat(1000)}\r\n`))
   }, /too long/)
 })
 

@@ -3,6 +3,7 @@
 // A state machine without socket and clock. Chunks and trailers are read by the parser for requests. A sloppy
 // response is accepted but ends its connection, so that a misread length cannot reach the next visitor.
 
+import { headBytesMax } from '../../base/limits/head-sizes.ts'
 import type { Field } from '../semantics/message.ts'
 import { InvalidResponse, parseResponseHead, type ResponseHead } from './parse-response-head.ts'
 import { Http1Parser } from './parser.ts'
@@ -14,7 +15,7 @@ export interface ResponseEvents {
   data(bytes: Buffer): void
 }
 
-const limits = { headBytesMax: 20 * 1024, fieldsMax: 1000 }
+const limits = { headBytesMax, fieldsMax: 1000 }
 const empty = Buffer.alloc(0)
 const emptyLine = Buffer.from('\r\n\r\n')
 const noFields: readonly Field[] = []
@@ -142,5 +143,7 @@ function sloppyHead(text: string): string | undefined {
   const found = /\n\r?\n/.exec(text)
   if (found !== null) return text.slice(0, found.index + found[0].length)
   if (text.length < limits.headBytesMax) return undefined
-  throw new InvalidResponse('the header fields of its response are too long')
+  throw new InvalidResponse(
+    `the header fields of its response are too long: more than ${headBytesMax / 1024} KiB`,
+  )
 }

@@ -59,14 +59,19 @@ export class FrameParser {
   #hasSettings = false
   #block: Block | undefined
 
-  constructor(headBytesMax: number) {
-    this.#blockBytesMax = Math.max(blockBytesMax, 2 * headBytesMax)
+  constructor(headBytesMax: number, discardedCookieBytes = 0) {
+    this.#blockBytesMax = Math.max(blockBytesMax, 2 * headBytesMax) + discardedCookieBytes
     this.#piecesMax = this.#blockBytesMax / pieceBytesMin
   }
 
   /** Whether the client has sent only part of the preface, a frame or a header block. */
   get isIncomplete(): boolean {
     return !this.#hasSettings || this.#block !== undefined || this.#rest.length > 0
+  }
+
+  /** Size of the header block that is incomplete. */
+  get blockBytes(): number {
+    return this.#block?.bytes ?? 0
   }
 
   /** Calls `handle` for every complete frame. Throws ConnectionError. */
@@ -148,7 +153,8 @@ export class FrameParser {
     const block = this.#block
     if (block === undefined)
       throw new ConnectionError(codes.protocolError, 'CONTINUATION without HEADERS (§6.10)')
-    block.parts.push(payload)
+    // A copy, because a slice would keep the whole received buffer in memory.
+    block.parts.push(Buffer.from(payload))
     block.bytes += payload.length
     if (block.bytes > this.#blockBytesMax || block.parts.length > this.#piecesMax)
       throw new ConnectionError(codes.enhanceYourCalm, 'header block too long')

@@ -32,8 +32,10 @@ describe('the examples of RFC 7541 Appendix C', () => {
   for (const [title, ...blocks] of conversations) {
     test(title, () => {
       const decoder = new Decoder(bounds)
-      for (const [block, fields] of blocks)
-        assert.deepEqual(decoder.decode(hex(block)), { fields, isTruncated: false })
+      for (const [block, fields] of blocks) {
+        const { listBytes: _, ...decoded } = decoder.decode(hex(block))
+        assert.deepEqual(decoded, { fields, isTruncated: false })
+      }
     })
   }
 })
@@ -87,7 +89,11 @@ test('a list that is too long is truncated, and the table stays correct', () => 
   const decoder = new Decoder({ listBytesMax: 200, fieldsMax: 3 })
   const bomb = Buffer.concat([hex('400a 6375 7374 6f6d 2d6b 6579 0161'), Buffer.alloc(500, 0xbe)])
   assert.equal(decoder.decode(bomb).isTruncated, true)
-  assert.deepEqual(decoder.decode(hex('be')), { fields: [['custom-key', 'a']], isTruncated: false })
+  assert.deepEqual(decoder.decode(hex('be')), {
+    fields: [['custom-key', 'a']],
+    isTruncated: false,
+    listBytes: 15,
+  })
 })
 
 test('the decoder reads what the encoder writes, with any table size', () => {

@@ -4,6 +4,7 @@
 // blocks use. So a long list is truncated and marked as truncated. Invalid bytes end the connection (§4.2, RFC 9113
 // §4.3), because afterwards the tables of both sides differ.
 
+import { type CookielessHost, needsNoCookies } from '../semantics/cookieless-host.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, type IngressResponse, preparedPart } from '../semantics/message.ts'
 import { RecentFields } from '../semantics/recent-fields.ts'
@@ -92,19 +93,23 @@ export interface Decoded {
   readonly fields: readonly Field[]
   /** Whether fields are missing because the list exceeds a limit. */
   readonly isTruncated: boolean
+  /** Size of the fields as HTTP/1 text. */
+  readonly listBytes: number
 }
 
-export interface Bounds {
+export interface Bounds extends CookielessHost {
   /** Size of the fields as HTTP/1 text. */
   readonly listBytesMax: number
   /** Browsers split the Cookie field into one for each cookie (RFC 9113 §8.2.3). These count as one field. */
   readonly fieldsMax: number
 }
 
+const noBytes: Buffer = Buffer.alloc(0)
+
 export class Decoder {
   readonly #table = new Table()
   readonly #bounds: Bounds
-  #bytes: Buffer = Buffer.alloc(0)
+  #bytes = noBytes
   #at = 0
 
   constructor(bounds: Bounds) {
@@ -115,10 +120,11 @@ export class Decoder {
   decode(bytes: Buffer): Decoded {
     this.#bytes = bytes
     this.#at = 0
+    const { listBytesMax, fieldsMax } = this.#bounds
     const fields: Field[] = []
     let listBytes = 0
     let fieldCount = 0
-    let hasCookie = false
+    let cookieBytes = 0
     let isTruncated = false
     let isFirst = true
     while (this.#at < bytes.length) {
@@ -134,17 +140,22 @@ export class Decoder {
       const field = byte & 0x80 ? this.#entry(this.#integer(7)) : this.#literal(byte)
       const name = field[0]
       const value = field[1]
-      if (name === 'cookie' && hasCookie) {
-        listBytes += value.length + 2
-      } else {
-        listBytes += name.length + value.length + 4
-        fieldCount++
-        hasCookie ||= name === 'cookie'
-      }
-      isTruncated ||= listBytes > this.#bounds.listBytesMax || fieldCount > this.#bounds.fieldsMax
-      if (!isTruncated) fields.push(field)
+      const isCookie = name === 'cookie'
+      const isCrumb = isCookie && cookieBytes > 0
+      const fieldBytes = value.length + (isCrumb ? 2 : name.length + 4)
+      listBytes += fieldBytes
+      if (isCookie) cookieBytes += fieldBytes
+      if (!isCrumb) fieldCount++
+      isTruncated ||= listBytes - cookieBytes > listBytesMax || fieldCount > fieldsMax
+      if (!isTruncated && !(isCookie && listBytes > listBytesMax)) fields.push(field)
     }
-    return { fields, isTruncated }
+    this.#bytes = noBytes
+    if (isTruncated || listBytes <= listBytesMax) return { fields, isTruncated, listBytes }
+    return {
+      fields: fields.filter(([name]) => name !== 'cookie'),
+      isTruncated: !needsNoCookies(this.#bounds, fields),
+      listBytes: listBytes - cookieBytes,
+    }
   }
 
   #literal(byte: number): Field {

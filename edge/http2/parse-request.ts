@@ -65,7 +65,7 @@ export function parseRequest(
   const target = method === 'CONNECT' ? connected : targetOf(method, scheme, path)
   if (target === undefined) return undefined
   const fields: Field[] = authority === undefined ? [] : [['host', authority]]
-  let cookie: string | undefined
+  let crumbs: string[] | undefined
   let sizeBytes: number | undefined
   for (; at < all.length; at++) {
     const field = all[at]!
@@ -76,11 +76,12 @@ export function parseRequest(
       if (sizeBytes !== undefined || !/^\d{1,15}$/.test(value)) return undefined
       sizeBytes = Number(value)
     }
-    if (name === 'cookie') cookie = cookie === undefined ? value : `${cookie}; ${value}`
+    if (name === 'cookie') (crumbs ??= []).push(value)
     else if (name !== 'host' || authority === undefined) fields.push(field)
     else if (!isSameAuthority(value, authority, scheme)) return undefined
   }
-  if (cookie !== undefined) fields.push(['cookie', cookie])
+  // Concatenated strings would keep two nodes for each crumb, many times the size of a short one.
+  if (crumbs !== undefined) fields.push(['cookie', crumbs.length === 1 ? crumbs[0]! : crumbs.join('; ')])
   return { method, target, fields, sizeBytes }
 }
 

@@ -1,5 +1,6 @@
 // The options of an HTTP/2 session, and the events that it reports to its connection.
 
+import type { CookielessHost } from '../semantics/cookieless-host.ts'
 import type { Field } from '../semantics/message.ts'
 import type { FloodLimits } from './flood-limits.ts'
 import type { RequestHead } from './parse-request.ts'
@@ -10,6 +11,7 @@ export type SessionEvent =
       readonly kind: 'request'
       readonly stream: number
       readonly head: RequestHead | undefined
+      readonly headBytes: number
       readonly ends: boolean
     }
   | { readonly kind: 'data'; readonly stream: number; readonly bytes: Buffer }
@@ -19,7 +21,7 @@ export type SessionEvent =
   /** More can be sent on this stream, or on all if it is 0. */
   | { readonly kind: 'room'; readonly stream: number }
 
-export interface SessionOptions {
+export interface SessionOptions extends CookielessHost {
   readonly streamsMax: number
   /** Bytes that a client may send on a stream, and on all together, before a handler reads them. */
   readonly streamWindowBytes: number

@@ -4,6 +4,7 @@
 // returns. Errors are handled as the RFC requires: a stream error sends RST_STREAM, a connection error GOAWAY and sets
 // `error`. Decision 28 says why node:http2 is not used.
 
+import { discardedCookieBytesMax, ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
 import type { Field } from '../semantics/message.ts'
 import { refundPerData, resetCost } from './flood-limits.ts'
@@ -55,8 +56,9 @@ export class Session {
 
   constructor(options: SessionOptions, now: number) {
     this.#options = options
-    this.#parser = new FrameParser(options.headBytesMax)
-    this.#decoder = new Decoder({ listBytesMax: options.headBytesMax, fieldsMax: options.fieldsMax })
+    const { headBytesMax, fieldsMax, cookielessHost } = options
+    this.#parser = new FrameParser(headBytesMax, cookielessHost === undefined ? 0 : discardedCookieBytesMax)
+    this.#decoder = new Decoder({ listBytesMax: headBytesMax, fieldsMax, cookielessHost })
     this.#floodBudget = new TokenBucket(options.flood.perS, now, options.flood.burst)
     this.#receiveWindow = new FlowWindow(options.windowBytes)
     const ours = {
@@ -75,6 +77,11 @@ export class Session {
   /** Whether the client has sent only part of the preface, a frame or a header block. */
   get isIncomplete(): boolean {
     return this.#parser.isIncomplete
+  }
+
+  /** Size of the header block that is incomplete. */
+  get blockBytes(): number {
+    return this.#parser.blockBytes
   }
 
   /** The bytes of bodies in the frames that `takeFrames` would return. */
@@ -269,7 +276,7 @@ export class Session {
     if (id % 2 === 0)
       throw new ConnectionError(codes.protocolError, 'clients must use odd stream numbers (§5.1.1)')
     // The compression table is shared by all blocks, so each is decoded even if its fields are not needed.
-    const { fields, isTruncated } = this.#decoder.decode(block)
+    const { fields, isTruncated, listBytes } = this.#decoder.decode(block)
     const stream = this.#streams.get(id)
     if (stream !== undefined && !stream.remoteEnded) {
       const isComplete = stream.receivedBytes === (stream.announcedBytes ?? stream.receivedBytes)
@@ -280,14 +287,14 @@ export class Session {
     } else {
       this.#lastStream = id
       const head = isTruncated ? undefined : parseRequest(fields, this.#accepted)
-      if (head !== undefined) this.#accepted = fields
+      if (head !== undefined && listBytes <= ordinaryHeadBytesMax) this.#accepted = fields
       const short = ends && (head?.sizeBytes ?? 0) !== 0
       // §6.8: requests after the last GOAWAY are ignored; the client repeats them on another connection.
       if (this.#drainState === 'yes') return
       if (this.#isFull()) this.#reset(id, codes.refusedStream)
       else if (dependsOnItself || short || (head === undefined && !isTruncated))
         this.#reset(id, codes.protocolError)
-      else this.#begin(id, head, ends)
+      else this.#begin(id, head, listBytes, ends)
     }
   }
 
@@ -297,12 +304,12 @@ export class Session {
     return this.#streams.size >= streamsMax || this.#requestsInProgress >= streamsMax * 2
   }
 
-  #begin(id: number, head: RequestHead | undefined, ends: boolean): void {
+  #begin(id: number, head: RequestHead | undefined, headBytes: number, ends: boolean): void {
     const windows = { send: this.#streamWindow, receive: this.#options.streamWindowBytes }
     const stream = createStream(id, windows, head?.sizeBytes)
     this.#streams.add(id, stream)
     this.#requestsInProgress++
-    this.#events.push({ kind: 'request', stream: id, head, ends })
+    this.#events.push({ kind: 'request', stream: id, head, headBytes, ends })
     stream.remoteEnded = ends
   }
 

@@ -45,7 +45,7 @@ export interface Budgets {
   readonly requests: ClientRates
   readonly localRequests: ClientRates
   readonly handshakes: ClientRates
-  /** Bytes that wait until their client reads, by client network. */
+  /** Bytes that wait until their client reads, and those of large request heads, by client network. */
   readonly unsentBytes: Pick<FairShare, 'acquire' | 'release'>
   /** Threads of the pool that are in `sendfile`. */
   readonly fileSenders?: Share

@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from '../../base/fault.ts'
 import { http } from '../../base/io/node-http.ts'
+import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { type Field, fieldsFromRaw, type IngressResponse } from '../semantics/message.ts'
 import type { StreamRequest } from './serve-stream.ts'
 
@@ -18,11 +19,15 @@ const broken = (cause: unknown): Fault =>
   })
 
 /** Closes the stream after the response. Fault net/unreachable, also from the body. */
-export async function forwardRequest(stream: Duplex, request: StreamRequest): Promise<IngressResponse> {
+export async function forwardRequest(
+  stream: Duplex,
+  request: Pick<StreamRequest, 'method' | 'target' | 'fields' | 'body' | 'signal'>,
+): Promise<IngressResponse> {
   const { method, target: path, signal } = request
   const headers = [...request.fields.filter(isEndToEnd).flat(), 'Connection', 'close']
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = http.request({ method, path, headers, signal, createConnection: () => stream }, resolve)
+    const options = { method, path, headers, signal, maxHeaderSize: relayedHeadBytesMax }
+    const sent = http.request({ ...options, createConnection: () => stream }, resolve)
     sent.on('error', reject)
     // Node.js would send the body of another method without framing.
     if (method === 'POST' || method === 'PUT') pipeline(request.body, sent).catch(reject)

@@ -4,8 +4,10 @@
 // connections with their buffers, and bytes that wait for slow clients.
 
 import type { IpNetwork } from '../../base/ip-address.ts'
+import { headBytesMax } from '../../base/limits/head-sizes.ts'
+import type { CookielessHost } from '../semantics/cookieless-host.ts'
 
-export interface HttpLimits {
+export interface HttpLimits extends CookielessHost {
   /** Request line and header fields together. Beyond it the response is 431. */
   readonly headBytesMax: number
   readonly fieldsMax: number
@@ -38,7 +40,7 @@ export interface HttpLimits {
   readonly handshakesPerClientBurst: number
   /** Responses in progress. */
   readonly answersMax: number
-  /** Bytes of all responses together that wait for their clients. */
+  /** Bytes of all responses that wait for their clients, and of all large request heads. */
   readonly waitingBytesMax: number
   /** HTTP/2 streams that are open on one connection. */
   readonly streamsMax: number
@@ -51,7 +53,7 @@ export interface HttpLimits {
 }
 
 export const defaultLimits: HttpLimits = {
-  headBytesMax: 16 * 1024, // as nginx; browsers send about 1 KiB
+  headBytesMax,
   fieldsMax: 100,
   headTimeoutMs: 10_000,
   bodyTimeoutMs: Number.POSITIVE_INFINITY, // an upload may take hours, as long as bytes arrive

@@ -5,6 +5,7 @@
 // length under HTTP/1.0, an invalid request. It is closed gradually (lingering-close.ts).
 
 import { Fault } from '../../base/fault.ts'
+import { ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import type { Head, InvalidRequest } from '../http1/parse-head.ts'
 import { Http1Parser, type ParserEvent } from '../http1/parser.ts'
 import { noBody, noTrailers } from '../semantics/body.ts'
@@ -14,6 +15,7 @@ import { BodyQueue } from './body-queue.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 import type { ClientSocket, Receiver } from './connections/client-socket.ts'
 import { ConnectionTimeouts, counterOf, type Phase } from './connections/connection-timeouts.ts'
+import { HeldBytes, noRoomForHead } from './connections/held-bytes.ts'
 import { linger } from './connections/lingering-close.ts'
 import { addToBatch, type BatchedConnection } from './connections/request-batch.ts'
 import { partBytes, WriteBuffer } from './connections/write-buffer.ts'
@@ -43,6 +45,7 @@ export class Http1Connection implements Receiver, BatchedConnection {
   readonly #writer: ResponseWriter
   readonly #timeouts: ConnectionTimeouts
   #current: Request | undefined
+  #held: HeldBytes | undefined
   /** Received bytes that wait for their batch. Any later event handles them first. */
   #batched: Buffer | undefined
   /** Whether the header of the current response is sent. */
@@ -84,7 +87,10 @@ export class Http1Connection implements Receiver, BatchedConnection {
     if (this.#state !== 'open') return
     this.#current?.exchange.checkTimeouts(now)
     const phase = this.#phase()
-    if (phase === 'idle') this.#parser.forgetHead()
+    if (phase === 'idle') {
+      this.#parser.forgetHead()
+      this.#held?.set(0)
+    }
     this.#timeouts.enter(phase, now)
     const exceeded = this.#timeouts.exceeded(now, {
       awaitsBody: this.#current?.body?.isAwaited === true,
@@ -137,8 +143,22 @@ export class Http1Connection implements Receiver, BatchedConnection {
   }
 
   #parse(bytes: Buffer): void {
-    this.#handle(this.#parser.receive(bytes))
-    this.#nextRequests()
+    const events = this.#parser.receive(bytes)
+    if (this.#hasRoom()) {
+      this.#handle(events)
+      this.#nextRequests()
+      return
+    }
+    this.#parser.takeRest()
+    this.#parser.forgetHead()
+    if (this.#current === undefined) void this.#reject(503, noRoomForHead)
+    else this.#socket.destroy()
+  }
+
+  #hasRoom(): boolean {
+    const bytes = this.#parser.heldBytes + this.#parser.lastHeadBytes
+    if (this.#held === undefined && bytes <= ordinaryHeadBytesMax) return true
+    return (this.#held ??= new HeldBytes(this.#context, this.#client, this.#socket.stream)).set(bytes)
   }
 
   /** A client that has ended its side may still read responses, but most have left. */
@@ -158,7 +178,9 @@ export class Http1Connection implements Receiver, BatchedConnection {
   }
 
   #limitReading(): void {
-    this.#socket.setReading(this.#aheadBytes <= aheadBytesMax && this.#parser.heldBytes <= aheadBytesMax)
+    // The parser limits an incomplete head itself.
+    const isFarAhead = this.#parser.heldBytes > aheadBytesMax && this.#parser.isWaiting
+    this.#socket.setReading(this.#aheadBytes <= aheadBytesMax && !isFarAhead)
   }
 
   #handle(events: readonly ParserEvent[]): void {
@@ -381,7 +403,7 @@ export class Http1Connection implements Receiver, BatchedConnection {
   async #reject(status: number, reason: string): Promise<void> {
     if (this.#state !== 'open') return
     this.#state = 'closing'
-    const response = rejection(status, 'Invalid request', reason)
+    const response = rejection(status, status === 503 ? 'Overloaded' : 'Invalid request', reason)
     await this.#write(headText(response, 'Connection: close\r\n'), response.body as Uint8Array)
     await this.#close()
   }

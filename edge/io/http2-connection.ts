@@ -7,6 +7,7 @@
 import type { Socket } from 'node:net'
 import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileRun } from '../../base/file-part.ts'
+import { ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { codes } from '../http2/frames.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
@@ -19,6 +20,7 @@ import { BodyQueue } from './body-queue.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 import type { HttpConnection } from './connections/client-socket.ts'
 import { ConnectionTimeouts } from './connections/connection-timeouts.ts'
+import { HeldBytes, noRoomForHead } from './connections/held-bytes.ts'
 import { lingerBytesMax } from './connections/lingering-close.ts'
 import { joinedBytesMax, partBytes, writeParts } from './connections/write-buffer.ts'
 import { readFiles } from './file-reader.ts'
@@ -42,6 +44,8 @@ interface Request {
   readonly exchange: Exchange
   /** Undefined if the request has no body. */
   readonly body: BodyQueue | undefined
+  /** Size of its head, if that counts against the limit on memory. */
+  readonly heldBytes: number
   /** The client of a gRPC stream may be silent for as long as the origin allows. */
   readonly mayPause: boolean
   isHeadSent: boolean
@@ -58,6 +62,7 @@ export class Http2Connection implements HttpConnection {
   readonly #requests = new StreamTable<Request>()
   /** Bodies whose last frame is in the next write. */
   readonly #framedBodies: Uint8Array[] = []
+  #held: HeldBytes | undefined
   #requestCount = 0
   #bodyBytes = 0
   #unansweredBytes = 0
@@ -70,10 +75,10 @@ export class Http2Connection implements HttpConnection {
     this.#context = context
     this.#socket = socket
     this.#client = client
-    const { streamsMax, headBytesMax, fieldsMax } = limits
+    const { streamsMax, headBytesMax, fieldsMax, cookielessHost } = limits
     const now = clock.now()
     this.#endsAt = now + limits.lifetimeMs
-    const bounds = { streamsMax, headBytesMax, fieldsMax, streamWindowBytes, windowBytes }
+    const bounds = { streamsMax, headBytesMax, fieldsMax, cookielessHost, streamWindowBytes, windowBytes }
     this.#session = new Session({ ...bounds, discardedBytesMax: lingerBytesMax, flood }, now)
     this.#timeouts = new ConnectionTimeouts(limits, now)
     socket.on('data', (bytes: Buffer) => this.#receive(bytes))
@@ -150,13 +155,20 @@ export class Http2Connection implements HttpConnection {
     }
   }
 
-  #begin({ stream, head, ends }: SessionEvent & { kind: 'request' }): void {
+  #begin({ stream, head, headBytes, ends }: SessionEvent & { kind: 'request' }): void {
     const { limits, isClosing } = this.#context
     if (++this.#requestCount >= limits.requestsPerConnectionMax || isClosing) this.#session.drain()
     if (head === undefined) {
       this.#session.done()
       const reason = 'The header fields of the request are too long or too many.'
       void this.#send(stream, rejection(431, 'Invalid request', reason))
+      return
+    }
+    const heldBytes = headBytes > ordinaryHeadBytesMax ? headBytes : 0
+    if (heldBytes > 0 && !this.#context.unsentBytes.acquire(this.#client.network, heldBytes)) {
+      this.#context.meter.count('http.limited.buffers')
+      this.#session.done()
+      void this.#send(stream, rejection(503, 'Overloaded', noRoomForHead))
       return
     }
     const body = ends ? undefined : this.#createBody(stream, head.fields)
@@ -174,13 +186,18 @@ export class Http2Connection implements HttpConnection {
     const { response } = exchange
     if (!(response instanceof Promise) && this.#sendNow(stream, method, response)) {
       exchange.end()
-      this.#session.done()
+      this.#done(heldBytes)
       return
     }
     const mayPause = body !== undefined && isGrpc(fields)
-    const request: Request = { exchange, body, mayPause, isHeadSent: false, wake: undefined }
+    const request: Request = { exchange, body, heldBytes, mayPause, isHeadSent: false, wake: undefined }
     this.#requests.add(stream, request)
     void this.#answer(stream, method, request)
+  }
+
+  #done(heldBytes: number): void {
+    this.#session.done()
+    if (heldBytes > 0) this.#context.unsentBytes.release(this.#client.network, heldBytes)
   }
 
   #createBody(stream: number, fields: readonly Field[]): BodyQueue {
@@ -240,7 +257,7 @@ export class Http2Connection implements HttpConnection {
       this.#session.reset(stream, codes.internalError)
     } finally {
       exchange.end()
-      this.#session.done()
+      this.#done(request.heldBytes)
       this.#requests.delete(stream)
       body?.discard()
       this.#flush()
@@ -373,7 +390,15 @@ export class Http2Connection implements HttpConnection {
     if (this.#session.error !== undefined) {
       this.#context.meter.count('http.malformed')
       this.#socket.destroySoon()
-    } else if (this.#session.isDrained) this.#end()
+    } else if (!this.#hasRoom()) this.#socket.destroy()
+    else if (this.#session.isDrained) this.#end()
+  }
+
+  /** Counts an incomplete head, and a backlog: the heads of responses are written without flow control. */
+  #hasRoom(): boolean {
+    const bytes = this.#session.blockBytes + Math.max(0, this.#socket.writableLength - unsentBytesMax)
+    if (this.#held === undefined && bytes <= ordinaryHeadBytesMax) return true
+    return (this.#held ??= new HeldBytes(this.#context, this.#client, this.#socket)).set(bytes)
   }
 
   /** Closes the connection, and destroys it if the client does not close its side in time. */

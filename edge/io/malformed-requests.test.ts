@@ -23,7 +23,7 @@ describe('strictness', () => {
     ['bare line feeds among others', 'GET / HTTP/1.1\nHost: welcome.inxt\r\n\r\n', 400],
     ['a NUL in a field', get('/', 'X-A: b\0c', last), 400],
     ['no HTTP at all', '\x16\x03\x01\x02\x00\x01\x00', 400],
-    ['a head that is too long', get('/', `X-A: ${'a'.repeat(20_000)}`, last), 431],
+    ['a head that is too long', get('/', `X-A: ${'a'.repeat(90_000)}`, last), 431],
     ['more fields than anybody needs', get('/', ...Array<string>(120).fill('X-A: b'), last), 431],
     ['a tunnel', 'CONNECT evil.example:443 HTTP/1.1\r\nHost: evil.example:443\r\n\r\n', 405],
   ]

@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from '../../base/fault.ts'
 import { http } from '../../base/io/node-http.ts'
+import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { noBody } from '../semantics/body.ts'
 import type { Answer, Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { fieldsFromRaw, isNamed } from '../semantics/message.ts'
@@ -17,13 +18,11 @@ export type StreamHandler = (request: StreamRequest) => Answer
 
 const keepAliveMs = 60_000
 const idleMs = 600_000
-/** Higher than `http.headBytesMax`, because the forwarding edge adds fields. */
-const headBytesMax = 256 * 1024
 
 export class StreamServer {
   readonly #server = http.createServer({
     keepAliveTimeout: keepAliveMs,
-    maxHeaderSize: headBytesMax,
+    maxHeaderSize: relayedHeadBytesMax,
     // Node.js would not read the body of an upgrade. Such a request is answered as a plain one (RFC 9110 §7.8).
     shouldUpgradeCallback: ({ headers }) =>
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0,

@@ -11,6 +11,7 @@ import type { SiteRule } from '../../base/api/rules.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Content, SiteFunctions } from '../dependencies.ts'
 import { createIngress, type IngressOptions } from '../ingress.ts'
@@ -46,7 +47,7 @@ export async function listen(t: TestContext, server: Server, port = 0): Promise<
 /** `seen` has every request that reached the origin. */
 export async function startOrigin(t: TestContext, answer: RequestListener, port = 0) {
   const seen: IncomingMessage[] = []
-  const server = createServer((from, to) => {
+  const server = createServer({ maxHeaderSize: relayedHeadBytesMax }, (from, to) => {
     seen.push(from)
     answer(from, to)
   })

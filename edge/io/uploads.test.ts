@@ -35,7 +35,7 @@ async function withSession(
   use: (session: ClientHttp2Session) => Promise<void>,
 ): Promise<void> {
   const { port } = await start(handler)
-  const session = connect(`http://${address}:${port}`)
+  const session = connect(`http://${address}:${port}`, { maxSendHeaderBlockLength: 1 << 20 })
   try {
     await use(session)
   } finally {
@@ -73,7 +73,7 @@ describe('HTTP/2 header fields', () => {
   test('too many bytes get a 431, and the connection stays usable', async () => {
     const handler: Handler = () => bytesResponse(200, [], Buffer.from('yes'))
     await withSession(handler, async session => {
-      assert.equal((await send(session, { cookie: 'a'.repeat(20_000) }))[0], 431)
+      assert.equal((await send(session, { cookie: Array<string>(30).fill('a'.repeat(3000)) }))[0], 431)
       assert.deepEqual(await send(session, {}), [200, 'yes'])
     })
   })

@@ -96,7 +96,8 @@ export function withPublicUrls(fields: readonly Field[], address: PublicAddress)
   return fields.map(([name, value]): Field => {
     if (/^(content-)?location$/i.test(name)) return [name, publicUrl(value)]
     if (/^link$/i.test(name)) return [name, value.replace(/(?<=<)[^<>]+(?=>)/g, publicUrl)]
-    if (/^refresh$/i.test(name)) return [name, value.replace(/(?<=url\s*=\s*["']?)[^\s"']+/i, publicUrl)]
+    if (/^refresh$/i.test(name))
+      return [name, value.replace(/(?=[^\s"'])(?<=url\s*=\s*["']?)[^\s"']+/i, publicUrl)]
     // An origin in the sense of RFC 6454 has no path.
     if (/^access-control-allow-origin$/i.test(name)) return [name, publicUrl(value).replace(/\/$/, '')]
     return /^set-cookie$/i.test(name) ? [name, publicCookie(value, address)] : [name, value]

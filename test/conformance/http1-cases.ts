@@ -125,7 +125,7 @@ const lines: Case[] = [
   ['line feeds alone, then a carriage return', `GET / HTTP/1.1\n${host}\nX: a\r\n\n`, 400],
   ['a line feed before the request', `\n${get()}`, 400],
   ['a carriage return alone in the first line', `GET / HTTP/1.1\r${host}\r\n\r\n`, 400],
-  ['a first line that is too long', `GET /${'a'.repeat(20_000)} HTTP/1.1\r\n`, 414],
+  ['a first line that is too long', `GET /${'a'.repeat(90_000)} HTTP/1.1\r\n`, 414],
   ['an address that is too long', request(`GET /${'a'.repeat(9_000)} HTTP/1.1`, host, last), 414],
   ['CONNECT', `${request('CONNECT evil.example:443 HTTP/1.1', 'Host: evil.example:443')}${hidden}`, 405],
   ['TRACE', request('TRACE / HTTP/1.1', host, last), 405],
@@ -162,8 +162,8 @@ const fields: Case[] = [
   ['DEL in a value', get('X: a\x7fb'), 400],
   ['a carriage return before the end of a line', get('X: a\r'), 400],
   ['too many fields', get(...Array<string>(120).fill('X: a')), 431],
-  ['fields that are too long', get(`X: ${'a'.repeat(20_000)}`), 431],
-  ['fields without end', `GET / HTTP/1.1\r\n${'X: a\r\n'.repeat(4_000)}`, 431],
+  ['fields that are too long', get(`X: ${'a'.repeat(90_000)}`), 431],
+  ['fields without end', `GET / HTTP/1.1\r\n${'X: a\r\n'.repeat(15_000)}`, 431],
   ['an unknown expectation', get('Expect: a-pony'), 417],
   ['two expectations', get('Expect: 100-continue', 'Expect: 100-continue'), 417],
   ['Connection that names Host', get('Connection: close, Host'), 400],
@@ -313,7 +313,7 @@ const chunks: Case[] = [
   broken('a trailer with a line feed', '0\r\nX: a\nY: b\r\n\r\n'),
   [
     'chunks: trailers without end',
-    `${post('Transfer-Encoding: chunked')}0\r\n${'X: a\r\n'.repeat(4_000)}`,
+    `${post('Transfer-Encoding: chunked')}0\r\n${'X: a\r\n'.repeat(15_000)}`,
     431,
   ],
   [

@@ -190,8 +190,8 @@ describe('HTTP/2', () => {
 
   test('an endless header block ends with ENHANCE_YOUR_CALM', async () => {
     const client = await open()
-    // Blocks up to 64 KiB get a response.
-    const pieces = Array.from({ length: 4 }, () => c.continuation(Buffer.alloc(16_384), 0))
+    // Blocks up to twice the limit on heads get a response.
+    const pieces = Array.from({ length: 10 }, () => c.continuation(Buffer.alloc(16_384), 0))
     client.send(c.headers(Buffer.alloc(16_384), 0), ...pieces)
     await check(client, c.connection(codes.enhanceYourCalm))
   })

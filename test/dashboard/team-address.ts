@@ -240,6 +240,18 @@ for (const count of [1, 3])
       await expectOutside(reader)
     })
 
+    test('a site cannot lock the colleague out with as many cookies as the browser keeps', async () => {
+      await using site = await page.context().newPage()
+      await site.goto('https://shop.cdn.test/')
+      await site.evaluate(`for (let i = 0; i < 180; i++)
+        document.cookie = 'c' + i + '=' + 'a'.repeat(4000) + '; domain=cdn.test'`)
+      assert.equal((await page.context().cookies(address)).length, 180)
+      await page.reload()
+      await page.getByRole('button', { name: 'Sign out' }).waitFor()
+      assert.match(await ask(page, '/visitor'), /^200/)
+      await page.context().clearCookies()
+    })
+
     if (count > 1)
       test('queries and restores a database, and stores, reads and deletes objects', async () => {
         const [script, file] = [join(network.folder, 'orders.sql'), join(network.folder, 'invoice.pdf')]

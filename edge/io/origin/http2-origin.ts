@@ -7,6 +7,7 @@
 import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2'
 import { Fault } from '../../../base/fault.ts'
+import { headBytesMax, ordinaryHeadBytesMax, relayedHeadBytesMax } from '../../../base/limits/head-sizes.ts'
 import { hasConnectionLogin } from '../../proxy/connection-login.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
@@ -29,6 +30,17 @@ const streamsMax = 1000
 const unreadBytesMax = 256 * 1024
 const windowBytes = 16 * 1024 * 1024
 const unusedMs = 30_000
+const fieldsMax = 1000
+const sessionOptions = {
+  // RFC 9113 §6.5.2 counts 32 bytes more for each field.
+  settings: {
+    enablePush: false,
+    initialWindowSize: unreadBytesMax,
+    maxHeaderListSize: headBytesMax + 32 * fieldsMax,
+  },
+  maxHeaderListPairs: fieldsMax,
+  maxSendHeaderBlockLength: relayedHeadBytesMax,
+}
 
 export class Http2Origin {
   readonly #url: URL
@@ -48,7 +60,7 @@ export class Http2Origin {
     const checking = this.#connector.addresses.check()
     if (checking !== undefined) await checking
     for (const one of this.#usable) if (one.isCurrent?.() === false) this.#retire(one)
-    const isShared = !hasConnectionLogin(request.fields)
+    const isShared = !hasConnectionLogin(request.fields) && !hasLargeHead(request)
     const open = isShared ? [...this.#usable].find(one => one.streams < one.streamsMax) : undefined
     const connection = open ?? this.#connect()
     if (isShared) this.#usable.add(connection)
@@ -86,8 +98,7 @@ export class Http2Origin {
     const forget = (): void => void this.#usable.delete(connection)
     const session = this.#openSocket().then(({ socket, isCurrent }) => {
       connection.isCurrent = isCurrent
-      const settings = { enablePush: false, initialWindowSize: unreadBytesMax }
-      const opened = connect(this.#url, { createConnection: () => socket, settings })
+      const opened = connect(this.#url, { createConnection: () => socket, ...sessionOptions })
       this.#sessions.add(opened)
       opened.on('error', forget).once('goaway', forget)
       opened.once('close', () => {
@@ -121,6 +132,13 @@ export class Http2Origin {
       () => {},
     )
   }
+}
+
+/** Some servers answer a head above their limit by closing the connection, which would end other visitors' requests. */
+function hasLargeHead({ path, fields }: OriginRequest): boolean {
+  let bytes = path.length
+  for (const [name, value] of fields) bytes += name.length + value.length
+  return bytes > ordinaryHeadBytesMax
 }
 
 /** node:http2 refuses a second line of many fields. */

@@ -7,6 +7,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { isFault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
+import { relayedHeadBytesMax } from '../../../base/limits/head-sizes.ts'
 import { fieldsFromRaw, isNamed } from '../../../edge/semantics/message.ts'
 import { type BindingResponse, type Bindings, textResponse } from '../binding-messages.ts'
 import { bindingField } from '../runtime-fields.ts'
@@ -34,7 +35,12 @@ export async function serveBindings(
 ): Promise<BindingsServer> {
   // Requests in the form for proxies have no Host.
   // A timeout would close an idle connection just as the runtime reuses it, and fail that request.
-  const options = { requireHostHeader: false, keepAliveTimeout: 0, requestTimeout: 0 }
+  const options = {
+    requireHostHeader: false,
+    keepAliveTimeout: 0,
+    requestTimeout: 0,
+    maxHeaderSize: relayedHeadBytesMax,
+  }
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     void answer(request, response, bindings, token).catch(error => {
       if (!response.destroyed && !isDisconnect(error)) onBug(error)

@@ -2,6 +2,7 @@
 
 import { connect } from 'node:net'
 import { http } from '../../../base/io/node-http.ts'
+import { headBytesMax } from '../../../base/limits/head-sizes.ts'
 import type { Probe } from '../entrance-health.ts'
 
 const checkMs = 3000
@@ -22,7 +23,7 @@ export function probeEntrance(socketPath: string, path: string): Promise<Probe> 
       return void socket.on('error', () => {}).once('close', () => resolve('closed'))
     }
     const options = { socketPath, path, agent: false, timeout: checkMs, headers: { host: 'localhost' } }
-    const request = http.request(options, response => {
+    const request = http.request({ ...options, maxHeaderSize: headBytesMax }, response => {
       response.destroy()
       resolve(response.statusCode! < 400 ? 'well' : 'sick')
     })

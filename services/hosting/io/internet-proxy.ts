@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect, isIP, type LookupFunction } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { http } from '../../../base/io/node-http.ts'
+import { headBytesMax } from '../../../base/limits/head-sizes.ts'
 
 export interface Internet {
   /** Returns only addresses that an application may reach. */
@@ -35,7 +36,9 @@ export function proxyVariables(
 
 /** The returned function takes a connection to the proxy. */
 export function serveInternet(internet: Internet): (socket: Duplex) => void {
-  const server = http.createServer((request, response) => forward(internet, request, response))
+  const server = http.createServer({ maxHeaderSize: headBytesMax }, (request, response) =>
+    forward(internet, request, response),
+  )
   server.on('connect', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
     tunnel(internet, request.url ?? '', socket, head),
   )
@@ -95,7 +98,7 @@ function forward(internet: Internet, request: IncomingMessage, response: ServerR
     Object.entries(request.headers).filter(([name]) => !ownFields.test(name)),
   )
   const options = { method: request.method, lookup: internet.lookup, headers, agent: false, timeout: idleMs }
-  const outgoing = http.request(url, options, answer => {
+  const outgoing = http.request(url, { ...options, maxHeaderSize: headBytesMax }, answer => {
     try {
       response.writeHead(answer.statusCode!, answer.headers)
     } catch {
