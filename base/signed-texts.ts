@@ -31,6 +31,7 @@ export type Title =
   | 'INXT statistics'
   | 'INXT stored values'
   | 'INXT test of a sign-in service'
+  | 'INXT lift bans'
   | 'INXT trial'
   | 'INXT upload'
   | 'INXT use of keys'

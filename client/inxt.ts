@@ -152,7 +152,11 @@ const rules = () => import('./rules/site-rules.ts')
 export const listRules = lazy(rules, 'listRules')
 export const addRule = lazy(rules, 'addRule')
 export const removeRule = lazy(rules, 'removeRule')
+const bans = () => import('./rules/bans.ts')
+export const listBans = lazy(bans, 'listBans')
+export const liftBans = lazy(bans, 'liftBans')
 export type { RuleConditions, SiteRule } from '../base/api/rules.ts'
+export type { LiftBansRequest, ListedBan, SiteBans } from './rules/bans.ts'
 export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } from './rules/site-rules.ts'
 
 // ## Members and keys

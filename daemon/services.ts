@@ -13,11 +13,13 @@ import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openHosting } from '../services/hosting/hosting.ts'
+import { applicationSource } from '../services/hosting/pod-addresses.ts'
 import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
 import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
+import { banRoutes } from '../services/rules/ban-routes.ts'
 import { ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
 
@@ -44,6 +46,7 @@ export async function openServices(
     proxy: openProxyService(host),
     requestLog: openRequestLog(host),
     rules: { routes: ruleRoutes(host, rules) },
+    bans: { routes: banRoutes(host, rules, [applicationSource]) },
     ipfs: await openIpfs(host, ensResolver(host)),
   })
 }

@@ -46,25 +46,51 @@ function illustration(interrupted: boolean): string {
 <circle${off} cx="130" cy="30" r="6"/></svg>`
 }
 
-const policy = [
-  "default-src 'none'",
-  `style-src 'sha256-${createHash('sha256').update(style).digest('base64')}'`,
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-].join('; ')
+const formStyle = `${style}
+main{max-width:24rem}p{overflow-wrap:anywhere}label{display:block;margin:1rem 0 .25rem}
+input,button{width:100%;min-height:3rem;padding:.5rem .75rem;border:1px solid var(--soft);border-radius:.4rem;
+background:none;color:inherit;font:inherit}
+button{margin-top:1.5rem;background:var(--ink);color:var(--paper);font-weight:600;cursor:pointer}
+:focus-visible{outline:2px solid var(--ink);outline-offset:2px}[role=alert]{color:var(--mark);font-weight:600}
+`
+
+const policyFor = (css: string): string =>
+  [
+    "default-src 'none'",
+    `style-src 'sha256-${createHash('sha256').update(css).digest('base64')}'`,
+    "base-uri 'none'",
+    "frame-ancestors 'none'",
+  ].join('; ')
+const errorPolicy = `${policyFor(style)}; form-action 'none'`
+/** Browsers apply `form-action` to redirects too, and the page behind the form may lead to another host. */
+const formPolicy = policyFor(formStyle)
 
 /** An HTML response that is never cached. All texts are escaped here. */
 export function errorPage(text: PageContent, fields: readonly Field[] = []): IngressResponse {
-  const head: Field[] = [
+  const page = bytesResponse(text.status, [...headWith(errorPolicy), ...fields], utf8(explanation(text)))
+  return text.status < 400 ? page : { ...page, failure: `${text.title}: ${text.what}` }
+}
+
+/** A refusal with a form. The caller has escaped the texts in `html`, and `what` is for the request log. */
+export function formPage(
+  { status, title, what, html }: Pick<PageContent, 'status' | 'title' | 'what'> & { readonly html: string },
+  fields: readonly Field[],
+): IngressResponse {
+  const body = utf8(document(title, formStyle, `<h1>${escapeHtml(title)}</h1>\n${html}`))
+  return {
+    ...bytesResponse(status, [...headWith(formPolicy), ...fields], body),
+    failure: `${title}: ${what}`,
+  }
+}
+
+function headWith(policy: string): Field[] {
+  return [
     ['Content-Type', 'text/html; charset=utf-8'],
     ['Cache-Control', 'no-store'],
     ['Content-Security-Policy', policy],
     ['X-Content-Type-Options', 'nosniff'],
     ['Referrer-Policy', 'strict-origin-when-cross-origin'],
   ]
-  const page = bytesResponse(text.status, [...head, ...fields], utf8(document(text)))
-  return text.status < 400 ? page : { ...page, failure: `${text.title}: ${text.what}` }
 }
 
 export const requestIdLength = 16
@@ -96,7 +122,7 @@ export function escapeHtml(text: string): string {
   return printableText(text).replace(/[&<>"']/g, char => entities[char]!)
 }
 
-function document({ status, title, what, meaning, hint }: PageContent): string {
+function explanation({ status, title, what, meaning, hint }: PageContent): string {
   const rows = [
     ['What happened', what],
     ['What it means', meaning],
@@ -105,19 +131,24 @@ function document({ status, title, what, meaning, hint }: PageContent): string {
   const list = rows
     .map(([term, text]) => `<div><dt>${term}</dt><dd>${escapeHtml(text!.replaceAll('\n', ' '))}</dd></div>`)
     .join('\n')
+  const main = `${illustration(status >= 400)}
+<p class="status">${status}</p>
+<h1>${escapeHtml(title)}</h1>
+<dl>
+${list}
+</dl>`
+  return document(title, style, main)
+}
+
+function document(title: string, css: string, main: string): string {
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <title>${escapeHtml(title)}</title>
-<style>${style}</style>
+<style>${css}</style>
 <main>
-${illustration(status >= 400)}
-<p class="status">${status}</p>
-<h1>${escapeHtml(title)}</h1>
-<dl>
-${list}
-</dl>
+${main}
 <footer>This message comes from an INXT edge, not from the site.${pageEnd}`
 }

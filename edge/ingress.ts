@@ -14,7 +14,6 @@
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
 // Every request takes these steps. What they compute from a version of a site is kept (sites/site-versions.ts).
 
-import type { SharedRates } from '../base/limits/concurrent-rate-limiter.ts'
 import type { Meter } from '../base/meter.ts'
 import { joinSteps } from '../base/pipeline.ts'
 import type { Content, Privacy, Routes, SiteFunctions, Sites } from './dependencies.ts'
@@ -54,6 +53,7 @@ import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
 import { AccessGuard, type CountryOf, type HasCertificate } from './rules/access-guard.ts'
+import type { LimitMemory } from './rules/client-limits.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
@@ -87,8 +87,8 @@ export interface IngressOptions {
   readonly leavesProxyingToEdges?: boolean
   /** Without it, an access rule that names a country refuses everybody. */
   readonly countryOf?: CountryOf
-  /** Budgets of the access rules, shared with the pipelines of other threads. */
-  readonly accessRates?: SharedRates
+  /** Budgets and bans of the access rules, shared with the pipelines of other threads. */
+  readonly accessRates?: LimitMemory
   readonly findTunnelled?: FindTunnelledService | undefined
   readonly meter: Meter
   /** Responses to ACME HTTP-01 challenges. */

@@ -32,6 +32,10 @@ export interface RequestContext {
   readonly password?: string | undefined
   /** Ids of the rules with a password or forward auth that the request has passed. */
   readonly logins?: readonly string[] | undefined
+  /** Set by `siteRules`: the cookies of password forms, which it has removed. */
+  readonly passwordCookies?: string | undefined
+  /** Ids of the rules for which one of these cookies is valid. */
+  readonly sessions?: readonly string[] | undefined
   /** Whether a sign-in service decides about the request. */
   readonly hasAuthService?: boolean | undefined
   /** Set by `fileOrRedirect`. */

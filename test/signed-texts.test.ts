@@ -62,6 +62,7 @@ test('signed texts keep their bytes', async () => {
     [grant('lastkeyuses'), 'INXT use of keys\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('readversions'), 'INXT read versions\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('notifications'), 'INXT notifications\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
+    [grant('liftingbans'), 'INXT lift bans\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('testsignin'), 'INXT test of a sign-in service\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('trialcid'), 'INXT trial\nname: shop\nroot: cid\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('cid'), 'INXT upload\nname: shop\nroot: cid\nuntil: 2023-11-14T22:13:20.000Z'],

@@ -47,6 +47,7 @@ const mayImport: Record<string, readonly string[]> = {
     'config',
     'content',
     'edge/rules/check-rule.ts',
+    'edge/rules/password-cookie.ts',
     'edge/sites',
     'overlay',
     'registry-contract',

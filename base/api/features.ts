@@ -35,6 +35,9 @@ export const features = {
   'partial-zone-reads': { release: '0.6.0', phrase: 'reads of a part of a zone' },
   'query-statistics': { release: '0.6.0', phrase: 'statistics of DNS queries' },
   'conditional-notes': { release: '0.6.0', phrase: 'conditional changes of the kept versions' },
+  'query-rules': { release: '0.6.0', phrase: 'conditions on the query' },
+  bans: { release: '0.6.0', phrase: 'bans' },
+  'password-forms': { release: '0.6.0', phrase: 'password forms' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -6,12 +6,13 @@
 import * as v from 'valibot'
 import { parseIpNetwork } from '../ip-address.ts'
 import { about, hex, type Infer, wholeNumber } from '../schema.ts'
+import type { Feature } from './features.ts'
 import { defineRoutes } from './route.ts'
 
 export const ruleLimits = {
   /** Rules in force for one site. */
   rulesMax: 500,
-  /** Hosts, paths, user agents and header fields in all rules of a site. */
+  /** Hosts, paths, query parameters, user agents and header fields in all rules of a site. */
   patternsMax: 2000,
   /** Addresses and networks in one list. */
   addressesMax: 20_000,
@@ -23,6 +24,10 @@ export const ruleLimits = {
   summaryLengthMax: 300,
   /** Time that a sign-in service gets for its test. An application may have to start first. */
   signInTestMs: 30_000,
+  /** Lifetime of the cookie of a password form. */
+  defaultSessionS: 7 * 86_400,
+  /** Bans in one response of an edge. */
+  listedBansMax: 1000,
 } as const
 
 /** In the order of evaluation. */
@@ -41,6 +46,8 @@ const anyOf = <Item extends v.GenericSchema>(item: Item, countMax: number, descr
   about(v.optional(v.pipe(v.array(item), v.minLength(1), v.maxLength(countMax))), description)
 const upTo = (max: number) => v.pipe(wholeNumber, v.minValue(1), v.maxValue(max))
 const date = upTo(8e15)
+const daysMax = (days: number) =>
+  v.pipe(wholeNumber, v.minValue(1), v.maxValue(days * 86_400, `must be at most ${days} days`))
 const fieldName = text(/^[A-Za-z][\w-]{0,63}$/, 'the name of a header field')
 const fieldText = text(/^[ -~]{1,200}$/, 'up to 200 ASCII characters')
 const network = v.pipe(
@@ -55,6 +62,11 @@ const conditions = fields({
     'Host names. `*.example.com` matches every host below example.com.',
   ),
   paths: anyOf(line(500), 20, 'Path patterns, such as `/admin/*`.'),
+  queries: anyOf(
+    fields({ name: line(200), value: v.optional(line(200)) }),
+    20,
+    'Query parameters, decoded. Without `value`, any value matches. A `*` at either end of `value` matches any text.',
+  ),
   methods: anyOf(text(/^[A-Z-]{1,30}$/, 'a method such as POST'), 20, 'Methods. GET includes HEAD.'),
   addresses: anyOf(network, ruleLimits.addressesMax, 'Addresses and networks.'),
   countries: anyOf(text(/^[A-Z]{2}$/, 'a country code such as DE'), 250, 'Country codes.'),
@@ -62,7 +74,7 @@ const conditions = fields({
   headers: anyOf(
     fields({ name: fieldName, value: v.optional(fieldText) }),
     20,
-    'Header fields. Without `value`, any value matches. A `*` at either end of `value` matches any text.',
+    'Header fields, with values as in `queries`.',
   ),
 })
 
@@ -94,13 +106,32 @@ export const siteRule = v.variant('action', [
     keepsPath: about(v.optional(v.boolean()), 'Appends the path and the query of the request to `to`.'),
     ...common,
   }),
-  fields({ action: v.literal('limit'), count: upTo(9_999_999), periodS: upTo(7 * 86_400), ...common }),
+  fields({
+    action: v.literal('limit'),
+    count: upTo(9_999_999),
+    periodS: upTo(7 * 86_400),
+    banS: about(
+      v.optional(daysMax(30)),
+      'Bans a client that exceeds the rate from the whole site for this time.',
+    ),
+    statuses: anyOf(
+      text(/^[2-5](\d\d|xx)$/, 'a status such as 404, or a class such as 4xx'),
+      20,
+      'Counts the responses with these statuses, such as `404` or `4xx`, in place of requests. Needs `banS`.',
+    ),
+    ...common,
+  }),
   fields({
     action: v.literal('password'),
     secret: about(
       text(/^[A-Z_][A-Z0-9_]{0,99}$/, 'the name of a secret in capitals'),
       'Name of the secret that holds the passwords.',
     ),
+    form: about(
+      v.optional(v.literal(true)),
+      'Asks with a form and sets a cookie. Default: Basic authentication.',
+    ),
+    sessionS: about(v.optional(daysMax(365)), 'Lifetime of that cookie. Default: 7 days.'),
     ...common,
   }),
   fields({
@@ -123,6 +154,21 @@ export const ruleChange = v.object({
   signature: hex(65),
 })
 
+const bans = v.object({
+  bans: about(
+    v.array(
+      v.object({
+        client: about(network, 'An IPv4 address, or an IPv6 network.'),
+        rule: ruleChange.entries.id,
+        at: date,
+        untilAt: date,
+      }),
+    ),
+    `The newest ${ruleLimits.listedBansMax} bans.`,
+  ),
+  count: about(wholeNumber, 'Number of bans, including those that are not listed.'),
+})
+
 export const ruleApi = defineRoutes({
   list: {
     method: 'GET',
@@ -142,6 +188,26 @@ export const ruleApi = defineRoutes({
     bytesMax: ruleLimits.ruleBytesMax,
     body: ruleChange,
     response: v.object({}),
+  },
+  listBans: {
+    method: 'GET',
+    path: '/inxt/rules/<name>/bans',
+    summary: 'Returns the clients that the rules of a site have banned at this edge.',
+    caller: 'publisher',
+    action: 'logs',
+    rate: { perS: 2, burst: 60 },
+    response: bans,
+  },
+  liftBans: {
+    method: 'POST',
+    path: '/inxt/rules/<name>/lift-bans',
+    summary: 'Ends bans at this edge, and returns them.',
+    caller: 'publisher',
+    action: 'manage',
+    rate: { perS: 2, burst: 60 },
+    bytesMax: 1024,
+    body: fields({ address: about(v.optional(network), 'An address or a network. Default: all clients.') }),
+    response: bans,
   },
   testSignIn: {
     method: 'POST',
@@ -172,6 +238,15 @@ export type RuleChange = Infer<typeof ruleChange>
 
 export const isInForce = ({ rule }: Pick<RuleChange, 'rule'>, now: number): boolean =>
   rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
+
+/** Returns what an edge needs for a rule. An edge without it drops the whole rule. */
+export function featuresOf(rule: SiteRule): Feature[] {
+  const features: Feature[] = ['rules']
+  if (rule.when?.queries ?? rule.unless?.queries) features.push('query-rules')
+  if (rule.action === 'limit' && rule.banS !== undefined) features.push('bans')
+  if (rule.action === 'password' && rule.form) features.push('password-forms')
+  return features
+}
 
 /** Whether a rule keeps some visitors from the content. */
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean =>

@@ -49,6 +49,10 @@ export class KeyedRates {
     Atomics.sub(this.#freeAt, this.#slotOf(key), intervalNsOf(rate))
   }
 
+  reset(key: string): void {
+    Atomics.store(this.#freeAt, this.#slotOf(key), 0n)
+  }
+
   #slotOf(key: string): number {
     const first = (seededHash(key, this.#seed) & (sets - 1)) * ways
     const tag = seededHash(key, ~this.#seed) || 1

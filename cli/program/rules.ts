@@ -6,6 +6,7 @@ import { collect, example, onChain, wholeNumber, withWallet } from './options.ts
 import { siteWords } from './publishing.ts'
 
 const rules = () => import('../commands/rule/rule.ts')
+const bans = () => import('../commands/rule/bans.ts')
 
 const nameWords = ['<name>', 'name of the site, without suffix'] as const
 const yesOption = ['--yes', 'accept less protection without a prompt', false] as const
@@ -24,6 +25,7 @@ export function addRules(program: Command): void {
     .optionsGroup('Conditions (repeatable; each kind must match):')
     .option('--host <host>', 'host name, or *.example.com', collect)
     .option('--path <pattern>', 'path, such as /admin/*', collect)
+    .option('--query <parameter>', 'name, or name=value; the value may begin or end with *', collect)
     .option('--method <method>', 'method, such as POST', collect)
     .option('--address <address>', 'address of the visitor, or a network such as 192.0.2.0/24', collect)
     .option('--address-file <file>', 'file with an address or network on each line', collect)
@@ -33,14 +35,30 @@ export function addRules(program: Command): void {
     .optionsGroup('Exceptions (repeatable; one match is enough):')
     .option('--except-host <host>', 'host exempt from the rule', collect)
     .option('--except-path <pattern>', 'path exempt from the rule', collect)
+    .option('--except-query <parameter>', 'query parameter that exempts a request', collect)
+    .option('--except-method <method>', 'method exempt from the rule', collect)
     .option('--except-address <address>', 'address or network exempt from the rule', collect)
     .option('--except-address-file <file>', 'file with such addresses', collect)
     .option('--except-country <code>', 'country exempt from the rule', collect)
+    .option('--except-user-agent <text>', 'part of User-Agent that exempts a request', collect)
+    .option('--except-header <field>', 'header that exempts a request', collect)
     .optionsGroup('For one action:')
     .option('--skip <action>', 'allow: skip only the rules with this action (repeatable)', collect)
     .option('--page <file>', 'maintenance: HTML file to show')
     .option('--status <status>', 'redirect: 301, 302, 303, 307 or 308 (default: 302)', wholeNumber)
     .option('--keep-path', 'redirect: append the path and query of the request')
+    .option(
+      '--ban <duration>',
+      'limit: ban a client above the rate from the site, such as for 1h',
+      durationMs,
+    )
+    .option(
+      '--count-status <status>',
+      'limit: count only such responses, as 404 or 4xx (repeatable)',
+      collect,
+    )
+    .option('--form', 'password: ask with a form and set a cookie (default: Basic authentication)')
+    .option('--session <duration>', 'password: lifetime of that cookie (default: 7d)', durationMs)
     .option('--secret <name>', 'password: existing secret to use (default: a prompt, or standard input)')
     .option(
       '--copies <count>',
@@ -78,4 +96,15 @@ export function addRules(program: Command): void {
     .option(...skipTrialOption)
     .option(...yesOption)
     .action(async (name, id, options) => (await rules()).ruleRemove(name, id, options))
+
+  example(withWallet(onChain(rule.command('bans'))), 'inxt rule bans mysite')
+    .description('list the clients that a limit has banned, at all edges')
+    .argument(...siteWords)
+    .action(async (name, options) => (await bans()).ruleBans(name, options))
+
+  example(withWallet(onChain(rule.command('unban'))), 'inxt rule unban mysite 192.0.2.7')
+    .description('lift bans at every edge')
+    .argument(...nameWords)
+    .argument('<client>', 'address, network, or all')
+    .action(async (name, client, options) => (await bans()).ruleUnban(name, client, options))
 }

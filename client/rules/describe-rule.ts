@@ -16,7 +16,7 @@ export function describeRule(rule: SiteRule, showsValues = true): RuleTexts {
   return { effect: effectOf(rule), when: unless ? `${when}, except ${unless}` : when }
 }
 
-/** Leaves out the values of header fields, which may be tokens. */
+/** Leaves out the values of header fields and of query parameters, which may be tokens. */
 export function ruleSummary(rule: SiteRule): string {
   const { effect, when } = describeRule(rule, false)
   const text = `${effect}: ${when}`
@@ -30,10 +30,19 @@ function effectOf(rule: SiteRule): string {
       return rule.skips ? `allow, skipping ${rule.skips.join(', ')}` : 'allow'
     case 'redirect':
       return `redirect to ${rule.to}${rule.keepsPath ? ' with the path' : ''}`
-    case 'limit':
-      return `limit to ${counted(rule.count, 'request')} in ${rule.periodS} s`
-    case 'password':
-      return `password (secret ${rule.secret})`
+    case 'limit': {
+      const events = rule.statuses
+        ? `${counted(rule.count, 'response')} with status ${rule.statuses.join(' or ')}`
+        : counted(rule.count, 'request')
+      const ban = rule.banS === undefined ? '' : `, then ban for ${periodText(rule.banS)}`
+      return `limit to ${events} in ${rule.periodS} s${ban}`
+    }
+    case 'password': {
+      const session = periodText(rule.sessionS ?? ruleLimits.defaultSessionS)
+      return rule.form
+        ? `password form (secret ${rule.secret}, session ${session})`
+        : `password (secret ${rule.secret})`
+    }
     case 'auth':
       return `auth by ${rule.url}`
     default:
@@ -41,11 +50,24 @@ function effectOf(rule: SiteRule): string {
   }
 }
 
+/** Uses the largest unit that is exact. */
+function periodText(seconds: number): string {
+  const units = [
+    [86_400, 'day'],
+    [3600, 'hour'],
+    [60, 'minute'],
+    [1, 'second'],
+  ] as const
+  const [size, unit] = units.find(([one]) => seconds % one === 0)!
+  return counted(seconds / size, unit)
+}
+
 function conditionTexts(conditions: RuleConditions | undefined, showsValues: boolean): string[] {
-  const { hosts, paths, methods, addresses, countries, agents, headers } = conditions ?? {}
+  const { hosts, paths, queries, methods, addresses, countries, agents, headers } = conditions ?? {}
   const lists = {
     host: hosts,
     path: paths,
+    query: queries?.map(({ name, value }) => (value && showsValues ? `${name}=${value}` : name)),
     method: methods,
     address: addresses,
     country: countries,

@@ -69,6 +69,8 @@ function isAsStrong(rule: SiteRule, other: SiteRule): boolean {
     case 'limit':
       return (
         other.action === 'limit' &&
+        `${rule.statuses}` === `${other.statuses}` &&
+        (rule.banS ?? 0) >= (other.banS ?? 0) &&
         rule.count <= other.count &&
         rule.count * other.periodS <= other.count * rule.periodS
       )

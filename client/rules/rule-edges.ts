@@ -1,22 +1,30 @@
-// Reads the rules of a site from all edges, and sends a change to all of them, over the encrypted channel.
+// Reads the rules and bans of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
 import { hasFeature } from '../../base/api/features.ts'
-import { type RuleChange, ruleApi, ruleLimits } from '../../base/api/rules.ts'
+import { featuresOf, type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import type { Infer } from '../../base/schema.ts'
 import { listed } from '../../base/text/counted.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { logsRoot, signInTestRoot, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import {
+  liftBansRoot,
+  logsRoot,
+  signInTestRoot,
+  statisticsRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import { type MissingFeature, missingFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
-import { readRights, type SiteRights } from '../rights.ts'
+import { readRights, requireRight, type SiteRights } from '../rights.ts'
 import { signedGrant } from '../signed-grant.ts'
+import { withWallet } from '../signed-request.ts'
+import { type SiteRequest, siteOf } from '../site-request.ts'
 import { pagesOfSite } from '../smoke-test/choose-pages.ts'
 import type { SmokeTarget } from '../smoke-test/smoke-test.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
@@ -31,12 +39,31 @@ interface RuleSite {
   readonly name: string
 }
 
+type Bans = Infer<typeof ruleApi.listBans.response>
+export type EdgeBans = Bans & { readonly edge: string }
+
 const grantMs = 60_000
 const timeoutMs = 15_000
 const signInTestersMax = 5
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
+const faultLines = (faults: ReadonlyMap<string, Fault>): string =>
+  [...faults].map(([address, { message }]) => `\n${address}: ${message}`).join('')
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
+
+/** Faults: access/denied, net/unreachable, chain/*. */
+export async function withRuleEdges<T>(
+  request: SiteRequest,
+  right: 'logs' | 'manage',
+  use: (edges: RuleEdges, name: string, chain: OpenChain) => Promise<T>,
+): Promise<T> {
+  const name = await siteOf(request)
+  return withWallet(request, async (chain, wallet) => {
+    await requireRight(chain, wallet.address, right, name)
+    await using edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
+    return await use(edges, name, chain)
+  })
+}
 
 export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
@@ -44,6 +71,8 @@ export class RuleEdges implements AsyncDisposable {
   readonly outdated: MissingFeature | undefined
   readonly isPrivate: boolean
   readonly #site: RuleSite
+  readonly #allReports: readonly EdgeReport[]
+  /** Without the outdated edges. */
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
   readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
@@ -52,6 +81,7 @@ export class RuleEdges implements AsyncDisposable {
     this.rights = rights
     this.outdated = missingFeature(reports, 'rules')
     this.#site = site
+    this.#allReports = reports
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
     this.isPrivate = isPrivateNetwork(site.chain.addresses)
@@ -62,6 +92,14 @@ export class RuleEdges implements AsyncDisposable {
     const [rights, reports] = await Promise.all([readRights(site.chain, site.name), edgeReports(site)])
     requireLive(reports)
     return new RuleEdges(site, rights, reports, await PrivateEdges.open(site.chain))
+  }
+
+  /** Returns the edges whose release would ignore this rule. */
+  unableFor(rule: SiteRule): MissingFeature | undefined {
+    // An edge that lacks an older feature lacks the newer ones too.
+    return featuresOf(rule)
+      .flatMap(feature => missingFeature(this.#allReports, feature) ?? [])
+      .sort((a, b) => b.addresses.length - a.addresses.length)[0]
   }
 
   /** Returns the last change of each rule, the oldest first. Faults: access/denied, net/unreachable. */
@@ -85,6 +123,44 @@ export class RuleEdges implements AsyncDisposable {
       changes: mergeChanges([...this.#stored.values()], isAuthentic),
       unanswered: addressesOf(this.#reports.filter(({ edge }) => !this.#stored.has(edge))),
     }
+  }
+
+  /** `faults` are by the address of the edge. Faults: access/denied, net/unreachable. */
+  async readBans(): Promise<{ answers: EdgeBans[]; faults: ReadonlyMap<string, Fault> }> {
+    const call = { params: { name: this.#site.name }, authorization: await this.#grant(logsRoot), timeoutMs }
+    return this.#askForBans(edge => callEdge(this.#channel.encrypted(edge), ruleApi.listBans, call))
+  }
+
+  /** Returns the lifted bans. Faults: rule/unconfirmed, or the refusal of all edges. */
+  async liftBans(address: string | undefined, warn: (text: string) => void = () => {}): Promise<EdgeBans[]> {
+    const authorization = await this.#grant(liftBansRoot)
+    const call = { params: { name: this.#site.name }, body: { address }, authorization, timeoutMs }
+    const { answers, faults } = await this.#askForBans(edge =>
+      callEdge(this.#channel.encrypted(edge), ruleApi.liftBans, call),
+    )
+    if (faults.size === 0) return answers
+    if (!this.#areLeftOut(faults))
+      throw new Fault('rule/unconfirmed', `these edges may still ban the client:${faultLines(faults)}`, {
+        meaning: 'The other edges have lifted their bans.',
+        hint: 'Run the command again when these edges answer. An edge that restarts forgets its bans.',
+      })
+    warn(`These edges are not in DNS, and did not answer: ${listed([...faults.keys()])}`)
+    return answers
+  }
+
+  /** An edge of an earlier release has no bans. */
+  async #askForBans(call: (edge: NetworkEdge) => Promise<Bans>) {
+    const able = this.#reports.filter(({ status }) => status === undefined || hasFeature(status, 'bans'))
+    const outcomes = await Promise.all(
+      able.map(({ edge }) => whenRegistered(() => call(edge)).catch(asFault)),
+    )
+    const [answers, faults] = [[] as EdgeBans[], new Map<string, Fault>()]
+    for (const [i, outcome] of outcomes.entries())
+      if (isFault(outcome)) faults.set(able[i]!.edge.address, outcome)
+      else answers.push({ ...outcome, edge: able[i]!.edge.address })
+    const [first] = faults.values()
+    if (answers.length === 0 && first !== undefined) throw first
+    return { answers, faults }
   }
 
   /** Returns the edges that enforce rules, and the pages that visitors request. Faults: wallet/*. */
@@ -139,32 +215,33 @@ export class RuleEdges implements AsyncDisposable {
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
       if (isFault(answer) && !isStored) faults.set(edge.address, answer)
     }
-    await Promise.all(this.#reports.map(sendTo))
-    const confirmed = addressesOf(this.#reports).filter(address => !faults.has(address))
+    const unable = (change.rule && this.unableFor(change.rule)?.addresses) ?? []
+    const reports = this.#reports.filter(({ edge }) => !unable.includes(edge.address))
+    await Promise.all(reports.map(sendTo))
+    const confirmed = addressesOf(reports).filter(address => !faults.has(address))
     const [first] = faults.values()
     if (first === undefined) return confirmed
     if (confirmed.length === 0 && ![...faults.values()].some(({ code }) => code.startsWith('net/')))
       throw first
-    // An owner cannot repair or remove the dead edge of a stranger.
-    const statuses = this.#reports.map(({ status }) => status)
-    if (
-      !this.isPrivate &&
-      confirmed.length > 0 &&
-      [...faults.keys()].every(one => isLeftOut(one, statuses))
-    ) {
+    if (confirmed.length > 0 && this.#areLeftOut(faults)) {
       warn(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
       return confirmed
     }
     const what = `${change.rule ? 'rule' : 'the removal of rule'} ${change.id}`
-    const lines = [...faults].map(([address, { message }]) => `\n${address}: ${message}`)
-    const count = `only ${confirmed.length} of ${this.#reports.length} edges`
+    const count = `only ${confirmed.length} of ${reports.length} edges`
     // The action no longer finds a rule that some edges have removed.
     const hint = `Repair or remove these edges. Then run: inxt rule remove ${call.params.name} ${change.id}`
     throw new Fault(
       'rule/unconfirmed',
-      `${count} confirmed ${what}. These did not:${lines.join('')}`,
+      `${count} confirmed ${what}. These did not:${faultLines(faults)}`,
       change.rule ? {} : { hint },
     )
+  }
+
+  /** An owner cannot repair or remove the dead edge of a stranger. */
+  #areLeftOut(faults: ReadonlyMap<string, Fault>): boolean {
+    const statuses = this.#reports.map(({ status }) => status)
+    return !this.isPrivate && [...faults.keys()].every(one => isLeftOut(one, statuses))
   }
 
   #serving(): EdgeReport[] {

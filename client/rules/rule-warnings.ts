@@ -24,11 +24,18 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
     for (const path of when?.paths ?? [])
       if (!/[*.]/.test(path) && (isForInsiders || path.endsWith('/')))
         yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
+  if (isForInsiders && (unless?.queries ?? unless?.agents))
+    yield 'Visitors choose their query and user agent, so everybody who knows the exception can pass.'
+  if (action === 'limit' && rule.statuses?.some(status => status.startsWith('5')))
+    yield 'The rule counts server errors, so an outage of the site can ban ordinary visitors.'
   for (const { id, rule: other } of others) {
     if (other.action === 'allow' && isProtective(rule) && (other.skips?.some(one => one === action) ?? true))
       yield `Rule ${id} exempts some requests from this rule (${ruleSummary(other)}).`
-    const differs = rule.action === 'password' && other.action === 'password' && rule.secret !== other.secret
-    if (differs && (appliesToAllOf(rule, other) || appliesToAllOf(other, rule)))
+    if (rule.action !== 'password' || other.action !== 'password') continue
+    if (!appliesToAllOf(rule, other) && !appliesToAllOf(other, rule)) continue
+    if (rule.form || other.form)
+      yield `Rule ${id} also asks for a password, and visitors must pass both. Remove it if this rule replaces it.`
+    else if (rule.secret !== other.secret)
       yield `Rule ${id} also asks for a password. Where both apply, only a password that both accept works.`
   }
 }

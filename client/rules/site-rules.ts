@@ -6,18 +6,15 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
-import { requireRight } from '../rights.ts'
-import { withWallet } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../site-secrets.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
+import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { isProtective } from './lost-protection.ts'
 import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
-import { RuleEdges } from './rule-edges.ts'
+import { type RuleEdges, withRuleEdges } from './rule-edges.ts'
+import { deleteSecrets, storeSecrets } from './rule-secrets.ts'
 import { addIfWorking, canBreakPages, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
 import { ruleWarnings } from './rule-warnings.ts'
 import { judgeSignIn } from './sign-in-test.ts'
@@ -71,7 +68,7 @@ const yesHint = 'If you want that, answer y, or run the command with --yes.'
 
 /** Lists the rules of a site and their history. Faults: access/denied, net/unreachable, chain/*. */
 export function listRules(request: SiteRequest): Promise<SiteRules> {
-  return withRules(request, 'logs', async (edges, name, chain) => {
+  return withRuleEdges(request, 'logs', async (edges, name, chain) => {
     const { record, nameOf } = edges.rights
     const { changes, unanswered } = await edges.read()
     const answering = request.network.edges.filter(({ address }) => !unanswered.includes(address))
@@ -81,6 +78,11 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
       return undefined
     })
     if (edges.outdated) request.onWarning?.(edges.outdated.what)
+    for (const { id, rule } of inForce(changes)) {
+      const lacking = edges.unableFor(rule)
+      if (lacking && lacking.what !== edges.outdated?.what)
+        request.onWarning?.(`Rule ${id} does not apply at all edges: ${lacking.what}. ${lacking.hint}`)
+    }
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
         id,
@@ -105,9 +107,10 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const { onWarning } = request
   const rule = completeRule(request)
   const summary = ruleSummary(rule)
-  return withRules(request, 'manage', async (edges, name, chain) => {
-    if (edges.outdated) {
-      const { addresses, what, hint } = edges.outdated
+  return withRuleEdges(request, 'manage', async (edges, name, chain) => {
+    const unable = edges.unableFor(rule)
+    if (unable) {
+      const { addresses, what, hint } = unable
       if (addresses.length === request.network.edges.length)
         throw new Fault('rule/unsupported', what, { hint })
       if (!request.allowEarlierEdges) throw new Fault('rule/unsupported', what)
@@ -134,7 +137,11 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     )
     if (rule.action === 'password') {
       requirePasswordExpires(rule, sharing)
-      await preparePassword(request, rule.secret)
+      await storeSecrets(
+        request,
+        rule,
+        present.map(one => one.rule),
+      )
       for (const one of sharing) onWarning?.(`The new password replaces that of rule ${one.id}.`)
     }
     const others = present.filter(one => one !== same)
@@ -147,7 +154,13 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       await edges.send(await signRemoval(edges, added), onWarning)
       for (const one of sharing)
         onWarning?.(`Rule ${one.id} keeps the new password, because nobody can read the former one.`)
-      if (request.password !== undefined) await deletePassword(request, added, (await edges.read()).changes)
+      if (rule.action === 'password')
+        await deleteSecrets(
+          request,
+          rule,
+          rulesBeside(id, (await edges.read()).changes),
+          request.password !== undefined,
+        )
     }
     const undoCommand = `inxt rule remove ${name} ${id}`
     const confirmed =
@@ -168,7 +181,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
  * agree if the rule protects the site. If a page breaks, the rule returns with a new id. Faults as `addRule`.
  */
 export function removeRule(request: RuleRequest & { readonly id: string }): Promise<ChangedRule> {
-  return withRules(request, 'manage', async (edges, name) => {
+  return withRuleEdges(request, 'manage', async (edges, name) => {
     const { changes, unanswered } = await edges.read()
     const found = findRule(changes, request.id, name, unanswered)
     const { onWarning } = request
@@ -181,7 +194,7 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
       rule === undefined || !isInForce(found, Date.now()) || request.skipTrial
         ? await change()
         : await removeIfWorking(await edges.smokeTarget(), { rule, change, undo, onWarning })
-    await deletePassword(request, found, changes)
+    await deleteSecrets(request, rule, rulesBeside(id, changes))
     return { id, summary, edges: confirmed }
   })
 }
@@ -210,36 +223,11 @@ async function restoreRule(
     )
 }
 
-/** Deletes the secret that `addRule` made for a removed rule, unless another rule has it too. */
-async function deletePassword(
-  request: SiteRequest,
-  removed: RuleChange,
-  changes: readonly RuleChange[],
-): Promise<void> {
-  const key = secretOf(removed)
-  if (!key?.startsWith(secretPrefix)) return
-  if (inForce(changes).some(one => one.id !== removed.id && secretOf(one) === key)) return
-  await deleteSecret({ ...request, key }).catch(error => {
-    if (!isFault(error)) throw error
-    request.onWarning?.(`The secret ${key} of the rule was not deleted: ${error.message}`)
-  })
-}
-
-async function withRules<T>(
-  request: SiteRequest,
-  right: 'logs' | 'manage',
-  use: (edges: RuleEdges, name: string, chain: OpenChain) => Promise<T>,
-): Promise<T> {
-  const name = await siteOf(request)
-  return withWallet(request, async (chain, wallet) => {
-    await requireRight(chain, wallet.address, right, name)
-    await using edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
-    return await use(edges, name, chain)
-  })
-}
-
 const inForce = (changes: readonly RuleChange[]) =>
   changes.filter((one): one is RuleChange & { rule: SiteRule } => isInForce(one, Date.now()))
+
+const rulesBeside = (id: string, changes: readonly RuleChange[]): SiteRule[] =>
+  inForce(changes).flatMap(one => (one.id === id ? [] : one.rule))
 
 const secretOf = ({ rule }: Pick<RuleChange, 'rule'>) =>
   rule?.action === 'password' ? rule.secret : undefined
@@ -257,18 +245,9 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
     ![rule.when, rule.unless].some(all => Object.values(all ?? {}).some(Boolean))
   )
     throw new Fault('input/invalid', 'a block rule without a condition would block every visitor', {
-      hint: 'Specify addresses, countries or user agents. To block everybody, use the path /*.',
+      hint: 'Specify addresses, countries, user agents or a query. To block everybody, use the path /*.',
     })
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
-}
-
-/** Without its secret, a rule would refuse everybody. */
-async function preparePassword(request: AddRuleRequest, key: string): Promise<void> {
-  if (request.password !== undefined) return setSecrets({ ...request, values: { [key]: request.password } })
-  if ((await listSecrets(request)).some(one => one.key === key && !one.isPreview)) return
-  throw new Fault('input/invalid', `${request.site} has no secret ${key}`, {
-    hint: `Set it first: inxt secret set ${key} ${request.site}`,
-  })
 }
 
 function findRule(changes: RuleChange[], typed: string, name: string, unanswered: string[]): RuleChange {

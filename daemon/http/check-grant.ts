@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { publisherApi } from '../../base/api/publisher.ts'
 import type { GrantAction } from '../../base/api/route.ts'
+import { ruleApi } from '../../base/api/rules.ts'
 import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import type { ClientLimits } from '../../base/limits/client-limits.ts'
@@ -16,6 +17,7 @@ import {
   decodeGrant,
   type Grant,
   grantText,
+  liftBansRoot,
   logsRoot,
   secretsRoot,
   signerOf,
@@ -131,6 +133,7 @@ async function requiredRoot(
   if (isTrial(route)) return root === trialRoot + params['root'] ? root : undefined
   if (route.path === smokeTestApi.visitsOfSite.path && action === 'publish' && root.startsWith(trialRoot))
     return root
+  if (route.path === ruleApi.liftBans.path) return root === liftBansRoot ? root : undefined
   if (action === 'publish' || action === 'publish-previews') return formatCid(parseCid(root))
   const required =
     action === 'command'

@@ -136,7 +136,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const variants = variantsFrom(context)
   sources.checkOrigins(stored, originState)
   const ingress = createIngress({
-    accessRates: shareAccessRates(group),
+    accessRates: shareAccessRates(group, sources.siteRules.limits.memory),
     suffixes: [settings['edge.suffix']],
     ownHosts,
     sites,

@@ -1,15 +1,12 @@
-// The budgets of access rules and of wrong passwords, which hold for all threads together.
+// The budgets of access rules and of wrong passwords, and the bans, which hold for all threads together.
 
-import { randomInt } from 'node:crypto'
 import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
-import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
-import { allocateKeyedRates } from '../../base/limits/keyed-rates.ts'
+import { allocateLimits, type LimitMemory } from '../../edge/rules/client-limits.ts'
 
-export const accessRates = topic<undefined, SharedRates>('readers.accessRates')
+export const accessRates = topic<undefined, LimitMemory>('readers.accessRates')
 
-export function shareAccessRates(group: ThreadGroup | undefined): SharedRates {
-  const memory = allocateKeyedRates(randomInt(2 ** 30))
+export function shareAccessRates(group: ThreadGroup | undefined, memory = allocateLimits()): LimitMemory {
   group?.handle(accessRates, () => memory)
   return memory
 }

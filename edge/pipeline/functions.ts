@@ -71,7 +71,7 @@ export function answerByFunction(
   findRules?: FindRules,
 ): (context: RequestContext, route: string) => Answer {
   return (context, route) => {
-    const { request, password } = context
+    const { request, password, passwordCookies } = context
     if (loops(request.fields, proxyName)) return loopDetected()
     const site = required(context, 'site')
     const { host } = required(context, 'authority')
@@ -88,7 +88,9 @@ export function answerByFunction(
         service.request(
           site,
           route,
-          (password ?? visit) === undefined ? sent : withChanges(sent, { password, visit }),
+          (password ?? passwordCookies ?? visit) === undefined
+            ? sent
+            : withChanges(sent, { password, passwordCookies, visit }),
         ),
       ),
     ).then(
@@ -112,8 +114,8 @@ function visitOf(context: RequestContext): Visit {
   const { client, secure, version, addedFields = [] } = context.request
   const host = formatAuthority(required(context, 'authority'))
   const addedNames = addedFields.map(([name]) => name.toLowerCase())
-  const { logins, isVersionHost } = context
-  const admission = context.request.filesOf ? undefined : { logins, isVersionHost }
+  const { logins, sessions, isVersionHost } = context
+  const admission = context.request.filesOf ? undefined : { logins, sessions, isVersionHost }
   return { client, secure, version, host, addedNames, admission }
 }
 

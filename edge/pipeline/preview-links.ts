@@ -13,11 +13,11 @@ import { labelIn } from '../gateway/cid-subdomains.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { AccessGuard } from '../rules/access-guard.ts'
 import { discard } from '../semantics/body.ts'
+import { cookiesOf, withCookies } from '../semantics/cookies.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
 import {
   emptyResponse,
   type Field,
-  fieldLines,
   fieldValue,
   type IngressResponse,
   isNamed,
@@ -136,15 +136,11 @@ async function showPage(
   return redirectTo(`${url}${url.includes('?') ? '&' : '?'}${tokenStart}${versionId(version.root)}~${token}`)
 }
 
-const cookiesOf = (fields: readonly Field[]): string[] =>
-  fieldLines(fields, 'cookie').flatMap(line => line.split(';').map(one => one.trim()))
-
 function withoutTokens(context: RequestContext): RequestContext {
   const { request } = context
   const target = required(context, 'target')
   const cookies = cookiesOf(request.fields).filter(one => !one.startsWith(tokenStart))
-  const fields = request.fields.filter(([name]) => !isNamed(name, 'cookie'))
-  if (cookies.length > 0) fields.push(['Cookie', cookies.join('; ')])
+  const fields = withCookies(request.fields, cookies)
   return {
     ...context,
     request: withChanges(request, { fields, target: withoutLinkToken(request.target) }),

@@ -32,6 +32,7 @@ test('each condition selects requests, and exempts them', async t => {
     [{ hosts: ['*.shop.example'] }, '/', at('A.b.shop.example.:80')],
     [{ paths: ['/*.php'] }, '/a/B.PHP?x', {}],
     [{ paths: ['/büro/:id'] }, '/bu%CC%88ro/1', {}],
+    [{ queries: [{ name: 'do', value: 'login' }] }, '/?id=a&d%6f=login', {}],
     [{ methods: ['POST'] }, '/', { method: 'POST' }],
     [{ addresses: ['2001:db8::/32', '127.0.1.0/24'] }, '/', from('127.0.1.9')],
     [{ countries: ['DE'] }, '/', from('127.0.2.1')],
@@ -44,6 +45,36 @@ test('each condition selects requests, and exempts them', async t => {
     await (await start(t, [{ action: 'block', unless: when }])).expect([path, 200, sent], ['/', 403])
     await (await start(t, [password, { action: 'allow', when }])).expect([path, 200, sent], ['/', 401])
   }
+})
+
+test('a repeated parameter neither evades a block nor abuses an exception', async t => {
+  const queries = [{ name: 'do', value: 'login' }]
+  const twice = '/?do=login&do=admin'
+  await (await start(t, [{ action: 'block', when: { queries } }])).expect([twice, 403])
+  await (await start(t, [{ action: 'block', unless: { queries } }])).expect([twice, 403])
+  await (await start(t, [password, { action: 'allow', when: { queries } }])).expect([twice, 401])
+})
+
+test('hotlink protection is one block rule, and a Referer opens no other rule', async t => {
+  const referer = (value: string) => ({ headers: [{ name: 'Referer', value }] })
+  const { expect } = await start(t, [
+    {
+      action: 'block',
+      when: { paths: ['/*.png'], ...referer('http*') },
+      unless: referer('https://shop.example/*'),
+    },
+    { action: 'block', when: { addresses: ['127.0.1.1'] } },
+  ])
+  const [own, foreign] = ['https://shop.example/a', 'https://shop.example.test/'].map(referer => ({
+    headers: { referer },
+  }))
+  await expect(
+    ['/a.png', 200],
+    ['/a.png', 200, { headers: { referer: '' } }],
+    ['/a.png', 200, own!],
+    ['/', 200, foreign!],
+  )
+  await expect(['/a.png', 403, foreign!], ['/a.png', 403, { ...own, ...from('127.0.1.1') }])
 })
 
 test('actions have an order, and an allow rule skips only what it names', async t => {

@@ -1,10 +1,12 @@
 // Enforces the rules that belong to a site, for all its versions and tunnels. Nothing of a version is read before.
 
 import { fromUtf8 } from '../../base/bytes.ts'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Sites } from '../dependencies.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { AccessGuard, Next } from '../rules/access-guard.ts'
+import { changeSession, isSessionPath, withSessions } from '../rules/password-sessions.ts'
 import { type RuleMatcher, Visit } from '../rules/rule-matcher.ts'
 import { closed } from '../rules/rule-responses.ts'
 import { type RuleSet, ruleSetOf } from '../rules/rule-set.ts'
@@ -46,16 +48,31 @@ export function siteRules(find: FindRules, guard: AccessGuard): IngressStep {
     const set = find(context)
     if (set === undefined) return next(context)
     if (set === 'unknown') return rulesUnknown()
-    if (set.authRules.length === 0) return enforce(guard, new Visit(context), set, next)
-    const visit = new Visit(withoutIdentity(context, servicesOf(set.authRules)))
-    const services = servicesOf(set.authRules.filter(rule => rule.isForHost(visit)))
-    const service = services.find(one => isServicePath(context, one))
-    if (service === undefined) return enforce(guard, visit, set, next)
-    const others = set.select(visit).filter(({ effect }) => effect.action !== 'auth')
-    const pass: Next = admitted =>
-      guard.upgrade(admitted) ?? passToService(guard.sources.pull, service, admitted)
-    return guard.enforce(visit, set, others, pass)
+    if (set.formRules.length === 0) return withServices(guard, set, context, next)
+    if (!isSessionPath(context))
+      return andThen(withSessions(guard, set, context), known => withServices(guard, set, known, next))
+    const visit = new Visit(context)
+    const rules = set.select(visit).filter(guardsForm)
+    return guard.enforce(visit, set, rules, admitted => changeSession(guard, set, admitted))
   }
+}
+
+/** Rules about pages, such as a block of all POST requests, must not keep visitors from signing in. */
+function guardsForm({ effect: { action }, when, unless }: RuleMatcher): boolean {
+  if (action === 'block') return [when, unless].some(one => one.addresses ?? one.countries ?? one.agents)
+  return action === 'allow' || action === 'limit' || action === 'ban'
+}
+
+function withServices(guard: AccessGuard, set: RuleSet, context: RequestContext, next: Next): Answer {
+  if (set.authRules.length === 0) return enforce(guard, new Visit(context), set, next)
+  const visit = new Visit(withoutIdentity(context, servicesOf(set.authRules)))
+  const services = servicesOf(set.authRules.filter(rule => rule.isForHost(visit)))
+  const service = services.find(one => isServicePath(context, one))
+  if (service === undefined) return enforce(guard, visit, set, next)
+  const others = set.select(visit).filter(({ effect }) => effect.action !== 'auth')
+  const pass: Next = admitted =>
+    guard.upgrade(admitted) ?? passToService(guard.sources.pull, service, admitted)
+  return guard.enforce(visit, set, others, pass)
 }
 
 const servicesOf = (rules: readonly RuleMatcher[]) =>
@@ -67,7 +84,10 @@ function enforce(guard: AccessGuard, visit: Visit, set: RuleSet, next: Next): An
   const { method, target } = visit.request
   if (method !== 'GET' || !challengePath.test(target)) return guard.enforce(visit, set, rules, next)
   // An origin may order its own certificate. Authorities ask from many countries, and cannot log in.
-  const kept = rules.filter(({ effect, when }) => effect.action === 'limit' || when.addresses !== undefined)
+  const kept = rules.filter(
+    ({ effect, when }) =>
+      effect.action === 'limit' || effect.action === 'ban' || when.addresses !== undefined,
+  )
   return guard.enforce(visit, set, kept, async context =>
     onlyChallenge(
       target,

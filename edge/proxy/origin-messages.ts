@@ -37,6 +37,8 @@ export interface OriginRequest {
   readonly check?: IngressRequest['check']
   /** The Authorization field that passed the site's access rules. Forwarded only to other edges. */
   readonly password?: string | undefined
+  /** The cookies of password forms, which likewise only another edge may get. */
+  readonly passwordCookies?: string | undefined
   /** Set for a function that may pass the request on to an origin. */
   readonly visit?: Visit | undefined
   /** Can be created on first use: copy a request with `withChanges`. */

@@ -1,13 +1,9 @@
 // Carries out the rules that match a request. A rule that cannot be evaluated refuses the request.
 //
-// A password is sent by Basic authentication (RFC 7617), and is not passed on.
+// A password is sent by Basic authentication (RFC 7617) or by a form (password-sessions.ts), and is not passed on.
 
-import { hash, timingSafeEqual } from 'node:crypto'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { assert, isFault } from '../../base/fault.ts'
-import { networkOf } from '../../base/ip-address.ts'
-import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
-import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/keyed-rates.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { forwardAuth } from '../pipeline/forward-auth.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
@@ -15,15 +11,19 @@ import { readSecrets } from '../proxy/origin-server.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Answer, fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
+import { ClientLimits, type LimitMemory } from './client-limits.ts'
+import { missingSecret, type PasswordRule, type Secrets } from './password-cookie.ts'
+import { passwordForm } from './password-form.ts'
+import { hasUserNames, isAccepted } from './passwords.ts'
 import type { RuleMatcher, Visit } from './rule-matcher.ts'
 import {
   closed,
   forbidden,
+  isBanPage,
   maintenance,
   passwordRequired,
   redirect,
   toHttps,
-  tooMany,
   withoutSharing,
 } from './rule-responses.ts'
 import type { RuleSet } from './rule-set.ts'
@@ -47,17 +47,14 @@ export interface AccessSources {
 
 export type Next = (context: RequestContext) => Answer
 
-/** Wrong passwords allowed per client and site. */
-const wrongPasswords = { count: 20, periodS: 60 }
-
 export class AccessGuard {
   readonly sources: AccessSources
-  readonly #rates: KeyedRates
+  readonly limits: ClientLimits
   readonly #clients = memoized((): { country?: string } => ({}))
 
-  constructor(sources: AccessSources, rates: SharedRates = allocateKeyedRates(0)) {
+  constructor(sources: AccessSources, memory?: LimitMemory) {
     this.sources = sources
-    this.#rates = new KeyedRates(rates)
+    this.limits = new ClientLimits(memory)
   }
 
   /** `selected` are rules that `set.select` has returned. */
@@ -76,16 +73,36 @@ export class AccessGuard {
       const rules = binding.filter(rule => !allowing.some(allow => skips(allow, rule)))
       if (allowing.length > 0) note(visit.context, allowing[0]!)
       const refusal = this.#refusal(visit.context, rules)
-      if (refusal !== undefined) return refusal
-      if (!matching.some(rule => rule.keepsOut)) return next(visit.context)
-      // Outside a team, `_proxy.json` does not hide published files.
-      const hidesFiles = !set.isOfVersion || this.sources.isTeam()
-      const logins = rules.filter(({ effect }) => effect.action === 'password' || effect.action === 'auth')
-      return this.#logIn(visit.context, set, logins, context =>
-        andThen(next(context), response =>
-          hidesFiles || response.isRelayed ? withoutSharing(response) : response,
-        ),
-      )
+      const answer = refusal ?? this.#admit(visit.context, set, matching, rules, next)
+      return set.countsResponses ? this.#counted(visit.context, rules, answer) : answer
+    })
+  }
+
+  #admit(
+    context: RequestContext,
+    set: RuleSet,
+    matching: readonly RuleMatcher[],
+    binding: readonly RuleMatcher[],
+    next: Next,
+  ): Answer {
+    if (!matching.some(rule => rule.keepsOut)) return next(context)
+    // Outside a team, `_proxy.json` does not hide published files.
+    const hidesFiles = !set.isOfVersion || this.sources.isTeam()
+    const logins = binding.filter(({ effect }) => effect.action === 'password' || effect.action === 'auth')
+    return this.#logIn(context, set, logins, admitted =>
+      andThen(next(admitted), response =>
+        hidesFiles || response.isRelayed ? withoutSharing(response) : response,
+      ),
+    )
+  }
+
+  #counted(context: RequestContext, rules: readonly RuleMatcher[], answer: Answer): Answer {
+    return andThen(answer, response => {
+      // A ban would otherwise renew itself.
+      if (isBanPage(response)) return response
+      for (const { id, effect } of rules)
+        if (effect.action === 'limit') this.limits.countResponse(context, id, effect, response.status)
+      return response
     })
   }
 
@@ -122,9 +139,9 @@ export class AccessGuard {
       case 'redirect':
         return redirect(context, effect)
       case 'limit':
-        return this.#rates.take(budgetKey(context, id, effect), effect, receivedAt)
-          ? undefined
-          : tooMany(effect)
+        return this.limits.countRequest(context, id, effect)
+      case 'ban':
+        return this.limits.findBan(context, id)
       default:
         return undefined
     }
@@ -147,8 +164,10 @@ export class AccessGuard {
     if (effect.action === 'auth')
       return forwardAuth(this.sources.pull, effect)({ ...context, hasAuthService: true }, onward)
     assert(effect.action === 'password', 'a login is a password or forward auth')
+    if (effect.form)
+      return context.sessions?.includes(rule.id) ? onward(context) : this.#form(context, rule.id, effect)
     const password = context.password ?? fieldValue(request.fields, 'authorization')
-    return this.#checkPassword(context, effect.secret, password).then(refusal => {
+    return this.#checkPassword(context, effect, password).then(refusal => {
       // Scripts that send the password of a `_proxy.json` over HTTP without being asked go on working.
       if (refusal?.status === 401 && upgrade !== undefined) {
         const hasHttps = this.sources.hasCertificate?.(required(context, 'authority').host) ?? true
@@ -166,44 +185,49 @@ export class AccessGuard {
     return port === 0 ? undefined : toHttps(context, port)
   }
 
-  async #checkPassword(
+  /** Refuses the request if a secret of the rule is not available. */
+  async withSecrets<Result>(
     context: RequestContext,
-    secret: string,
-    password = '',
-  ): Promise<IngressResponse | undefined> {
+    rule: PasswordRule,
+    use: (secrets: Secrets) => Result,
+  ): Promise<Result | IngressResponse> {
     const { secretsOf, isByHash } = this.sources
-    const { receivedAt } = context.request
-    const { host } = required(context, 'authority')
-    if (isByHash(host)) return closed('a path with a password is served only under the name of its site')
+    if (isByHash(required(context, 'authority').host))
+      return closed('a path with a password is served only under the name of its site')
     const secrets = await readSecrets(secretsOf, required(context, 'site').label)
     if (secrets === undefined) return closed('this edge cannot read the secrets of the site')
-    if (!Object.hasOwn(secrets, secret)) return closed(`the secret ${secret} is not set`)
-    const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(password)?.[1]
-    if (sent === undefined) return passwordRequired(host)
-    const tries = budgetKey(context, 'password', wrongPasswords)
-    if (!this.#rates.take(tries, wrongPasswords, receivedAt)) return tooMany(wrongPasswords)
-    if (!isAccepted(Buffer.from(sent, 'base64').toString(), secrets[secret]!)) return passwordRequired(host)
-    this.#rates.refund(tries, wrongPasswords)
-    return undefined
+    const missing = missingSecret(rule, secrets)
+    return missing === undefined ? use(secrets) : closed(`the secret ${missing} is not set`)
+  }
+
+  #checkPassword(
+    context: RequestContext,
+    rule: PasswordRule,
+    field = '',
+  ): Promise<IngressResponse | undefined> {
+    return this.withSecrets(context, rule, secrets => {
+      const sent = /^basic +([a-z0-9+/]+=*)$/i.exec(field)?.[1]
+      const isRight = (): boolean =>
+        isAccepted(Buffer.from(sent!, 'base64').toString(), secrets[rule.secret]!)
+      const verdict = sent !== undefined && this.limits.tryPassword(context, isRight)
+      return verdict === true ? undefined : verdict || passwordRequired(required(context, 'authority').host)
+    })
+  }
+
+  #form(context: RequestContext, id: string, rule: PasswordRule): Answer {
+    const page = { host: required(context, 'authority').host, rule: id, to: required(context, 'target').text }
+    return this.withSecrets(context, rule, secrets =>
+      passwordForm({ ...page, asksForUser: hasUserNames(secrets[rule.secret]!) }),
+    )
   }
 }
 
-function budgetKey(context: RequestContext, purpose: string, { count, periodS }: Rate): string {
-  return `${required(context, 'site').label} ${purpose} ${count}/${periodS} ${networkOf(context.request.client, 32)}`
-}
-
-/** Checks credentials against the lines of `secret`: "user:password", or a password without a colon for any user. */
-function isAccepted(sent: string, secret: string): boolean {
-  const digest = (text: string): Buffer => hash('sha256', text.normalize('NFC'), 'buffer')
-  const [withUser, alone] = [digest(sent), digest(sent.slice(sent.indexOf(':') + 1))]
-  const lines = secret.split(/\r?\n/).filter(line => line.trim() !== '')
-  return lines.some(line => timingSafeEqual(digest(line), line.includes(':') ? withUser : alone))
-}
-
-function skips({ effect: allow }: RuleMatcher, { effect: { action } }: RuleMatcher): boolean {
+function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): boolean {
+  const action = effect.action === 'ban' ? 'limit' : effect.action
   return allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? action !== 'redirect')
 }
 
-function note({ request: { trace } }: RequestContext, { id }: RuleMatcher): void {
+/** Names the rule in the request log. */
+export function note({ request: { trace } }: RequestContext, { id }: RuleMatcher): void {
   if (trace !== undefined) trace.rule = id
 }

@@ -18,7 +18,9 @@ export function checkRule(json: unknown): SiteRule {
 export function* problemsOf(rule: SiteRule): Generator<string> {
   for (const { paths = [], countries = [] } of [rule.when ?? {}, rule.unless ?? {}]) {
     for (const path of paths) {
-      const pattern = path.includes('?') ? 'has a query, which rules do not match' : parsePattern(path)
+      const pattern = path.includes('?')
+        ? 'has a query, which needs a condition of its own (--query)'
+        : parsePattern(path)
       if (typeof pattern === 'string') yield `the path ${path} ${pattern}`
     }
     for (const code of countries)
@@ -26,6 +28,10 @@ export function* problemsOf(rule: SiteRule): Generator<string> {
   }
   if (rule.action === 'allow' && !Object.values(rule.when ?? {}).some(Boolean))
     yield 'an allow rule needs a condition, or it would turn the other rules off for everybody'
+  if (rule.action === 'limit' && rule.statuses && rule.banS === undefined)
+    yield 'a limit that counts responses needs the duration of a ban (--ban)'
+  if (rule.action === 'password' && rule.sessionS !== undefined && !rule.form)
+    yield 'only a password with a form (--form) has a session'
   if (rule.action === 'auth') yield* serviceProblems(rule)
   if (rule.action !== 'redirect') return
   if (!URL.canParse(rule.to, 'http://site')) yield `${rule.to} is not a valid URL`

@@ -7,8 +7,11 @@ import { type AddressSet, addressSetOf, unionOf } from './address-set.ts'
 
 export type Conditions = Omit<RuleConditions, 'addresses'> & { readonly addresses?: AddressSet | undefined }
 
-/** `private` refuses nobody, and keeps the response out of shared caches. */
-export type Effect = SiteRule | { readonly action: 'private' }
+/**
+ * `private` refuses nobody, and keeps the response out of shared caches. `ban` refuses the clients that the limit with
+ * the same id has banned.
+ */
+export type Effect = SiteRule | { readonly action: 'private' } | { readonly action: 'ban' }
 
 export interface PackedRule {
   readonly id: string
@@ -34,6 +37,13 @@ export function packSiteRule(id: string, { when, unless, ...effect }: SiteRule):
     addresses: addresses && addressSetOf(addresses.map(text => parseIpNetwork(text)!)),
   })
   return { id, effect, when: pack(when), unless: pack(unless) }
+}
+
+/** A ban holds for the whole site, but not for the addresses that its limit exempts. */
+export function withBan(rule: PackedRule): PackedRule[] {
+  const { id, effect, unless } = rule
+  if (effect.action !== 'limit' || effect.banS === undefined) return [rule]
+  return [rule, { id, effect: { action: 'ban' }, when: {}, unless: { addresses: unless.addresses } }]
 }
 
 export function* packAccessRule(id: string, rule: AccessRule): Generator<PackedRule> {

@@ -7,6 +7,7 @@ import { type RequestContext, required } from '../request-context.ts'
 import { fieldLines, fieldValue, type IngressRequest } from '../semantics/message.ts'
 import { hasAddress } from './address-set.ts'
 import type { Conditions, Effect, PackedRule } from './packed-rules.ts'
+import { mayHaveParameter, type NamedValue, Query, surelyHasParameter, valueTest } from './query-matcher.ts'
 import { namesOfFile, RulePaths, readingsOf, type Segments } from './rule-paths.ts'
 
 const agentLengthMax = 512
@@ -21,6 +22,7 @@ export class Visit {
   readonly isTransfer: boolean
   #readings: readonly Segments[] | undefined
   #agent: string | undefined
+  #query: Query | undefined
 
   constructor(context: RequestContext, file?: Segments) {
     this.context = context
@@ -33,6 +35,10 @@ export class Visit {
   get readings(): readonly Segments[] {
     const { segments } = required(this.context, 'target')
     return (this.#readings ??= this.file ? namesOfFile(this.file) : readingsOf(segments))
+  }
+
+  get query(): Query {
+    return (this.#query ??= new Query(required(this.context, 'target').query))
   }
 
   get agent(): string {
@@ -67,9 +73,9 @@ export class RuleMatcher {
     this.when = when
     this.unless = unless
     this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths)
-    this.keepsOut = effect.action === 'private' || keepsOut(effect)
-    this.#visitorTests = visitorTests(when)
-    this.#exemptions = visitorTests(unless)
+    this.keepsOut = effect.action === 'private' || (effect.action !== 'ban' && keepsOut(effect))
+    this.#visitorTests = visitorTests(when, effect.action === 'allow')
+    this.#exemptions = visitorTests(unless, effect.action !== 'allow')
     const conditions = [...Object.values(when), ...Object.values(unless)].filter(Boolean)
     this.#coversVersions = this.keepsOut && (effect.action !== 'block' || conditions.length > 1)
   }
@@ -120,21 +126,19 @@ const hasHost = (hosts: readonly string[], host: string): boolean =>
 const hasMethod = (methods: readonly string[], method: string): boolean =>
   methods.includes(method.toUpperCase()) || (method.toUpperCase() === 'HEAD' && methods.includes('GET'))
 
-function visitorTests({ addresses, agents, headers }: Conditions): Test[] {
+/** `admits` says whether a match lets a request pass. */
+function visitorTests({ addresses, agents, headers, queries }: Conditions, admits: boolean): Test[] {
+  const parameters = queries?.map(admits ? surelyHasParameter : mayHaveParameter)
   const [parts, fields] = [agents?.map(lowerCase), headers?.map(fieldTest)]
   const tests: Test[] = []
   if (addresses) tests.push(({ request }) => hasAddress(addresses, request.client))
   if (parts) tests.push(({ agent }) => parts.some(part => agent.includes(part)))
   if (fields) tests.push(visit => fields.some(test => test(visit)))
+  if (parameters) tests.push(({ query }) => parameters.some(test => test(query)))
   return tests
 }
 
-function fieldTest({ name, value = '*' }: NonNullable<Conditions['headers']>[number]): Test {
-  const [, before, text = '', after] = /^(\*?)(.*?)(\*?)$/.exec(value)!
-  const key = lowerCase(name)
-  const matches = (sent: string): boolean => {
-    if (before) return after ? sent.includes(text) : sent.endsWith(text)
-    return after ? sent.startsWith(text) : sent === text
-  }
+function fieldTest({ name, value = '*' }: NamedValue): Test {
+  const [key, matches] = [lowerCase(name), valueTest(value)]
   return ({ request }) => fieldLines(request.fields, key).some(matches)
 }

@@ -6,7 +6,8 @@
 import { ruleActions } from '../../base/api/rules.ts'
 import { required } from '../request-context.ts'
 import { hasAddress } from './address-set.ts'
-import type { PackedRule, PackedRules } from './packed-rules.ts'
+import { type PackedRule, type PackedRules, withBan } from './packed-rules.ts'
+import type { PasswordRule } from './password-cookie.ts'
 import { RuleMatcher, type Visit } from './rule-matcher.ts'
 
 interface Group {
@@ -14,7 +15,11 @@ interface Group {
   readonly mayMatch: (visit: Visit) => boolean
 }
 
-const order: readonly string[] = ruleActions
+export type FormRule = RuleMatcher & { readonly effect: PasswordRule }
+
+const order: readonly string[] = ruleActions.flatMap(action =>
+  action === 'block' ? [action, 'ban'] : action,
+)
 const none: readonly RuleMatcher[] = []
 /** Keeps the patterns small. A part of a text is found wherever the text is. */
 const searchedLengthMax = 16
@@ -24,6 +29,10 @@ const needsDecoding = /[^ -$&-~]/
 export class RuleSet {
   readonly #groups: Group[] = []
   readonly authRules: readonly RuleMatcher[]
+  /** The password rules that ask with a form. */
+  readonly formRules: readonly FormRule[]
+  /** Whether a limit counts responses. */
+  readonly countsResponses: boolean
   /** Whether a file may be protected although the requested path is not. */
   readonly dependsOnPaths: boolean
   /** Whether these are the rules of a `_proxy.json`. */
@@ -31,8 +40,15 @@ export class RuleSet {
 
   constructor({ rules, addresses }: PackedRules, isOfVersion = false) {
     const rankOf = ({ effect }: PackedRule): number => order.indexOf(effect.action)
-    let rest = rules.toSorted((a, b) => rankOf(a) - rankOf(b)).map((rule, i) => new RuleMatcher(rule, i))
+    let rest = rules
+      .flatMap(withBan)
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .map((rule, i) => new RuleMatcher(rule, i))
     this.authRules = rest.filter(({ effect }) => effect.action === 'auth')
+    this.formRules = rest.filter(
+      (one): one is FormRule => one.effect.action === 'password' && !!one.effect.form,
+    )
+    this.countsResponses = rest.some(({ effect }) => effect.action === 'limit' && effect.statuses)
     this.dependsOnPaths = rest.some(rule => rule.paths && (rule.keepsOut || rule.effect.action === 'allow'))
     this.isOfVersion = isOfVersion
     const group = (
@@ -69,6 +85,10 @@ export class RuleSet {
     group(
       ({ when }) => when.headers?.map(({ name }) => name),
       ({ request }, pattern) => request.fields.some(field => pattern.test(field[0])),
+    )
+    group(
+      ({ when }) => when.queries && [],
+      ({ context }) => required(context, 'target').query !== '',
     )
     if (rest.length > 0) this.#groups.push({ rules: rest, mayMatch: () => true })
   }

@@ -45,10 +45,16 @@ export interface IngressRequest {
   readonly checkNonce?: string | undefined
   /** Progress of a visitor whose request a function passes on. The site's rules still protect the file that answers. */
   readonly admission?:
-    | { readonly logins?: readonly string[] | undefined; readonly isVersionHost?: boolean | undefined }
+    | {
+        readonly logins?: readonly string[] | undefined
+        readonly sessions?: readonly string[] | undefined
+        readonly isVersionHost?: boolean | undefined
+      }
     | undefined
   /** Another edge has checked the link to the preview, or a function of a preview sent the request. */
   readonly isFromTeam?: boolean
+  /** A function fetches a URL of its own site. */
+  readonly isFromFunction?: boolean
   /** Another edge uses this one as its shield, and wants the response as the cache has it. */
   readonly isFromEdge?: boolean
   /** Fields that the edge vouches for, such as a user's name. Origins and functions get them, bypassing the cache. */

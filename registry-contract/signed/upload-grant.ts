@@ -53,6 +53,8 @@ export const notificationsRoot = 'notifications'
 export const tlsKeysRoot = 'replacetlskeys'
 /** The signer may let an edge send one request to a sign-in service for the name. */
 export const signInTestRoot = 'testsignin'
+/** The signer may lift the bans of the name. */
+export const liftBansRoot = 'liftingbans'
 /** Name for a statistics grant that covers all of the signer's sites, so that a wallet is asked only once. */
 export const allSites = '*'
 /** Prefix for the hexadecimal SHA-256 of a request to run a command in one of the name's containers. */
@@ -76,6 +78,7 @@ const titlesOfWords = new Map<string, Title>([
   [notificationsRoot, 'INXT notifications'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
   [signInTestRoot, 'INXT test of a sign-in service'],
+  [liftBansRoot, 'INXT lift bans'],
 ])
 
 export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signature'>): string {
@@ -97,7 +100,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
-  const more = 'health|notifications|replace TLS keys|statements of use|test of a sign-in service'
+  const more = 'health|notifications|replace TLS keys|statements of use|test of a sign-in service|lift bans'
   return new RegExp(`^INXT (${kinds}|${more})\n`).test(text)
 }
 
@@ -142,7 +145,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
     return refuse('expires too far in the future: is one of the two clocks wrong?')
   const terms = { name, root, untilAt: untilAt!, signature }
   // No earlier release made such grants, so none may be repeated by whoever sees it.
-  const needsHolder = isForAll || root === valuesRoot || root === signInTestRoot
+  const needsHolder = isForAll || [valuesRoot, signInTestRoot, liftBansRoot].includes(root)
   if (holder === undefined) return needsHolder ? refuse('has no holder') : terms
   if (!isLine(holder?.network) || !isLine(holder.key)) return refuse('has no valid holder')
   return { ...terms, holder: { network: holder.network, key: holder.key } }

@@ -72,6 +72,7 @@ export function withOwnSite(
     return sendToPipeline(pipeline, request, port === '' ? host : `${host}:${port}`, {
       ...sent,
       isFromTeam: isPreview,
+      isFromFunction: true,
     })
   }
 }

@@ -84,15 +84,20 @@ export function requireRoom(label: string, changes: readonly RuleChange[], now: 
   const rules = changes.filter(change => isInForce(change, now)).map(({ rule }) => rule!)
   const entries = rules
     .flatMap(({ when = {}, unless = {} }) => [when, unless])
-    .flatMap(({ hosts = [], paths = [], agents = [], headers = [] }) => [
+    .flatMap(({ hosts = [], paths = [], queries = [], agents = [], headers = [] }) => [
       ...hosts,
       ...paths,
+      ...queries,
       ...agents,
       ...headers,
     ])
   const uses = [
     [rules.length, ruleLimits.rulesMax, 'rules'],
-    [entries.length, ruleLimits.patternsMax, 'hosts, paths, user agents and header fields in its rules'],
+    [
+      entries.length,
+      ruleLimits.patternsMax,
+      'hosts, paths, parameters, user agents and header fields in its rules',
+    ],
     [
       changes.reduce((sum, one) => sum + sizeOf(one), 0),
       ruleLimits.siteBytesMax,

@@ -3,6 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
@@ -22,6 +23,7 @@ const turnMs = 250
 const waitMs = 10_000
 
 export class RuleStore {
+  readonly limits = new ClientLimits()
   readonly #host: BaseHost
   readonly #first: FirstComparison
   readonly #snapshots = new Map<string, Snapshot>()

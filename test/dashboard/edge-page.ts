@@ -54,7 +54,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const place = ['--domain', 'cdn.test', '--address', edge.address, '--data', 'edge', '--as', 'server']
     const [browser] = await Promise.all([
       chromium
-        .launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })
+        .launch({
+          executablePath: '/usr/bin/chromium',
+          args: ['--no-sandbox', `--host-resolver-rules=MAP *.cdn.test ${edge.address}`],
+        })
         .then(one => stack.adopt(one, () => one.close())),
       start(['network', 'create', ...place, '--foreground', '--authority', 'none'], /inxt1_\S+\s/, settings),
     ])
@@ -357,6 +360,46 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     }
     await remove.waitFor({ state: 'detached' })
     assert.equal(await statusAt('/staff/a'), 404)
+  })
+
+  test('adds a ban and a password form, lifts the ban, and a visitor signs in', async () => {
+    await visit(owner, 'sites/shop/rules')
+    const dialog = owner.getByRole('dialog')
+    const add = async (action: string, fields: object, [choice, value]: [string, string]): Promise<void> => {
+      await click('Add a rule')
+      await dialog.getByLabel('Action').selectOption(action)
+      for (const [label, text] of Object.entries(fields))
+        await dialog.getByLabel(label, { exact: true }).fill(text)
+      await dialog.getByLabel(choice, { exact: true }).selectOption(value)
+      await inspectWithPhone(owner, `add-${action}`)
+      await click('Add the rule')
+      await dialog.getByLabel('Action').waitFor({ state: 'detached' })
+      await owner.keyboard.press('Escape')
+    }
+    await add('password', { Password: 'ann:sesame', Paths: '/team/*' }, ['Ask with', '1d'])
+    await add('limit', { Rate: '1/h', Paths: '/scan', 'Statuses to count': '404' }, ['Ban', '1h'])
+    assert.deepEqual([await statusAt('/scan'), await statusAt('/scan'), await statusAt('/')], [404, 404, 429])
+    await click('Refresh')
+    await owner.getByTitle('Lift the ban of').waitFor()
+    await inspectWithPhone(owner, 'bans')
+    await owner.getByTitle('Lift the ban of').click()
+    await dialog.getByRole('button', { name: 'Lift', exact: true }).click()
+    await owner.getByText('No client is banned').waitFor()
+    assert.equal(await statusAt('/'), 200)
+
+    await using visitor = await owner.context().browser()!.newPage({ bypassCSP: true })
+    await visitor.goto(`http://shop.cdn.test:${edge.httpPort}/team/a?b=c`)
+    await visitor.getByLabel('User name').fill('ann')
+    for (const [password, heading] of [
+      ['guess', 'Password required'],
+      ['sesame', 'not found'],
+    ] as const) {
+      await visitor.getByLabel('Password').fill(password)
+      await Promise.all([visitor.waitForEvent('load'), visitor.keyboard.press('Enter')])
+      await visitor.getByRole('heading', { name: heading }).waitFor()
+      if (password === 'guess') await inspectWithPhone(visitor, 'password-form')
+    }
+    assert.match(visitor.url(), /\/team\/a\?b=c$/)
   })
 
   test('asks before a rollback or an upload drops a rule of _proxy.json', async () => {

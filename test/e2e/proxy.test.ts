@@ -8,10 +8,11 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { ListedBan } from '../../client/rules/bans.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { freePorts } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
-import { loadPage } from '../harness/reader.ts'
+import { loadPage, type PageRequest } from '../harness/reader.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
@@ -145,6 +146,61 @@ describe('a site that is nothing but its origin', () => {
     assert.equal(await statusAt('/b'), '403')
     await json('rule', 'remove', 'front', 'block', '--yes')
     assert.equal(await statusAt('/b'), '200')
+  })
+
+  test('bans a client at each edge, lists the bans, and lifts them everywhere', async () => {
+    const edges = shared.network.edges.slice(0, 2)
+    const statusesOf = async (path: string, localAddress = '127.0.0.77'): Promise<string> => {
+      const load = ({ address, httpPort: port }: NetworkEdge) =>
+        loadPage({ address, port, host: 'front.inxt', path, localAddress })
+      return (await Promise.all(edges.map(load))).map(({ status }) => status).join()
+    }
+    const { id } = await json(...'rule add front limit 1/h --query do=login --ban 1h'.split(' '))
+    for (const expected of ['200,200', '429,429']) {
+      assert.equal(await statusesOf('/a?id=1&do=l%6Fgin'), expected)
+      assert.equal(await statusesOf('/a?do=login', shared.network.edges[2]!.address), expected)
+    }
+    assert.deepEqual([await statusesOf('/a'), await statusesOf('/a', '127.0.0.78')], ['429,429', '200,200'])
+    const { bans } = await json('rule', 'bans', 'front')
+    assert.deepEqual(
+      bans.map((ban: ListedBan) => [ban.client, ban.rule, ban.edges]),
+      [['127.0.0.77', id, edges.map(({ address }) => address)]],
+    )
+    assert.match(outputOf(await run('rule', 'unban', 'front', '127.0.0.77')), /Lifted 1 ban: 127.0.0.77/)
+    assert.equal(await statusesOf('/a?do=login'), '200,200')
+    assert.match(outputOf(await run('rule', 'bans', 'front')), /no banned clients/)
+    await json('rule', 'remove', 'front', id, '--yes')
+  })
+
+  test('has a password form whose cookie works at every edge, and ends with the rule', async () => {
+    const { edges } = shared.network
+    const load = ({ address, httpsPort: port }: NetworkEdge, path: string, more: Partial<PageRequest>) =>
+      loadPage({
+        address,
+        port,
+        scheme: 'https',
+        rejectUnauthorized: false,
+        host: 'front.inxt',
+        path,
+        ...more,
+      })
+    const add = () => json(...'rule add front password --form --secret USERS --path /staff/*'.split(' '))
+    const { id } = await add()
+    const body = `rule=${id}&to=/staff/&user=ann&password=right`
+    const { headers } = await load(edges[0]!, '/.inxt/sign-in', { method: 'POST', body })
+    const cookie = headers['set-cookie']![0]!.split(';')[0]!
+    const statusesWith = async (headers: Record<string, string>): Promise<number[]> => [
+      ...new Set(
+        await Promise.all(edges.map(async edge => (await load(edge, '/staff/', { headers })).status)),
+      ),
+    ]
+    await add()
+    assert.deepEqual([await statusesWith({ cookie }), await statusesWith({})], [[200], [401]])
+    await json('rule', 'remove', 'front', id, '--yes')
+    assert.doesNotMatch(JSON.stringify(await json('secret', 'list', 'front')), /RULE_COOKIE_KEY/)
+    await add()
+    assert.deepEqual(await statusesWith({ cookie }), [401])
+    await json('rule', 'remove', 'front', 'password', '--yes')
   })
 
   test('keeps serving through changes of rules and origins that would break it', async () => {

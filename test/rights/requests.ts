@@ -146,7 +146,7 @@ async function credentialsFor(
     logs: grants.logsRoot,
     secretNames: grants.secretsRoot,
     values: grants.valuesRoot,
-    manage: grants.signInTestRoot,
+    manage: route.path === ruleApi.liftBans.path ? grants.liftBansRoot : grants.signInTestRoot,
     command: grants.commandRoot + hash('sha256', body),
   }
   const terms = {

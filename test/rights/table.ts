@@ -86,7 +86,7 @@ export const rights: readonly Right[] = [
     roles: everybody,
     scopes: ['logs'],
     deployKey: 'scope',
-    commands: ['logs shop', 'app logs shop', 'rule list shop'],
+    commands: ['logs shop', 'app logs shop', 'rule list shop', 'rule bans shop'],
   },
   {
     what: 'read statistics',
@@ -227,6 +227,7 @@ export const rights: readonly Right[] = [
     commands: [
       'rule add spare redirect / --path /old',
       'rule remove spare redirect',
+      'rule unban spare all',
       'key new FRESH --site shop --yes',
       'key revoke FRESH --yes',
       'key deploy new spare --out FRESH.json --yes',

@@ -4,7 +4,13 @@ import { absent, type Fact, Violation } from './model.ts'
 import { impossible, type Steps } from './soak.ts'
 import { hostOf, type Site } from './team.ts'
 
-const statuses = { block: '403', password: '401', 'redirect /': '302' }
+const statuses = {
+  block: '403',
+  'block --except-query open': '403',
+  password: '401',
+  'password --form': '401',
+  'redirect /': '302',
+}
 
 export function ruleActions(): Steps {
   const confirmed = new Set<{ site: Site; id: string; fact: Fact }>()

@@ -12,13 +12,13 @@ import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../publication-options.ts'
 import { type RuleOptions, typedRule } from './typed-rule.ts'
 
-type Options = AccountOptions & {
+export type Options = AccountOptions & {
   readonly json: boolean
   readonly yes?: boolean
   readonly skipTrial?: boolean
 }
 
-async function ruleRequest(typed: string | undefined, options: Options): Promise<SiteRequest> {
+export async function ruleRequest(typed: string | undefined, options: Options): Promise<SiteRequest> {
   const { yes = false } = options
   const site = await siteLabel(typed)
   // As with `inxt secret set`, a script only gets the warning about who can read a password.

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { featuresOf } from '../../../base/api/rules.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
 import { typedRule } from './typed-rule.ts'
@@ -30,10 +31,43 @@ test('a word that would be ignored, or would widen the rule, is refused', async 
     ['block', undefined, { host: ['example.com/admin'] }],
     ['block', undefined, { status: 404 }],
     ['allow', undefined, { header: ['X-Key: '] }],
+    ['block', undefined, { exceptHeader: ['X-Key: '] }],
+    ['password', undefined, { secret: 'USERS', exceptQuery: ['key='] }],
+    ['block', undefined, { query: ['do=login&id=start'] }],
     ['limit', undefined, {}],
+    ['limit', '10/min', { countStatus: ['404'] }],
+    ['limit', '10/min', { ban: 31 * 86_400_000 }],
+    ['block', undefined, { path: ['/a'], ban: 1000 }],
+    ['password', undefined, { secret: 'USERS', session: 1000 }],
   ]
   for (const words of rows)
     await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
+})
+
+test('queries, bans and forms need a feature, and other exceptions do not', async () => {
+  const rows: [Parameters<typeof typedRule>, string, string][] = [
+    [
+      ['block', undefined, { exceptHeader: ['A: b'], exceptMethod: ['get'] }],
+      'except method GET or header A',
+      'rules',
+    ],
+    [['block', undefined, { exceptQuery: ['?a%5B%5D=b'] }], 'except query a[]', 'rules,query-rules'],
+    [
+      ['limit', '9/s', { ban: 5_400_000, countStatus: ['4XX'] }],
+      'status 4xx in 1 s, then ban for 90 minutes',
+      'rules,bans',
+    ],
+    [
+      ['password', undefined, { secret: 'A', form: true }],
+      'form (secret A, session 7 days)',
+      'rules,password-forms',
+    ],
+  ]
+  for (const [args, words, features] of rows) {
+    const rule = checkRule(await typedRule(...args))
+    assert.ok(ruleSummary(rule).includes(words), ruleSummary(rule))
+    assert.equal(featuresOf(rule).join(), features)
+  }
 })
 
 test('a comma before a slash separates paths', async () => {

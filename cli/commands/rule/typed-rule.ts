@@ -6,16 +6,27 @@ import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { parseAddressList } from '../../../client/rules/address-list.ts'
 import type { NewRule } from '../../../client/rules/site-rules.ts'
+import { decodeQueryText } from '../../../edge/rules/query-matcher.ts'
 import { rateOf } from '../../../edge/sites/proxy-file.ts'
 
-type Condition = 'host' | 'path' | 'address' | 'addressFile' | 'country'
-type ListOption = Condition | `except${Capitalize<Condition>}` | 'method' | 'userAgent' | 'header'
+type Condition =
+  | 'host'
+  | 'path'
+  | 'address'
+  | 'query'
+  | 'method'
+  | 'addressFile'
+  | 'country'
+  | 'userAgent'
+  | 'header'
+type ListOption = Condition | `except${Capitalize<Condition>}`
 
 export interface RuleOptions
-  extends Partial<Record<ListOption | 'skip' | 'copyHeader', string[]>>,
+  extends Partial<Record<ListOption | 'skip' | 'copyHeader' | 'countStatus', string[]>>,
     Partial<Record<'page' | 'secret' | 'servicePath' | 'signIn' | 'note', string>>,
-    Partial<Record<'status' | 'expires' | 'copies', number>> {
+    Partial<Record<'status' | 'expires' | 'copies' | 'ban' | 'session', number>> {
   readonly keepPath?: boolean
+  readonly form?: boolean
 }
 
 const actionOfOption = {
@@ -23,6 +34,10 @@ const actionOfOption = {
   page: 'maintenance',
   status: 'redirect',
   keepPath: 'redirect',
+  ban: 'limit',
+  countStatus: 'limit',
+  form: 'password',
+  session: 'password',
   secret: 'password',
   copies: 'password',
   copyHeader: 'auth',
@@ -50,12 +65,17 @@ export async function typedRule(
     ...{ status, secret, servicePath, signIn, note },
     skips: words(options.skip),
     keepsPath: options.keepPath,
+    banS: options.ban && options.ban / 1000,
+    statuses: words(options.countStatus)?.map(text => text.toLowerCase()),
+    form: options.form || undefined,
+    sessionS: options.session && options.session / 1000,
     copyHeaders: words(options.copyHeader),
     page: page === undefined ? undefined : await readTextFile(page),
     expiresAt: expires === undefined ? undefined : Date.now() + expires,
     when: given({
       hosts: hosts(options.host),
       paths: paths(options.path),
+      queries: options.query?.map(parameterOf),
       methods: capitals(options.method),
       addresses: await addresses(options.address, options.addressFile),
       countries: capitals(options.country),
@@ -65,8 +85,12 @@ export async function typedRule(
     unless: given({
       hosts: hosts(options.exceptHost),
       paths: paths(options.exceptPath),
+      queries: options.exceptQuery?.map(parameterOf),
+      methods: capitals(options.exceptMethod),
       addresses: await addresses(options.exceptAddress, options.exceptAddressFile),
       countries: capitals(options.exceptCountry),
+      agents: options.exceptUserAgent,
+      headers: options.exceptHeader?.map(headerOf),
     }),
   }) as NewRule
 }
@@ -106,6 +130,14 @@ async function addresses(typed?: string[], files: string[] = []): Promise<string
   const read = async (file: string) => parseAddressList(await readTextFile(file, fileLimits.json), file)
   const all = [words(typed) ?? [], ...(await Promise.all(files.map(read)))].flat()
   return all.length > 0 ? [...new Set(all)] : undefined
+}
+
+/** Takes a parameter as it is in a URL. */
+function parameterOf(typed: string): object {
+  if (typed.includes('&'))
+    refuse(`${typed} has several parameters, but a query condition names one. Write %26 for an & in a value`)
+  const [name = '', value] = typed.replace(/^\?/, '').split(/=(.*)/s)
+  return given({ name: decodeQueryText(name), value: value && decodeQueryText(value) })!
 }
 
 function headerOf(text: string): object {

@@ -13,7 +13,7 @@ const actions: Record<RuleAction, string> = {
   block: 'Block',
   password: 'Ask for a password',
   maintenance: 'Show a maintenance page',
-  limit: 'Limit the rate',
+  limit: 'Limit the rate, or ban',
   redirect: 'Redirect',
   auth: 'Ask another service (forward auth)',
   allow: 'Allow, despite other rules',
@@ -25,6 +25,20 @@ const durations = {
   '1d': 'In a day',
   '7d': 'In a week',
   '30d': 'In 30 days',
+}
+const bans = {
+  '': 'No ban',
+  '10m': 'For 10 minutes',
+  '1h': 'For an hour',
+  '1d': 'For a day',
+  '7d': 'For a week',
+}
+const sessions = {
+  '': 'The browser’s dialog (Basic authentication)',
+  '1h': 'A form, valid for an hour',
+  '1d': 'A form, valid for a day',
+  '7d': 'A form, valid for a week',
+  '30d': 'A form, valid for 30 days',
 }
 const skipped = {
   'block,limit': 'Blocks and rate limits',
@@ -87,6 +101,7 @@ function RuleFields({ given }: { readonly given: FormValues }) {
         <summary>More conditions</summary>
         <div class="fields two">
           {list('Hosts', 'host', '*.example.com')}
+          {list('Query parameters', 'query', 'do=login')}
           {list('Methods', 'method', 'POST')}
           {list('Countries', 'country', 'DE')}
           {list('Header fields', 'header', 'Name: value')}
@@ -99,6 +114,10 @@ function RuleFields({ given }: { readonly given: FormValues }) {
           {list('Except addresses', 'except-address', '192.0.2.7')}
           {list('Except hosts', 'except-host', 'www.example.com')}
           {list('Except countries', 'except-country', 'DE')}
+          {list('Except query parameters', 'except-query', 'format=rss')}
+          {list('Except methods', 'except-method', 'GET')}
+          {list('Except user agents', 'except-user-agent', 'Googlebot')}
+          {list('Except header fields', 'except-header', 'Referer: https://example.com/*')}
         </div>
       </details>
       <div class="fields">
@@ -118,13 +137,28 @@ function ActionFields({ action, rate }: { readonly action: RuleAction; readonly 
       return <Field label="Rules to skip" name="skip" choices={Object.entries(skipped)} />
     case 'limit':
       return (
-        <Field
-          label="Rate"
-          name="value"
-          value={rate}
-          hint="Such as 10/s or 30/min, for each visitor at each edge"
-          required
-        />
+        <>
+          <Field
+            label="Rate"
+            name="value"
+            value={rate}
+            hint="Such as 10/s or 30/min, for each visitor at each edge"
+            required
+          />
+          <div class="fields">
+            <Field
+              label="Ban"
+              name="ban"
+              choices={Object.entries(bans)}
+              hint="From the whole site, above that rate"
+            />
+            <Field
+              label="Statuses to count"
+              name="count-status"
+              hint="For a ban after errors, such as 404 or 4xx"
+            />
+          </div>
+        </>
       )
     case 'maintenance':
       return (
@@ -144,6 +178,12 @@ function ActionFields({ action, rate }: { readonly action: RuleAction; readonly 
             type="password"
             hint="Write user:password to require a user name too."
             required
+          />
+          <Field
+            label="Ask with"
+            name="session"
+            choices={Object.entries(sessions)}
+            hint="A form sets a cookie, so the application’s own Authorization header passes."
           />
           <Check name="copies" label="Continue even if only one edge stores the password" />
         </>

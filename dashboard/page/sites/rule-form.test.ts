@@ -27,6 +27,14 @@ test('empty fields are left out, and each line or path is an entry', () => {
   )
 })
 
+test('a ban and a session are durations, and a session chooses the form', () => {
+  const ban = { action: 'limit', value: '9/min', ban: '10m', 'count-status': '404' }
+  assert.deepEqual(ruleInput('shop', ban).options, { ban: 600_000, countStatus: ['404'] })
+  const form = { action: 'password', session: '1d' }
+  assert.deepEqual(ruleInput('shop', form).options, { form: true, session: 86_400_000 })
+  assert.equal(lineOf(ruleCommand('shop', form)), 'inxt rule add shop password --session=1d --form')
+})
+
 test('a password is sent as typed, and is not in the command', () => {
   const values = { action: 'password', password: ' hush ', copies: 'on' }
   assert.equal(ruleInput('shop', values).password, ' hush ')

@@ -6,9 +6,21 @@ import { skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
 type Values = Readonly<Record<string, string | undefined>>
 
-const hourMs = 3_600_000
+const unitMs = { m: 60_000, h: 3_600_000, d: 86_400_000 }
+const durationMs = (text: string): number =>
+  Number.parseInt(text, 10) * unitMs[text.at(-1) as keyof typeof unitMs]
 const fieldsWithoutFlag = ['action', 'value', 'password', 'html', 'skip-trial']
-const singleFields = ['note', 'service-path', 'sign-in', 'status', 'expires', 'copies', 'keep-path']
+const singleFields = [
+  'note',
+  'service-path',
+  'sign-in',
+  'status',
+  'expires',
+  'copies',
+  'keep-path',
+  'ban',
+  'session',
+]
 
 function flagsOf(values: Values) {
   return Object.entries(values).flatMap(([name, typed = '']): [string, string | string[]][] => {
@@ -21,12 +33,14 @@ function flagsOf(values: Values) {
 }
 
 export function ruleInput(site: string, values: Values): InputOf<'rule.add'> {
-  const { action = '', value, password, html, status, expires, copies } = values
+  const { action = '', value, password, html, status, expires, copies, ban, session } = values
   const camelCase = (name: string): string => name.replace(/-(.)/g, (_, first) => first.toUpperCase())
   const options = {
     ...Object.fromEntries(flagsOf(values).map(([name, given]) => [camelCase(name), given])),
     ...(status && { status: Number(status) }),
-    ...(expires && { expires: Number.parseInt(expires, 10) * hourMs * (expires.endsWith('d') ? 24 : 1) }),
+    ...(expires && { expires: durationMs(expires) }),
+    ...(ban && { ban: durationMs(ban) }),
+    ...(session && { form: true, session: durationMs(session) }),
     ...(copies && { copies: 1 }),
     ...(values['keep-path'] && { keepPath: true }),
   }
@@ -42,6 +56,7 @@ export function ruleCommand(site: string, values: Values): CommandRequest {
     options: {
       ...Object.fromEntries(flagsOf(values)),
       'keep-path': options.keepPath,
+      form: options.form,
       copies: options.copies?.toString(),
       page: html && 'maintenance.html',
       ...skipTrialOption(values),

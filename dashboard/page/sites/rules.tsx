@@ -1,25 +1,26 @@
 // The rules of a site, those of its live `_proxy.json`, and who changed them.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { RuleTexts } from '../../../client/rules/describe-rule.ts'
 import type { ListedRule, SiteRules } from '../../../client/rules/site-rules.ts'
 import { Check } from '../controls/fields.tsx'
 import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Badge, Empty, Warnings } from '../controls/states.tsx'
+import { Empty, Warnings } from '../controls/states.tsx'
 import { agoText, countText, timeText } from '../format-text.ts'
-import { useRound } from '../use-polling.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { AddRule } from './add-rule.tsx'
+import { Bans } from './bans.tsx'
+import { Expiry } from './expiry.tsx'
 import type { SiteProps } from './site-state.tsx'
 import { skipTrialField, skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
 const changesShown = 10
-const dayMs = 86_400_000
 
 export function Rules({ site: { name } }: SiteProps) {
   const reading = useOperation('rule.list', { site: name }, { signs: true, isKept: false })
   const { fileRules = [], history = [] } = reading.result ?? {}
+  const banning = reading.result?.rules.filter(({ rule }) => rule.action === 'limit' && rule.banS) ?? []
   const empty = (
     <Empty title="No active rules">
       <p>Block visitors, ask for a password, limit a rate or show a maintenance page.</p>
@@ -49,6 +50,7 @@ export function Rules({ site: { name } }: SiteProps) {
           </>
         )}
       </ReadCard>
+      {banning.length > 0 && <Bans key={banning.map(({ id }) => id).join()} name={name} />}
       {fileRules.length > 0 && (
         <Card
           class="wide"
@@ -120,17 +122,6 @@ function Row({ name, listed }: { readonly name: string; readonly listed: ListedR
       </td>
     </tr>
   )
-}
-
-/** Re-renders on expiry, so that an open page never shows expired protection. */
-function Expiry({ at }: { readonly at: number }) {
-  const [round, redraw] = useRound()
-  const leftMs = at - Date.now()
-  useEffect(() => {
-    const timer = leftMs > 0 ? window.setTimeout(redraw, Math.min(leftMs, dayMs)) : undefined
-    return () => clearTimeout(timer)
-  }, [round])
-  return leftMs > 0 ? <Badge tone="info">Until {timeText(at)}</Badge> : <Badge tone="warning">Expired</Badge>
 }
 
 function History({ history }: Pick<SiteRules, 'history'>) {

@@ -6,6 +6,7 @@ import { ruleLimits } from '../../../base/api/rules.ts'
 import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
 import { readRequests } from '../../../client/requests/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
+import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
@@ -16,14 +17,18 @@ const number = v.optional(whole(1, 1e12))
 
 /** The options of `inxt rule add`, without those that name files. */
 const options = v.strictObject({
-  ...v.entriesFromList(['host', 'path', 'method', 'address', 'country', 'userAgent', 'header'], words),
   ...v.entriesFromList(
-    ['exceptHost', 'exceptPath', 'exceptAddress', 'exceptCountry', 'skip', 'copyHeader'],
+    ['host', 'path', 'query', 'method', 'address', 'country', 'userAgent', 'header'],
     words,
   ),
+  ...v.entriesFromList(
+    ['exceptHost', 'exceptPath', 'exceptQuery', 'exceptMethod', 'exceptAddress', 'exceptCountry'],
+    words,
+  ),
+  ...v.entriesFromList(['exceptUserAgent', 'exceptHeader', 'skip', 'copyHeader', 'countStatus'], words),
   ...v.entriesFromList(['servicePath', 'signIn', 'note'], word),
-  ...v.entriesFromList(['status', 'expires', 'copies'], number),
-  keepPath: v.optional(v.boolean()),
+  ...v.entriesFromList(['status', 'expires', 'copies', 'ban', 'session'], number),
+  ...v.entriesFromList(['keepPath', 'form'], v.optional(v.boolean())),
 })
 
 export const ruleOperations = {
@@ -42,6 +47,14 @@ export const ruleOperations = {
   'rule.remove': operation({
     input: { site, id: text(20), skipTrial: flag },
     run: (input, { request }) => removeRule({ ...input, ...request }),
+  }),
+  'rule.listBans': operation({
+    input: { site },
+    run: (input, { request }) => listBans({ ...input, ...request }),
+  }),
+  'rule.liftBans': operation({
+    input: { site, client: text(100) },
+    run: (input, { request }) => liftBans({ ...input, ...request }),
   }),
   'site.readRequests': operation({
     input: {

@@ -55,6 +55,7 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
     const fields: Field[] = [...request.fields, [passedField, 'passed']]
     // The other edge applies the access rules again.
     if (request.password !== undefined) fields.push(['Authorization', request.password])
+    if (request.passwordCookies !== undefined) fields.push(['Cookie', request.passwordCookies])
     const outcome = await origin.request(withChanges(request, { fields }))
     if ('failure' in outcome) return undefined
     if (fieldValue(outcome.fields, passedField) === undefined) return outcome

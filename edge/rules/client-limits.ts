@@ -1,0 +1,104 @@
+// What the rules of sites remember about clients at one edge: rates, wrong passwords, and bans.
+
+import type { SiteRule } from '../../base/api/rules.ts'
+import type { TableMemory } from '../../base/io/threads/row-table.ts'
+import { isInNetworks, networkOf, parseIpNetwork } from '../../base/ip-address.ts'
+import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
+import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/keyed-rates.ts'
+import { type RequestContext, required } from '../request-context.ts'
+import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
+import { allocateBans, type Ban, BanTable } from './ban-table.ts'
+import { banned, tooMany } from './rule-responses.ts'
+
+export type LimitRule = Extract<SiteRule, { action: 'limit' }>
+
+/** Shared by all workers. */
+export interface LimitMemory {
+  readonly rates: SharedRates
+  readonly bans: TableMemory
+}
+
+export function allocateLimits(): LimitMemory {
+  const bans = allocateBans()
+  return { rates: allocateKeyedRates(bans.seeds[0]), bans }
+}
+
+/** Wrong passwords allowed per client and site. */
+const wrongPasswords = { count: 20, periodS: 60 }
+
+export class ClientLimits {
+  readonly memory: LimitMemory
+  readonly bans: BanTable
+  readonly #rates: KeyedRates
+
+  constructor(memory = allocateLimits()) {
+    this.memory = memory
+    this.bans = new BanTable(memory.bans)
+    this.#rates = new KeyedRates(memory.rates)
+  }
+
+  /** Returns the refusal if the request exceeds the rate. */
+  countRequest(context: RequestContext, id: string, rule: LimitRule): IngressResponse | undefined {
+    if (rule.statuses !== undefined || this.#take(context, id, rule)) return undefined
+    return this.#ban(context, id, rule) ?? tooMany(rule)
+  }
+
+  countResponse(context: RequestContext, id: string, rule: LimitRule, status: number): void {
+    const counts = rule.statuses?.some(one => one === `${status}` || one === `${Math.floor(status / 100)}xx`)
+    if (counts && !this.#take(context, id, rule)) this.#ban(context, id, rule)
+  }
+
+  /** Returns the refusal if the rule has banned the client. */
+  findBan(context: RequestContext, id: string): IngressResponse | undefined {
+    const { request } = context
+    const endsAt = this.bans.endOf(required(context, 'site').label, id, networkOf(request.client, 32))
+    if (endsAt <= request.receivedAt || this.#isSpared(request)) return undefined
+    return banned(endsAt - request.receivedAt)
+  }
+
+  /** Returns whether the password is right, or the refusal if the client has guessed too often. */
+  tryPassword(context: RequestContext, isRight: () => boolean): boolean | IngressResponse {
+    if (!this.#take(context, 'password', wrongPasswords)) return tooMany(wrongPasswords)
+    if (!isRight()) return false
+    this.#rates.refund(keyOfVisitor(context, 'password', wrongPasswords), wrongPasswords)
+    return true
+  }
+
+  /** Ends the bans that overlap an address or a network, and returns them. Their clients are counted afresh. */
+  lift(site: string, rules: ReadonlyMap<string, LimitRule>, now: number, address?: string): Ban[] {
+    const bans = this.bans.list(site, [...rules.keys()], now)
+    const lifted = address === undefined ? bans : bans.filter(overlapping(address))
+    for (const ban of lifted) {
+      this.#rates.reset(keyOf(site, ban.rule, rules.get(ban.rule)!, ban.client))
+      this.bans.delete(site, ban)
+    }
+    return lifted
+  }
+
+  #take(context: RequestContext, purpose: string, rate: Rate): boolean {
+    return this.#rates.take(keyOfVisitor(context, purpose, rate), rate, context.request.receivedAt)
+  }
+
+  #ban(context: RequestContext, rule: string, { banS }: LimitRule): IngressResponse | undefined {
+    if (banS === undefined || this.#isSpared(context.request)) return undefined
+    const [{ client }, at] = [context.request, Math.floor(context.request.receivedAt)]
+    const ban = { client: networkOf(client, 32), rule, at, untilAt: at + 1000 * banS }
+    this.bans.add(required(context, 'site').label, ban)
+    return banned(1000 * banS)
+  }
+
+  #isSpared({ check, isFromFunction, client }: IngressRequest): boolean {
+    return check !== undefined || isFromFunction === true || this.bans.spares(client)
+  }
+}
+
+const keyOf = (site: string, purpose: string, { count, periodS }: Rate, client: string): string =>
+  `${site} ${purpose} ${count}/${periodS} ${client}`
+
+const keyOfVisitor = (context: RequestContext, purpose: string, rate: Rate): string =>
+  keyOf(required(context, 'site').label, purpose, rate, networkOf(context.request.client, 32))
+
+function overlapping(address: string): (ban: Ban) => boolean {
+  const [networks, own] = [[parseIpNetwork(address)!], networkOf(address.split('/')[0]!, 32)]
+  return ({ client }) => client === own || isInNetworks(client.split('/')[0]!, networks)
+}
