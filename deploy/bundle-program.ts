@@ -16,6 +16,7 @@ const workerEntries = [
   'daemon/dns/thread/main.ts',
   'resolver/zone/io/zone-reader-worker.ts',
   'daemon/readers/reader-thread.ts',
+  'edge/io/saved-cache/saver-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',
   'registry-contract/built-in/io/ledger-thread.ts',

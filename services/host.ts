@@ -24,7 +24,7 @@ import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../edge/proxy/origin-messages.ts'
-import type { OtherEdges } from '../edge/proxy/other-edges.ts'
+import type { OtherEdges, SavedResponses } from '../edge/proxy/other-edges.ts'
 import type { Handler } from '../edge/semantics/message.ts'
 import type { CallerCheck, Permit } from '../edge/serve-route.ts'
 import type { Certificates } from '../edge/tls/certificate-source.ts'
@@ -131,6 +131,8 @@ export interface Service {
   readonly proxy?: OtherEdges & {
     /** Called once with the request pipeline, which serves the edges that use this one as their shield. */
     connect(pipeline: Handler): void
+    /** Called once, after `onPurge`. */
+    resume(saved: SavedResponses): void
     share(group: ThreadGroup): void
   }
   readonly requestLog?: SharedPart

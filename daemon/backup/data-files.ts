@@ -152,6 +152,7 @@ const leftOut = [
   'values.imported',
   '.backup-*',
   '.restore',
+  // Also the saved cache, whose folder earlier releases leave out by this pattern
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
   'hosting/lock',

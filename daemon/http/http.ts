@@ -41,6 +41,7 @@ import { openOrigins } from './origins.ts'
 import { pinnedRoute } from './pinned-route.ts'
 import { probeRoute } from './probe-route.ts'
 import { createRegistryRoutes } from './registry-routes.ts'
+import { openSavedCache } from './saved-cache.ts'
 import { openTeamDashboard } from './team-dashboard.ts'
 import type { UploadsOptions } from './upload-routes.ts'
 
@@ -50,7 +51,8 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const { settings, meter, log } = context
   const sites = sitesOf(network, sources)
   const { group } = readers
-  const originState = shareOrigins(group, context, services)
+  const cache = await openSavedCache(context, sources.tenures, sites)
+  const originState = shareOrigins(group, context, services, cache)
   const pull = openOrigins(context, sources.origins, {
     openApplication: services.application,
     connectTunnel: services.connectTunnel,
@@ -59,6 +61,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     otherEdges: services.proxy,
     shared: originState,
   })
+  services.proxy?.resume(cache.saved)
   const stored = contentFor(context, content)
   const isStored = (root: string): boolean => content.pinnedSites.isComplete(parseCid(root))
   const ownRoutes = createRoutes({

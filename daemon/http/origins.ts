@@ -3,7 +3,12 @@
 import { totalmem } from 'node:os'
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
-import { createBodyFiles, createSpoolFile, spoolFilesMax } from '../../edge/io/body-files.ts'
+import {
+  type BodyFilesOptions,
+  createBodyFiles,
+  createSpoolFile,
+  spoolFilesMax,
+} from '../../edge/io/body-files.ts'
 import { createOrigin } from '../../edge/io/origin/origin-client.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
 import { withBuffering } from '../../edge/proxy/origin-buffering.ts'
@@ -32,16 +37,21 @@ const loggedSitesMax = 20
 export type Part = Omit<EdgeContext, 'folder' | 'onReload'> & { readonly folder?: string }
 
 /** Caps the size, because it is reserved up front and the kernel refuses more than the machine's memory. */
-const memoryBytesOf = (settings: Part['settings']): number =>
+export const memoryBytesOf = (settings: Part['settings']): number =>
   Math.floor(Math.min(settings['cache.bytesMax'], totalmem() * 0.75))
+
+export function sliceBytesOf(settings: Part['settings']): number {
+  if (settings['cache.diskBytesMax'] >= 4 * sliceBytes) return sliceBytes
+  return Math.min(sliceBytes, Math.floor(memoryBytesOf(settings) / 16))
+}
 
 /** The first thread allocates the memory, and the others get it from that one. */
 export function openOriginState(
   { settings, folder }: Part,
   memory = allocateOriginMemory(memoryBytesOf(settings)),
+  bodies: BodyFilesOptions = { bytesMax: settings['cache.diskBytesMax'], folder },
 ): OriginState {
-  const diskBytesMax = settings['cache.diskBytesMax']
-  const files = diskBytesMax === 0 ? undefined : createBodyFiles(diskBytesMax, folder)
+  const files = bodies.bytesMax === 0 ? undefined : createBodyFiles(bodies)
   return new OriginState(memory, { ...realClock, files })
 }
 
@@ -145,7 +155,6 @@ export function openOrigins(
 
 function proxyOptions({ settings, meter, log, folder }: Part) {
   const bytesMax = memoryBytesOf(settings)
-  const diskBytesMax = settings['cache.diskBytesMax']
   return {
     name: proxyName,
     meter,
@@ -153,7 +162,7 @@ function proxyOptions({ settings, meter, log, folder }: Part) {
     after: realClock.after,
     backoffMs: settings['origin.backoffMs'],
     backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),
-    sliceBytes: diskBytesMax >= 4 * sliceBytes ? sliceBytes : Math.min(sliceBytes, Math.floor(bytesMax / 16)),
+    sliceBytes: sliceBytesOf(settings),
     bodyBytesMax: Math.floor(bytesMax / 8),
     buffers: {
       bytesMax: settings['origin.bufferBytesMax'],

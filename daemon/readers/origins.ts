@@ -5,6 +5,7 @@ import { SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { topic } from '../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import type { BodyFilesOptions } from '../../edge/io/body-files.ts'
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
 import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
@@ -14,7 +15,10 @@ import { openReaderProxyService } from '../../services/proxy/io/reader-proxy.ts'
 import { type OriginSources, openOriginState, openOrigins, openProxy, type Part } from '../http/origins.ts'
 import type { ReaderContext } from './reader-context.ts'
 
-const joinTopic = topic<undefined, { memory: OriginMemory; hasOtherEdges: boolean }>('origins.join')
+const joinTopic = topic<
+  undefined,
+  { memory: OriginMemory; bodies: BodyFilesOptions | undefined; hasOtherEdges: boolean }
+>('origins.join')
 const tunnelTopic = streamTopic<string>('origins.tunnel')
 
 /** Returns the state for the main thread's own pipeline, which also applies the purges. */
@@ -22,14 +26,16 @@ export function shareOrigins(
   group: ThreadGroup,
   context: Part,
   { proxy, connectTunnel }: Service = {},
+  { state, bodies }: { readonly state: OriginState; readonly bodies?: BodyFilesOptions } = {
+    state: openOriginState(context),
+  },
 ): OriginState {
-  const state = openOriginState(context)
   proxy?.share(group)
   if (connectTunnel) group.each(link => serveStreams(link, tunnelTopic, connectTunnel))
   group.handle(joinTopic, (_, { link }) => {
     const { memory, release } = state.invite()
     link.onClose(release)
-    return { memory, hasOtherEdges: proxy !== undefined }
+    return { memory, bodies, hasOtherEdges: proxy !== undefined }
   })
   return state
 }
@@ -45,12 +51,12 @@ export async function openReaderOrigins(
   context: ReaderContext,
   { isOurs, rules: given, ...sources }: ReaderSources,
 ): Promise<{ pull: OriginPull | undefined }> {
-  const { memory, hasOtherEdges } = await context.link.call(joinTopic, undefined)
+  const { memory, bodies, hasOtherEdges } = await context.link.call(joinTopic, undefined)
   const otherEdges = hasOtherEdges ? await openReaderProxyService(context) : undefined
   const resolve = createHostResolver({ shared: new SharedCache(memory.addresses) })
   const rules =
     given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs, resolve })
-  const shared = openOriginState(context, memory)
+  const shared = openOriginState(context, memory, bodies)
   const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {
     pull: openOrigins(context, rules, { ...sources, otherEdges, connectTunnel, shared }),

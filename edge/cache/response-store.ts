@@ -6,7 +6,13 @@ import type { Field } from '../semantics/message.ts'
 import { variantOf } from './match-vary.ts'
 import type { PurgeMatcher } from './purge.ts'
 import type { Address } from './store/entries.ts'
-import { invalidationsAt, JoinedFlight, OwnFlight, type StoreParts } from './store/flights.ts'
+import {
+  invalidationsAt,
+  JoinedFlight,
+  type NamedAddress,
+  OwnFlight,
+  type StoreParts,
+} from './store/flights.ts'
 import { entry, state, variable } from './store/layout.ts'
 import { matches, type Stored } from './stored-response.ts'
 
@@ -19,12 +25,14 @@ export const sliceKey = (key: string, index: number): string => `${key}${sliceMa
 export class Store {
   readonly #parts: StoreParts
   readonly #site: number
+  readonly #siteName: string
   /** A request asks about the same key several times. */
-  #last: (Address & { readonly key: string }) | undefined
+  #last: (NamedAddress & { readonly key: string }) | undefined
 
   constructor(parts: StoreParts, site: string) {
     this.#parts = parts
     this.#site = parts.entries.table.keyOf(site)
+    this.#siteName = site
   }
 
   /** Whether large bodies go to the disk. */
@@ -36,6 +44,12 @@ export class Store {
   find(key: string, request: readonly Field[]): Stored | undefined {
     for (const stored of this.#variants(key)) if (matches(stored, request)) return stored
     return undefined
+  }
+
+  /** Returns a promise if a response of the previous run is about to be loaded. */
+  whenRestored(key: string): Promise<void> | undefined {
+    const { saved } = this.#parts
+    return saved.isRestoring && !this.has(key) ? saved.whenRestored(this.#addressOf(key).url) : undefined
   }
 
   /** Whether any variant is stored. */
@@ -78,6 +92,12 @@ export class Store {
   /** Removes all variants (RFC 9111 §4.4) and slices. Responses in progress are not stored either. */
   invalidate(key: string): void {
     this.#invalidate(this.#addressOf(key))
+  }
+
+  /** Like `invalidate`. Returns a promise if a saved copy would still come back after a power cut. */
+  invalidateDurably(key: string): Promise<void> | undefined {
+    this.invalidate(key)
+    return this.#parts.saved.whenRemoved(this.#addressOf(key).url)
   }
 
   /** Removes the URLs of which a variant matches. No response in progress is stored. */
@@ -136,12 +156,12 @@ export class Store {
     })
   }
 
-  #addressOf(key: string): Address {
+  #addressOf(key: string): NamedAddress {
     if (this.#last?.key === key) return this.#last
     const mark = key.indexOf(sliceMark)
     const url = this.#parts.entries.table.keyOf(mark < 0 ? key : key.slice(0, mark), this.#site)
     const slice = mark < 0 ? 0 : Number(key.slice(mark + sliceMark.length)) + 1
-    this.#last = { key, site: this.#site, url, slice }
+    this.#last = { key, site: this.#site, siteName: this.#siteName, url, slice }
     return this.#last
   }
 }

@@ -1,11 +1,12 @@
-// Files for cached and buffered bodies. None has a name, so the system deletes all of them when this program ends,
-// however that happens. A cached file outlives the thread that opened it, so workers need `trackUnmanagedFds: false`.
+// Files for cached and buffered bodies. Only those of a saved cache have names. The system deletes the others when this
+// program ends, however that happens. A cached file outlives the thread that opened it, so workers need
+// `trackUnmanagedFds: false`.
 
 import { randomUUID } from 'node:crypto'
-import { close, fstatSync, openSync, read, statfsSync, unlinkSync, writev } from 'node:fs'
+import { close, fstatSync, mkdirSync, openSync, read, rm, statfsSync, unlinkSync, writev } from 'node:fs'
 import { open, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { openFilesMax } from '../../base/io/open-files-limit.ts'
@@ -20,16 +21,29 @@ const spareShareDefault = 0.2
 /** Names a file until it is unlinked. Backups know the prefix (daemon/backup/data-files.ts). */
 const newPathIn = (folder: string): string => join(folder, `inxt-response-${randomUUID()}`)
 
-export function createBodyFiles(
-  bytesMax: number,
+export interface BodyFilesOptions {
+  readonly bytesMax: number
+  readonly folder?: string | undefined
+  /** Subfolder for files with names, which outlive the process. */
+  readonly savedIn?: string | undefined
+  readonly spareShare?: number
+}
+
+export function createBodyFiles({
+  bytesMax,
   folder = tmpdir(),
+  savedIn,
   spareShare = spareShareDefault,
-): BodyFiles {
+}: BodyFilesOptions): BodyFiles {
   return {
     bytesMax,
     filesMax,
-    open: sizeBytes =>
-      sizeBytes <= bytesMax / 2 && hasSpace(folder, sizeBytes, spareShare) ? openUnnamed(folder) : undefined,
+    open(sizeBytes, number) {
+      if (sizeBytes > bytesMax / 2 || !hasSpace(folder, sizeBytes, spareShare)) return undefined
+      const named = savedIn === undefined ? undefined : openNamed(join(savedIn, `${number}`))
+      const descriptor = named ?? openUnnamed(folder)
+      return descriptor === undefined ? undefined : { descriptor, number }
+    },
     async write(descriptor, chunks, start) {
       const { bytesWritten } = await writeAsync(descriptor, chunks, start).catch(error => {
         throw new Fault('state/unwritten', `A response cannot be cached on the disk: ${error.message}`)
@@ -50,7 +64,11 @@ export function createBodyFiles(
         version: { inode: ino, sizeBytes: size, changedAt: ctimeMs },
       }
     },
-    close: descriptor => close(descriptor),
+    remove({ descriptor, number }) {
+      close(descriptor)
+      // The next start removes a file that stays behind.
+      if (savedIn !== undefined) rm(join(savedIn, `${number}`), () => {})
+    },
   }
 }
 
@@ -90,6 +108,15 @@ function hasSpace(folder: string, sizeBytes: number, spareShare: number): boolea
     return bavail * bsize - sizeBytes > spareShare * blocks * bsize
   } catch {
     return false
+  }
+}
+
+function openNamed(path: string): number | undefined {
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+    return openSync(path, 'wx+', 0o600)
+  } catch {
+    return undefined
   }
 }
 

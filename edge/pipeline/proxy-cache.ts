@@ -83,6 +83,8 @@ class CacheRequest {
     const odd = hasField(fields, 'upgrade') || announcesContent(this.#request) === true
     if (odd || proxied?.bypassesCache || loops(fields, this.#cache.name) || requiresOrigin(fields))
       return this.#bypass('bypass')
+    const restored = this.#cache.store.whenRestored(this.#key)
+    if (restored !== undefined) return restored.then(() => (method === 'GET' ? this.#get() : this.#head()))
     return method === 'GET' ? this.#get() : this.#head()
   }
 
@@ -208,8 +210,9 @@ class CacheRequest {
     const { origins, path } = this.#address
     const response = await this.#bypass('method')
     if (isSafe(this.#request.method)) return response
-    for (const gone of invalidated(origins.split(' '), path, response))
-      this.#cache.store.invalidate(`${origins} ${gone}`)
+    const gone = invalidated(origins.split(' '), path, response)
+    for (const saving of gone.map(one => this.#cache.store.invalidateDurably(`${origins} ${one}`)))
+      if (saving !== undefined) await saving
     return response
   }
 

@@ -8,8 +8,9 @@ import { Store } from '../cache/response-store.ts'
 import { Entries } from '../cache/store/entries.ts'
 import type { StoreParts } from '../cache/store/flights.ts'
 import { Heads } from '../cache/store/heads.ts'
-import { allocateStore, type StoreMemory } from '../cache/store/layout.ts'
+import { allocateStore, type Numbering, type StoreMemory, state } from '../cache/store/layout.ts'
 import type { EntriesOptions } from '../cache/store/retired-entries.ts'
+import { SavedIndex } from '../cache/store/saved-index.ts'
 
 export interface OriginMemory {
   readonly store: StoreMemory
@@ -35,9 +36,10 @@ const headBytesMax = 16 * 1024 * 1024
 export function allocateOriginMemory(
   bytesMax: number,
   arrivingBytesMax = Math.floor(bytesMax / 4),
+  numbering?: Numbering,
 ): OriginMemory {
   return {
-    store: allocateStore(bytesMax - arrivingBytesMax, arrivingBytesMax),
+    store: allocateStore(bytesMax - arrivingBytesMax, arrivingBytesMax, numbering),
     arrivingBytesMax,
     compressed: allocateSharedCache({ bytesMax: bytesMax / 8 }),
     hints: allocateSharedCache({ bytesMax: 4 * 1024 * 1024, entriesMax: 32_768 }),
@@ -50,8 +52,8 @@ export function allocateOriginMemory(
 export class OriginState {
   readonly counts: SharedCounts
   readonly compressed: SharedCache
+  readonly parts: StoreParts
   readonly #memory: OriginMemory
-  readonly #parts: StoreParts
   readonly #arriving: SharedFairShare
   readonly #hints: SharedCache
   readonly #health: SharedCache
@@ -62,8 +64,9 @@ export class OriginState {
     this.counts = counts
     this.compressed = new SharedCache(memory.compressed)
     this.#memory = memory
-    this.#parts = {
+    this.parts = {
       entries,
+      saved: new SavedIndex(memory.store.saved, options),
       heads: new Heads(entries, Math.min(headBytesMax, memory.store.storedBytesMax / 6)),
     }
     this.#arriving = new SharedFairShare(counts, 'arriving', memory.arrivingBytesMax)
@@ -76,13 +79,21 @@ export class OriginState {
     const counts = this.counts.invite()
     const release = (): void => {
       this.counts.releaseAllOf(counts.member)
-      this.#parts.entries.releaseAllOf(counts.member)
+      this.parts.entries.releaseAllOf(counts.member)
     }
     return { memory: { ...this.#memory, counts }, release }
   }
 
   storeOf(site: string): Store {
-    return new Store(this.#parts, site)
+    return new Store(this.parts, site)
+  }
+
+  /** Returns the sites that have stored responses. */
+  sites(): string[] {
+    const { entries, heads } = this.parts
+    const { table, shares } = entries
+    const siteAt = (row: number) => (entries.isIn(row, state.stored) ? heads.purgeNamesAt(row).site : [])
+    return table.transact(() => shares.samples()).flatMap(row => table.transact(() => siteAt(row)))
   }
 
   /** Returns the state that the steps to one origin of a site need. `scope` is the key of its own counts. */

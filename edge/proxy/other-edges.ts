@@ -19,3 +19,15 @@ export interface OtherEdges {
    */
   shieldOf(label: string, origin: string, choice: string | true): Promise<Origin | undefined>
 }
+
+/** The responses on disk, as the service for purges sees them. */
+export interface SavedResponses {
+  /** Whether an earlier run may have left responses. None is used before `decide`. */
+  readonly hasEarlierResponses: boolean
+  /** Parsed JSON of the last `save`; undefined if it is lost. */
+  readonly purges: unknown
+  /** Call it once all missed purges are applied, or with false if they cannot be known. */
+  decide(isTrusted: boolean): void
+  /** Makes the purges so far durable, and then stores their history. Faults: state/unwritten, net/unreachable. */
+  save(purges: string): Promise<void>
+}

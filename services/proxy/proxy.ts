@@ -36,6 +36,7 @@ export function openProxyService(host: Host): Service {
         pipeline = handler
       },
       onPurge: apply => purges.onPurge(apply),
+      resume: saved => purges.resume(saved),
       knowsPurges: () => purges.knowsAll(),
       shieldOf: async (...question) => shields.wayTo(await chooseShield(...question)),
       share: group => shareProxyService(group, { peers, purges, chooseShield, connect }),

@@ -18,7 +18,7 @@ export const purgeCount = v.object({
 })
 
 export type PurgeCount = Infer<typeof purgeCount>
-type Mark = Omit<PurgeCount, 'ageMs'>
+export type Mark = Omit<PurgeCount, 'ageMs'>
 
 export class PurgeCounts {
   /** Reading does not count as use, so the order is that of the changes. */
@@ -31,6 +31,11 @@ export class PurgeCounts {
   raise({ site, source, number }: Mark, now: number): void {
     if (number > this.numberOf({ site, source }))
       this.#counts.set(`${site} ${source}`, { site, source, number, at: now })
+  }
+
+  /** Returns all counts, the oldest first. */
+  marks(): Mark[] {
+    return [...this.#counts.values()].map(({ at, ...mark }) => mark).reverse()
   }
 
   changedWithin(ms: number, now: number): PurgeCount[] {

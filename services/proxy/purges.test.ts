@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Peer } from '../host.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { Purges } from './purges.ts'
@@ -10,15 +10,27 @@ function bench() {
   network.owners.set('shop', ann)
   const exchange = new TestExchange()
   const registered: Peer[] = []
+  const started = new Set<number>()
+  /** The history of purges that each edge has saved. */
+  const files = new Map<number, unknown>()
   const start = (number: number) => {
     const host = network.start(number, {
       peers: { nearest: (edges, count) => edges.slice(0, count), registered: () => registered },
     })
-    registered.push(host.peers.members().at(-1)!)
+    if (!registered.some(({ peer }) => peer === host.peers.self))
+      registered.push(host.peers.members().at(-1)!)
     const purges = new Purges(host, exchange.of(host))
     const applied: string[] = []
     purges.onPurge((label, { urls, all }) => applied.push(`${label} ${all ? 'all' : urls}`))
-    return { purges, applied, peer: host.peers.self }
+    const verdict = Promise.withResolvers<boolean>()
+    purges.resume({
+      hasEarlierResponses: started.has(number),
+      purges: files.get(number),
+      decide: verdict.resolve,
+      save: async json => void files.set(number, JSON.parse(json)),
+    })
+    started.add(number)
+    return { purges, applied, verdict: verdict.promise, peer: host.peers.self }
   }
   const edges = [start(1), start(2), start(3)] as const
   /** Lets the time pass that `promise` may need. */
@@ -26,7 +38,7 @@ function bench() {
     await network.pass(ms)
     return await promise
   }
-  return { network, exchange, registered, edges, start, awaited }
+  return { network, exchange, registered, files, edges, start, awaited }
 }
 
 test('every edge removes exactly what is named, once', async () => {
@@ -88,4 +100,51 @@ test('a gap between two purges empties the cache of the site', async () => {
   exchange.cutOff.clear()
   await edges[0].purges.start('shop', { urls: ['/b'] })
   assert.deepEqual(edges[1].applied, ['shop all'])
+})
+
+describe('the saved responses of a restarted edge', () => {
+  /** All edges have seen each other, and a purge. Then the third one stops. */
+  async function stopped() {
+    const parts = bench()
+    for (const { purges } of parts.edges) await purges.knowsAll()
+    await parts.awaited(parts.edges[0].purges.start('shop', { urls: ['/a'] }))
+    await parts.network.stop(3)
+    return parts
+  }
+
+  test('are kept if it has missed no purge, even while another edge is down', async () => {
+    const { network, start, awaited } = await stopped()
+    await network.stop(1)
+    const { verdict, applied } = start(3)
+    assert.deepEqual([await awaited(verdict), applied], [true, []])
+  })
+
+  test('wait for an edge that may have accepted a purge, if all were down', async () => {
+    const { network, edges, start, awaited } = await stopped()
+    await network.stop(2)
+    await awaited(edges[0].purges.start('shop', { urls: ['/b'] }))
+    await network.stop(1)
+    const [, { verdict, applied }] = [start(2), start(3)]
+    await network.pass(20_000)
+    assert.equal(await Promise.race([verdict, 'open']), 'open')
+    start(1)
+    assert.deepEqual([await awaited(verdict), applied], [true, ['shop all']])
+  })
+
+  test('are dropped if all were down, and one has lost its history', async () => {
+    const { network, files, start, awaited } = await stopped()
+    for (const number of [1, 2]) await network.stop(number)
+    files.delete(1)
+    for (const number of [1, 2]) start(number)
+    assert.equal(await awaited(start(3).verdict), false)
+  })
+
+  test('are dropped if the other edges were removed meanwhile, and kept from then on', async () => {
+    const { network, registered, start, awaited } = await stopped()
+    for (const number of [1, 2]) await network.stop(number)
+    registered.splice(0, 2)
+    assert.equal(await awaited(start(3).verdict), false)
+    await network.stop(3)
+    assert.equal(await awaited(start(3).verdict), true)
+  })
 })

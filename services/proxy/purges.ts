@@ -3,24 +3,32 @@
 // The edge that accepts a purge sends it to every member. An edge that serves origins also compares its counts of
 // purges with two others each second, and empties the cache of a site of which it has missed one. Each comparison is a
 // lease: once that has run out, as after a pause of the process, requests wait for the next comparison. A restarted
-// edge has an empty cache. docs/decisions/0035 has the reasons.
+// edge uses its saved responses only after it has caught up (purge-history.ts). docs/decisions/0035 has the reasons.
 
 import * as v from 'valibot'
 import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
-import { isFault } from '../../base/fault.ts'
+import { batchRuns } from '../../base/concurrency/batched-runs.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
-import type { PurgeKnowledge } from '../../edge/proxy/other-edges.ts'
+import type { PurgeKnowledge, SavedResponses } from '../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
 import type { Ask, OpenExchange } from './edge-exchange.ts'
 import { countsMax, PurgeCounts, purgeCount } from './purge-counts.ts'
+import { PurgeHistory, type Witness, witnessesMax } from './purge-history.ts'
 
 const { site, source, number } = purgeCount.entries
 const question = v.variant('kind', [
   v.object({ kind: v.literal('purge'), site, source, number, previous: wholeNumber, purge }),
   v.object({ kind: v.literal('counts'), withinMs: nonNegative }),
 ])
-const answer = v.object({ counts: v.pipe(v.array(purgeCount), v.maxLength(countsMax)) })
+const answer = v.object({
+  counts: v.pipe(v.array(purgeCount), v.maxLength(countsMax)),
+  /** Absent in release 0.5.0. */
+  run: v.optional(source),
+  /** Absent while the edge starts. */
+  history: v.optional(source),
+})
 
 type Question = Infer<typeof question>
 type Answer = Infer<typeof answer>
@@ -38,6 +46,8 @@ const retryMs = 200
 const doubtMs = 10_000
 /** Comparisons end after this time without a request for an origin. */
 const activeMs = 600_000
+/** How long saved responses wait for the other edges, as after a power cut of all. */
+const verdictMs = 600_000
 const never = Number.POSITIVE_INFINITY
 
 export interface PurgeLease {
@@ -60,6 +70,12 @@ export class Purges {
   #leaseEndsAt = -never
   #failingSince = never
   #catchingUp: Promise<boolean> | undefined
+  /** Undefined until `resume`. */
+  #history: PurgeHistory | undefined
+  #save = async (): Promise<void> => {}
+  /** Edges that have answered since the start; undefined once the saved responses are judged. */
+  #heard: Map<PeerId, Witness | undefined> | undefined = new Map()
+  #isStopped = false
 
   constructor(host: Host, openExchange: OpenExchange) {
     this.#host = host
@@ -67,6 +83,7 @@ export class Purges {
     this.#ask = openExchange({ question, answer }, asked => this.#answer(asked))
     this.#followMembers()
     host.peers.onChange(() => this.#followMembers())
+    host.stack.defer(() => void (this.#isStopped = true))
     host.every(turnMs, 'comparing purges', async () => {
       if (host.clock.now() - this.#usedAt < activeMs) void this.#compare(turnMs)
     })
@@ -76,19 +93,39 @@ export class Purges {
     this.#apply = apply
   }
 
-  /** Never rejects. */
+  /** Continues the counts of the last run. Call it after `onPurge`, and before the edge serves. */
+  resume(saved: SavedResponses): void {
+    const { clock, log } = this.#host
+    const history = (this.#history = new PurgeHistory(saved.purges, this.#source))
+    for (const mark of history.marks) this.#counts.raise(mark, clock.now() - activeMs)
+    this.#save = batchRuns(() => saved.save(history.text(this.#counts.marks())))
+    const judged = saved.hasEarlierResponses ? this.#judge(history) : Promise.resolve(true)
+    const decide = (isTrusted: boolean): void => {
+      if (this.#isStopped) return
+      if (!isTrusted)
+        log.info('the saved cache is dropped, because no other edge knows all purges since the stop')
+      saved.decide(isTrusted)
+      for (const [peer, witness] of this.#heard!) history.note(peer, witness)
+      history.keepOnly(this.#registered())
+      this.#heard = undefined
+      this.#saveSoon()
+    }
+    void judged.then(decide)
+  }
+
+  /** Fault state/unwritten if this edge could serve the responses again after a restart. */
   async start(label: string, named: Purge): Promise<PurgeResult> {
     const { peers } = this.#host
     const own = { site: label, source: this.#source }
     const previous = this.#counts.numberOf(own)
     const message = { ...own, kind: 'purge', number: ++this.#number, previous, purge: named } as const
-    this.#answer(message)
+    const saving = this.#answer(message)
     const outcomeAt = async ({ peer }: Peer): Promise<keyof PurgeResult> => {
       const outcome = peer === peers.self || (await this.#askFor(confirmationMs, peer, message))
       return outcome ? 'confirmed' : 'unconfirmed'
     }
     const edges = peers.members()
-    const outcomes = await Promise.all(edges.map(outcomeAt))
+    const [outcomes] = await Promise.all([Promise.all(edges.map(outcomeAt)), saving])
     const having = (wanted: keyof PurgeResult): string[] =>
       edges.filter((_, i) => outcomes[i] === wanted).map(({ address }) => address)
     return {
@@ -134,18 +171,49 @@ export class Purges {
     )
   }
 
-  #answer(asked: Question): Answer {
+  async #answer(asked: Question): Promise<Answer> {
     const { clock, sites } = this.#host
-    if (asked.kind === 'counts') return { counts: this.#counts.changedWithin(asked.withinMs, clock.now()) }
-    if (sites.ownerOf(asked.site) !== undefined) {
+    if (asked.kind === 'counts') {
+      const counts = this.#counts.changedWithin(asked.withinMs, clock.now())
+      return { counts, run: this.#source, ...(this.#history && { history: this.#history.id }) }
+    }
+    // An edge that is starting has served nothing, and learns of the purge by its first comparison.
+    if (this.#history !== undefined && sites.ownerOf(asked.site) !== undefined) {
       this.#apply(asked.site, this.#counts.numberOf(asked) < asked.previous ? { all: true } : asked.purge)
       this.#counts.raise(asked, clock.now())
+      await this.#save()
     }
     return { counts: [] }
   }
 
+  #saveSoon(): void {
+    void this.#save().catch(withoutFault)
+  }
+
+  #registered(): PeerId[] {
+    const { peers } = this.#host
+    return peers.registered().flatMap(({ peer }) => (peer === peers.self ? [] : peer))
+  }
+
+  /** Compares with the live edges until it is clear whether every purge since the last run is applied. */
+  async #judge(history: PurgeHistory): Promise<boolean> {
+    const { peers, clock } = this.#host
+    const [heard, beganAt] = [this.#heard!, clock.now()]
+    while (clock.now() < beganAt + verdictMs && !this.#isStopped) {
+      const others = peers.members().filter(({ peer }) => peer !== peers.self)
+      const first = others.filter(({ peer }) => history.has(peer))
+      const asked = new Set([...first, ...peers.nearest(others, witnessesMax)].map(({ peer }) => peer))
+      await Promise.all([...asked.difference(heard)].map(peer => this.#compareWith(peer, catchUpMs)))
+      const verdict = history.judge(heard, this.#registered())
+      if (verdict !== undefined) return verdict
+      await new Promise<void>(resolve => clock.after(retryMs, resolve))
+    }
+    return false
+  }
+
   #followMembers(): void {
     const { peers } = this.#host
+    if (this.#heard === undefined && this.#history!.keepOnly(this.#registered())) this.#saveSoon()
     const others = new Set(peers.members().map(({ peer }) => peer))
     others.delete(peers.self)
     const joined = others.difference(this.#turns)
@@ -177,8 +245,8 @@ export class Purges {
   async #compareWith(peer: PeerId, ms: number): Promise<boolean> {
     const { clock, sites } = this.#host
     const beganAt = clock.now()
-    const youngMs = beganAt < this.#leaseEndsAt ? travelMs : 0
-    const since = this.#comparedAt.get(peer)
+    const youngMs = beganAt < this.#leaseEndsAt && this.#heard === undefined ? travelMs : 0
+    const since = this.#heard?.has(peer) === false ? undefined : this.#comparedAt.get(peer)
     const withinMs = since === undefined ? Number.MAX_SAFE_INTEGER : beganAt - since + 2 * travelMs + ms
     const outcome = await this.#askFor(ms, peer, { kind: 'counts', withinMs })
     if (outcome === undefined) return false
@@ -187,9 +255,20 @@ export class Purges {
     )
     for (const label of new Set(missed.map(one => one.site))) this.#apply(label, { all: true })
     for (const one of missed) this.#counts.raise(one, clock.now())
+    if (missed.length > 0) this.#saveSoon()
+    this.#noteWitness(peer, outcome, missed)
     this.#comparedAt.set(peer, beganAt)
     this.#leaseEndsAt = Math.max(this.#leaseEndsAt, beganAt + leaseMs)
     return true
+  }
+
+  #noteWitness(peer: PeerId, { counts, run, history }: Answer, missed: Answer['counts']): void {
+    if (run !== undefined && history === undefined) return
+    const witness = run === undefined || history === undefined ? undefined : { run, history }
+    // A full table may have dropped further counts that this edge lacks.
+    const mayHaveForgotten = counts.length === countsMax && missed.includes(counts.at(-1)!)
+    if (this.#heard !== undefined) this.#heard.set(peer, mayHaveForgotten ? undefined : witness)
+    else if (this.#history!.note(peer, witness)) this.#saveSoon()
   }
 
   /** Repeats a question for up to `ms`, because the stream to an edge that has restarted fails once. */

@@ -7,6 +7,7 @@
 
 import { keyColumn, noRow, SharedTable } from '../../../base/io/threads/row-table.ts'
 import { SharedSignals } from '../../../base/io/threads/wake-signals.ts'
+import type { BodyFile } from './body-files.ts'
 import { entry, memoryFor, type StoreMemory, state, variable } from './layout.ts'
 import { Pages, writeRuns } from './pages.ts'
 import { type EntriesOptions, isOnDisk, memoryOf, RetiredEntries } from './retired-entries.ts'
@@ -32,6 +33,7 @@ export class Entries {
   readonly signals: SharedSignals
   readonly options: EntriesOptions
   readonly #storedBytesMax: number
+  readonly #firstFileNumber: number
   readonly #retired: RetiredEntries
   /** Stored bodies on the disk, by their last use. */
   readonly #files: RowList
@@ -43,6 +45,7 @@ export class Entries {
     this.signals = new SharedSignals(memory.signals)
     this.options = options
     this.#storedBytesMax = memory.storedBytesMax
+    this.#firstFileNumber = memory.firstFileNumber
     this.#retired = new RetiredEntries(this.table, this.pages, memory.storedBytesMax, options)
     this.#files = new RowList(this.table, variable.oldestFile, entry.olderFile)
   }
@@ -61,6 +64,15 @@ export class Entries {
     return this.table.get(row + entry.state) === wanted
   }
 
+  nextFileNumber(): number {
+    return this.#firstFileNumber + this.table.add(variable.createdFiles, 1)
+  }
+
+  isFileOfThisRun(number: number): boolean {
+    const index = number - this.#firstFileNumber
+    return index > 0 && index <= this.table.get(variable.createdFiles)
+  }
+
   /** Returns `noRow` if the table is full. */
   request({ site, url, slice }: Address, flight = 0): number {
     const { table } = this
@@ -76,18 +88,18 @@ export class Entries {
   }
 
   /** Reserves room for the body, in pages or in the given file. Returns false if there is none. */
-  arrive(row: number, head: Uint8Array, variant: number, bodyBytes: number, descriptor?: number): boolean {
+  arrive(row: number, head: Uint8Array, variant: number, bodyBytes: number, file?: BodyFile): boolean {
     const { table } = this
-    if (!this.#retired.makeRoom(memoryFor(head.length, descriptor === undefined ? bodyBytes : 0)))
-      return false
-    if (descriptor !== undefined && !this.#makeRoomOnDisk(bodyBytes)) return false
+    if (!this.#retired.makeRoom(memoryFor(head.length, file === undefined ? bodyBytes : 0))) return false
+    if (file !== undefined && !this.#makeRoomOnDisk(bodyBytes)) return false
     this.#writeHead(row, head)
     table.set(row + entry.state, state.arriving)
     table.set(row + entry.variant, variant)
     table.set(row + entry.bodyBytes, bodyBytes)
-    if (descriptor === undefined) table.set(row + entry.bodyPage, this.pages.allocate(bodyBytes))
+    if (file === undefined) table.set(row + entry.bodyPage, this.pages.allocate(bodyBytes))
     else {
-      table.set(row + entry.descriptor, descriptor + 1)
+      table.set(row + entry.descriptor, file.descriptor + 1)
+      table.set(row + entry.fileNumber, file.number)
       table.add(variable.descriptors, 1)
       this.#countFile(row, 1)
     }
@@ -103,6 +115,7 @@ export class Entries {
     }
     const others = this.storedAt(table.get(row + keyColumn), table.get(row + entry.slice))
     this.#leaveFlight(row, state.stored)
+    this.#noteChange(row, 1)
     if (isOnDisk(table, row)) this.#files.push(row)
     if (table.get(row + entry.slice) > 0) table.add(variable.slices, 1)
     if (others.length > 0) table.set(row + entry.isSeen, 1)
@@ -118,6 +131,7 @@ export class Entries {
     const bytesBefore = memoryOf(this.table, row)
     this.#writeHead(row, head)
     if (!this.isIn(row, state.stored)) return
+    this.#noteChange(row, 1)
     this.shares.resize(row, memoryOf(this.table, row) - bytesBefore)
     this.#evict()
   }
@@ -141,6 +155,7 @@ export class Entries {
   retire(row: number): void {
     const { table } = this
     if (this.isIn(row, state.stored)) {
+      this.#noteChange(row, 0)
       this.shares.remove(row, memoryOf(table, row))
       if (isOnDisk(table, row)) this.#files.remove(row)
       if (table.get(row + entry.slice) > 0) table.add(variable.slices, -1)
@@ -165,6 +180,11 @@ export class Entries {
     )
     this.#retired.planSweep()
     this.signals.notifyAll()
+  }
+
+  #noteChange(row: number, isUnsaved: 0 | 1): void {
+    this.table.set(row + entry.isUnsaved, isUnsaved)
+    this.table.add(variable.changes, 1)
   }
 
   #leaveFlight(row: number, next: number): void {

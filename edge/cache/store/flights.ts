@@ -7,10 +7,16 @@ import { BodyWriter } from './body-writer.ts'
 import type { Address, Entries } from './entries.ts'
 import { encodeHead, type Heads } from './heads.ts'
 import { entry, invalidationCounts, state, variable } from './layout.ts'
+import type { SavedIndex } from './saved-index.ts'
 
 export interface StoreParts {
   readonly entries: Entries
   readonly heads: Heads
+  readonly saved: SavedIndex
+}
+
+export interface NamedAddress extends Address {
+  readonly siteName: string
 }
 
 export interface Arriving<Response = Stored> {
@@ -27,13 +33,13 @@ export const invalidationsAt = (key: number): number =>
 export class OwnFlight {
   readonly key: string
   readonly #parts: StoreParts
-  readonly #address: Address
+  readonly #address: NamedAddress
   readonly #invalidationsBefore: number
   /** The entry while it is in the state `requested`. */
   #row: number
   #isStoring = false
 
-  constructor(parts: StoreParts, key: string, address: Address, row = noRow) {
+  constructor(parts: StoreParts, key: string, address: NamedAddress, row = noRow) {
     this.key = key
     this.#parts = parts
     this.#address = address
@@ -55,18 +61,24 @@ export class OwnFlight {
   ): Arriving | undefined {
     const { entries, heads } = this.#parts
     const { table, options } = entries
-    const descriptor = place === 'disk' ? options.files?.open(sizeBytes) : undefined
-    if (place === 'disk' && descriptor === undefined) return undefined
-    const encoded = encodeHead(this.key, head)
+    const file =
+      place === 'disk'
+        ? options.files?.open(
+            sizeBytes,
+            table.transact(() => entries.nextFileNumber()),
+          )
+        : undefined
+    if (place === 'disk' && file === undefined) return undefined
+    const encoded = encodeHead(this.#address.siteName, this.key, head)
     const variant = table.keyOf(head.variant)
     const stored = table.transact(() => {
       const row = this.#enter()
-      return row !== noRow && entries.arrive(row, encoded, variant, sizeBytes, descriptor)
+      return row !== noRow && entries.arrive(row, encoded, variant, sizeBytes, file)
         ? heads.at(row)
         : undefined
     })
     if (stored === undefined) {
-      if (descriptor !== undefined) options.files!.close(descriptor)
+      if (file !== undefined) options.files!.remove(file)
       return undefined
     }
     this.#row = noRow
@@ -79,7 +91,7 @@ export class OwnFlight {
   renew(updated: Stored): void {
     const { entries } = this.#parts
     const { row } = updated.body
-    const encoded = encodeHead(this.key, updated)
+    const encoded = encodeHead(this.#address.siteName, this.key, updated)
     entries.table.transact(() => {
       const isSame =
         entries.isIn(row, state.stored) && entries.table.get(row + entry.version) === updated.version
@@ -117,7 +129,7 @@ export class OwnFlight {
   /** Shows the head of a response of unknown length, so that requests that cannot use it stop waiting. */
   announce(head: Head): void {
     const { entries } = this.#parts
-    const encoded = encodeHead(this.key, head)
+    const encoded = encodeHead(this.#address.siteName, this.key, head)
     this.#isStoring = true
     entries.table.transact(() => this.#enter() !== noRow && entries.setHead(this.#row, encoded))
     if (this.id !== undefined) entries.signals.notify(this.id)

@@ -7,6 +7,7 @@ import { memoized } from '../../semantics/memoized.ts'
 import type { Field } from '../../semantics/message.ts'
 import { controlOf } from '../cdn-cache-control.ts'
 import { type PurgeNames, purgeNamesOf } from '../purge.ts'
+import type { Freshness } from '../response-age.ts'
 import type { Head, Stored } from '../stored-response.ts'
 import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
@@ -24,11 +25,21 @@ const fieldOf = memoized((line): Field => {
 })
 const sameName = memoized(name => name)
 
-export function encodeHead(key: string, head: Head): Uint8Array {
+export function encodeHead(site: string, key: string, head: Head): Uint8Array {
   const { status, fields, freshness, names, variant, publicTarget } = head
   const lines = fields.map(([name, value]) => `${name}:${value}`)
   const all = [key, status, lines, { ...freshness, directives: null }, names, variant, publicTarget]
-  return Buffer.from(`${JSON.stringify(purgeNamesOf(head))}\n${JSON.stringify(all)}`)
+  return Buffer.from(`${JSON.stringify({ site, ...purgeNamesOf(head) })}\n${JSON.stringify(all)}`)
+}
+
+export type Times = Pick<Freshness, 'receivedAt' | 'lifetimeMs' | 'initialAgeMs'>
+
+/** Returns an encoded head with another time of receipt. */
+export function withReceivedAt(head: Buffer, receivedAt: (times: Times) => number): Buffer {
+  const start = head.indexOf(lineFeed) + 1
+  const [key, status, lines, freshness, ...rest] = JSON.parse(head.toString('utf8', start))
+  const all = [key, status, lines, { ...freshness, receivedAt: receivedAt(freshness) }, ...rest]
+  return Buffer.concat([head.subarray(0, start), Buffer.from(JSON.stringify(all))])
 }
 
 /** Every method needs a transaction. */
@@ -51,12 +62,13 @@ export class Heads {
     return stored
   }
 
-  purgeNamesAt(row: number): PurgeNames {
-    const bytes = this.#bytesAt(row)
+  purgeNamesAt(row: number): PurgeNames & { readonly site: string } {
+    const bytes = this.bytesAt(row)
     return JSON.parse(bytes.toString('utf8', 0, bytes.indexOf(lineFeed)))
   }
 
-  #bytesAt(row: number): Buffer {
+  /** The result may be a view of shared memory, which is valid only during the transaction. */
+  bytesAt(row: number): Buffer {
     const { table, pages } = this.#entries
     const runs = pages.runsOf(table.integer(row + entry.headPage), table.integer(row + entry.headBytes))
     return runs.length === 1 ? runs[0]! : Buffer.concat(runs)
@@ -64,7 +76,7 @@ export class Heads {
 
   #parse(row: number): Stored {
     const { table } = this.#entries
-    const bytes = this.#bytesAt(row)
+    const bytes = this.bytesAt(row)
     const text = bytes.toString('utf8', bytes.indexOf(lineFeed) + 1)
     const [key, status, lines, freshness, names, variant, publicTarget] = JSON.parse(text)
     const fields = (lines as string[]).map(fieldOf)

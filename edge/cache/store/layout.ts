@@ -13,6 +13,16 @@ export interface StoreMemory {
   readonly pages: SharedArrayBuffer
   readonly signals: SignalMemory
   readonly storedBytesMax: number
+  /** See saved-index.ts. */
+  readonly saved: { readonly table: TableMemory; readonly signals: SignalMemory }
+  /** The files of bodies that this run creates are numbered from here on. */
+  readonly firstFileNumber: number
+}
+
+/** What a cache that outlives its process needs from its folder. */
+export interface Numbering extends Pick<StoreMemory, 'firstFileNumber'> {
+  /** Seeds of the keys, which are part of the names of saved files. */
+  readonly seeds: TableMemory['seeds']
 }
 
 function numbered<const Name extends string>(
@@ -43,7 +53,9 @@ export const entry = numbered(firstColumn, [
   'headBytes',
   'bodyPage',
   'descriptor', // the file's plus one, or 0 for a body in pages
+  'fileNumber',
   'hadReader',
+  'isUnsaved',
   'retiredAt',
   'older',
   'newer',
@@ -69,6 +81,8 @@ export const variable = numbered(firstVariable, [
   'diskBytes',
   'files',
   'descriptors',
+  'createdFiles',
+  'changes', // of the stored responses
   'usedPages',
   'freePage',
   'oldestSite',
@@ -81,6 +95,24 @@ export const variable = numbered(firstVariable, [
   'newestRetiredFile',
   'invalidations', // the first of `invalidationCounts`
 ])
+
+/** Columns of a saved record. Its key is that of its URL. */
+export const record = numbered(firstColumn, ['isPending'])
+
+export const savedVariable = numbered(firstVariable, [
+  'phase',
+  'verdict',
+  'patientUntil',
+  'records',
+  'askedFlushes',
+  'doneFlushes',
+  'wantedCount',
+  'wanted', // the first of a ring of `wantedMax` keys
+])
+
+export const wantedMax = 1024
+/** Each record is a file, and all are in one folder. */
+const recordsMax = 2 ** 20
 
 export const invalidationCounts = 16_384
 /** The first of the variables that link each page to the next. */
@@ -100,11 +132,25 @@ export const pagesFor = (bytes: number): number => Math.ceil(bytes / pageBytes)
 export const memoryFor = (headBytes: number, bodyBytes: number): number =>
   8 * columns + pageBytes * (pagesFor(headBytes) + pagesFor(bodyBytes))
 
-export function allocateStore(storedBytesMax: number, arrivingBytesMax: number): StoreMemory {
+export function allocateStore(
+  storedBytesMax: number,
+  arrivingBytesMax: number,
+  numbering?: Numbering,
+): StoreMemory {
   const pages = pagesFor(storedBytesMax * (1 + retiredShare) + arrivingBytesMax)
   const shape = { variables: pageLinksAt + pages, columns, rowsMax: Math.min(pages + requestsMax, rowsMax) }
+  const table = allocateTable({ ...shape, buckets: 1024 + Math.ceil(pages / 4) })
+  const records = Math.min(2 * pages, recordsMax)
+  const savedTable = allocateTable({
+    variables: savedVariable.wanted + wantedMax,
+    columns: record.isPending + 1,
+    rowsMax: records,
+    buckets: Math.ceil(records / 8),
+  })
   return {
-    table: allocateTable({ ...shape, buckets: 1024 + Math.ceil(pages / 4) }),
+    table: { ...table, seeds: numbering?.seeds ?? table.seeds },
+    saved: { table: savedTable, signals: allocateSignals() },
+    firstFileNumber: numbering?.firstFileNumber ?? 0,
     pages: new SharedArrayBuffer(pages * pageBytes),
     signals: allocateSignals(),
     storedBytesMax,

@@ -107,6 +107,7 @@ export class RetiredEntries {
   #free(row: number): void {
     const table = this.#table
     const descriptor = table.get(row + entry.descriptor) - 1
+    const number = table.get(row + entry.fileNumber)
     this.#listOf(row).remove(row)
     table.add(variable.retiredBytes, -memoryOf(table, row))
     if (descriptor >= 0) table.add(variable.descriptors, -1)
@@ -115,7 +116,7 @@ export class RetiredEntries {
     table.delete(row)
     // A rollback could neither restore overwritten pages nor reopen the file.
     table.commit()
-    if (descriptor >= 0) this.#options.files!.close(descriptor)
+    if (descriptor >= 0) this.#options.files!.remove({ descriptor, number })
   }
 
   #isRead(row: number): boolean {

@@ -24,6 +24,14 @@ export class SiteShares {
     return { entries: table.get(owner + site.entries), bytes: table.get(owner + site.bytes) }
   }
 
+  /** Returns one stored response of each site. */
+  samples(): number[] {
+    const rows = []
+    for (let one = this.#sites.oldest; one !== noRow; one = this.#sites.after(one))
+      rows.push(this.#table.integer(one + site.oldest))
+    return rows
+  }
+
   /** Returns false if the table has no row for a new site. */
   add(row: number, bytes: number): boolean {
     const table = this.#table

@@ -48,16 +48,16 @@ type Client = Pick<ReturnType<typeof createTestCache>, 'send'>
 
 /** The disk has room for three bodies, and the memory for six. */
 function cacheFor(place: Place, source = () => arriving(), changes: Partial<BodyFiles> = {}) {
-  const real = createBodyFiles(3 * whole.length, folder, 0)
+  const real = createBodyFiles({ bytesMax: 3 * whole.length, folder, spareShare: 0 })
   const closed: number[] = []
-  const close = (descriptor: number): void => {
-    closed.push(descriptor)
-    real.close(descriptor)
+  const remove: BodyFiles['remove'] = file => {
+    closed.push(file.descriptor)
+    real.remove(file)
   }
   const sizeBytes = place === 'memory, of unknown length' ? undefined : whole.length
   const cache = createTestCache(() => ({ ...cacheable(''), body: source(), sizeBytes }), {
     bytesMax: 8.25 * whole.length,
-    ...(place === 'disk' ? { files: { ...real, close, ...changes } } : { bodyBytesMax: whole.length }),
+    ...(place === 'disk' ? { files: { ...real, remove, ...changes } } : { bodyBytesMax: whole.length }),
   })
   return { ...cache, closed, other: cache.addThread(), store: cache.state.storeOf('shop') }
 }
@@ -178,7 +178,10 @@ describe('a file', () => {
       cache.forwarded.map(({ target }) => target),
       ['/0', '/1', '/2', '/3', '/1'],
     )
-    assert.equal(createBodyFiles(3 * whole.length, folder, 0).open(2 * whole.length), undefined)
+    assert.equal(
+      createBodyFiles({ bytesMax: 3 * whole.length, folder, spareShare: 0 }).open(2 * whole.length, 1),
+      undefined,
+    )
   })
 
   test('is closed although the thread of a reader has ended', async () => {

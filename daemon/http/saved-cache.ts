@@ -1,0 +1,40 @@
+// Opens the cache of an edge, which is saved in its data folder (decision 0100).
+
+import { startInterval } from '../../base/io/interval.ts'
+import type { Sites } from '../../edge/dependencies.ts'
+import { CacheFolder } from '../../edge/io/saved-cache/cache-folder.ts'
+import { SavedCache } from '../../edge/io/saved-cache/saved-cache.ts'
+import { allocateOriginMemory } from '../../edge/proxy/origin-state.ts'
+import { labelOfTenure, type Tenures } from '../../services/tenures.ts'
+import type { EdgeContext } from '../edge-context.ts'
+import { memoryBytesOf, openOriginState, sliceBytesOf } from './origins.ts'
+
+const sweepMs = 10_000
+
+/** Reads two small files, and loads the responses in the background. Fault state/unwritten. */
+export async function openSavedCache(
+  context: EdgeContext,
+  tenures: Pick<Tenures, 'isCurrent'>,
+  sites: Pick<Sites, 'find'>,
+) {
+  const { settings, log, stack } = context
+  const [memoryBytes, diskBytes] = [memoryBytesOf(settings), settings['cache.diskBytesMax']]
+  // After a change of these, a saved response would be wrong, or may have missed a purge.
+  const terms = [sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']].join(' ')
+  const folder = await CacheFolder.open(context.folder, terms, log)
+  // A record takes whole blocks of the disk, which are twice the size of a page.
+  const recordBytesMax = Math.floor(Math.min(2 * memoryBytes, diskBytes / 4))
+  const bodies = { bytesMax: diskBytes - recordBytesMax, folder: context.folder, savedIn: folder.bodies }
+  const state = openOriginState(context, allocateOriginMemory(memoryBytes, undefined, folder), bodies)
+  const saved = stack.use(new SavedCache({ folder, state, recordBytesMax, bodies, log }))
+  // No request reaches these responses, but they must not stay on the disk.
+  const sweep = async (): Promise<void> => {
+    for (const tenure of state.sites()) {
+      const site = sites.find(labelOfTenure(tenure))
+      if (site === 'unknown' || site === 'denied' || !tenures.isCurrent(tenure))
+        state.storeOf(tenure).purge('all')
+    }
+  }
+  stack.defer(startInterval(sweepMs, sweep, err => log.error({ err }, 'removing cached responses failed')))
+  return { state, bodies, saved }
+}
