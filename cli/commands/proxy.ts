@@ -31,9 +31,9 @@ interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fa
 }
 
 export async function proxy(typed: string, origin: string, options: ProxyOptions): Promise<void> {
-  const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield } = options
+  const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield, concurrency } = options
   const ca = options.ca === undefined ? undefined : await readTextFile(options.ca)
-  const settings = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield }
+  const settings = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield, concurrency }
   const files = proxySiteFiles(settings)
   const name = await siteLabel(typed)
   if (options.folder !== undefined) await requireEmpty(options.folder)

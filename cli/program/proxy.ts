@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import { Fault } from '../../base/fault.ts'
-import { collect, example, onChain, withWallet } from './options.ts'
+import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
 import { publishing, siteWords, skipTrialOption } from './publishing.ts'
 
 const proxies = () => import('../commands/proxy.ts')
@@ -39,6 +39,11 @@ export function addProxy(program: Command): void {
     .option('--check <check>', 'health check of these servers, such as "http:/health status=200", or none')
     .option('--health-path <path>', 'the same as --check http:PATH')
     .option('--shield', 'let the edge nearest to the origin fetch for all others')
+    .option(
+      '--concurrency <requests>',
+      'requests that each edge sends to the origin at once (default: automatic)',
+      wholeNumber,
+    )
     .option('--folder <folder>', 'also write the files of the site there, to add rules later')
     .option('--replace', 'replace the files and rules that the site has now', false)
     .optionsGroup(withoutOrigin)

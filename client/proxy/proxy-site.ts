@@ -16,6 +16,8 @@ export interface ProxySite {
   readonly check?: string | undefined
   readonly healthPath?: string | undefined
   readonly shield?: boolean | undefined
+  /** Number of requests that each edge sends to the origin at once. */
+  readonly concurrency?: number | undefined
 }
 
 /** Returns the origin as `_redirects` has it. Fault input/invalid. */

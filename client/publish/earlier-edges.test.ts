@@ -23,6 +23,7 @@ test('tunnels and "buffer" need edges that are newer than 0.4.0', () => {
     [origin, { fallbacks: 'tunnel:home' }, 'tunnel-origins'],
     [origin, { check: 'http:/up', buffer: true }, 'health-checks'],
     [origin, { buffer: true }, 'origin-buffer'],
+    [origin, { concurrency: 5 }, 'origin-concurrency'],
   ] as const) {
     const proxy = utf8(JSON.stringify({ origins: { [target]: settings } }))
     const { rules } = readRules({ _redirects: utf8(`/* ${target}/:splat 200`), '_proxy.json': proxy })

@@ -99,6 +99,7 @@ export async function requireSupported(
 /** Names what the rule files use that release 0.4.0 lacks. */
 export function newFeatureOf({ redirects, proxy }: SiteRules): Feature | undefined {
   const listed = [...(proxy?.origins.values() ?? [])]
+  if (listed.some(({ concurrency }) => concurrency !== undefined)) return 'origin-concurrency'
   if (listed.some(({ check }) => check !== undefined)) return 'health-checks'
   if ([...redirects.origins, ...listed.flatMap(({ fallbacks }) => fallbacks)].some(tunnelIn))
     return 'tunnel-origins'

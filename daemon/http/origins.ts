@@ -17,7 +17,7 @@ import type { ConnectionSettings } from '../../edge/proxy/origin-server.ts'
 import { allocateOriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import { withSlots } from '../../edge/proxy/request-slots.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
-import { queueSlots } from '../../edge/proxy/slot-queue.ts'
+import { connectionSlots } from '../../edge/proxy/site-slots.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { OpenApplication, Service } from '../../services/host.ts'
@@ -61,7 +61,7 @@ export function openProxy(url: string, context: Part, shared = openOriginState(c
   const client = createOrigin({ url, ...originTimeouts(settings) })
   stack.defer(() => client.close())
   const options = { ...proxyOptions(context), ...shared.of('', url) }
-  const acquire = queueSlots(options, settings['origin.connectionsMax'])
+  const acquire = connectionSlots(options, settings['origin.connectionsMax'])
   const origin = withBuffering(withSlots(client, acquire, options), '', options)
   const passesHost = settings['origin.passHost'] === 'on'
   return createProxy({ ...options, origin, passesHost })
@@ -160,6 +160,7 @@ function proxyOptions({ settings, meter, log, folder }: Part) {
     meter,
     now: realClock.now,
     after: realClock.after,
+    headMs: settings['origin.headMs'],
     backoffMs: settings['origin.backoffMs'],
     backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),
     sliceBytes: sliceBytesOf(settings),

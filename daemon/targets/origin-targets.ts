@@ -62,7 +62,7 @@ export function originTargets({ redirects, proxy }: SiteRules, site: CheckedSite
     const isChecked = (url: string): boolean => settings?.health !== undefined || !applicationIn(url)
     return urls.flatMap((url, i) => {
       if (!isChecked(url)) return []
-      const state = settings && urls.length > 1 ? new ServerState(site.notesOf(settings), i) : undefined
+      const state = settings && new ServerState(site.notesOf(settings), i)
       const target = targetOf(origin, { url, settings, check }, site, state)
       return { ...target, hasUncheckedSpare: !urls.every(isChecked) }
     })
@@ -86,6 +86,7 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
   const text = check.isDefault ? `default (HEAD ${check.path})` : (settings?.check ?? pathText(check))
   const { host, tlsName, ca, http2, secretHeaders, clientCertificate } = settings ?? {}
   const way = JSON.stringify([host, tlsName, ca, http2, secretHeaders, clientCertificate])
+  const hasSpares = Boolean(settings?.fallbacks.length)
   const group = `origin ${site.tenure} ${origin}`
   return {
     key: `${group} ${url} ${text} ${hash('sha256', way, 'base64url').slice(0, 12)}`,
@@ -93,7 +94,7 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
     group,
     observers: site.observers,
     unobserved: notChecked('no edge that may reach it is online'),
-    isAlwaysChecked: state !== undefined && site.checksOwnChoice,
+    isAlwaysChecked: hasSpares && site.checksOwnChoice,
     pace: { intervalS, retryS: Math.min(intervalS, retryS), failures, successes, successesMax: 4 },
     async probe() {
       if (check.isDefault && site.defaultCheck === 'withheld')
@@ -102,6 +103,8 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
       const result = { ...(await probeOrigin(server, site)), usedTls: url.startsWith('https:') }
       // Visitors may send a host that the server knows.
       if (state === undefined || result.mayBeOtherHost || result.state === 'not-checked') return result
+      // Requests are cheaper while there are no notes, and only the failure of a single server matters.
+      if (!hasSpares && result.state === 'healthy' && state.checkedAt === 0) return result
       state.checkedAt = beganAt
       state.addResult(result.state === 'healthy', beganAt, check)
       return result

@@ -32,6 +32,14 @@ export function mayReplaceError(freshness: Freshness, staleMaxMs: number, now: n
   return -freshForMs(freshness, now) < staleMs(freshness, 'stale-if-error', staleMaxMs)
 }
 
+/**
+ * Whether a response that may replace an error may also replace one that is only late. Without any lifetime it may
+ * belong to a long poll. The edge adds `no-cache` to requests while it may have missed a purge.
+ */
+export function mayReplaceDelay({ lifetimeMs, directives }: Freshness, request: readonly Field[]): boolean {
+  return (lifetimeMs > 0 || directives.has('stale-if-error')) && !requestDirectives(request).has('no-cache')
+}
+
 /** §5.2.1.7 */
 export function wantsOnlyCached(request: readonly Field[]): boolean {
   return requestDirectives(request).has('only-if-cached')

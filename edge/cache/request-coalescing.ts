@@ -7,22 +7,22 @@
 // The fetches are entries of the store, so it makes no difference in which thread a request waits.
 
 import { within } from '../../base/concurrency/within.ts'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
-import type { Meter } from '../../base/meter.ts'
 import { passesOf } from '../proxy/origin-messages.ts'
+import { isInBacklog } from '../proxy/origin-slots.ts'
+import type { SlotScope } from '../proxy/slot-queue.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
-import { fieldValue, hasField, isNamed } from '../semantics/message.ts'
+import { fieldValue, hasField, isNamed, withChanges } from '../semantics/message.ts'
 import { controlOf } from './cdn-cache-control.ts'
-import { mayReplaceError, useOf } from './fresh-or-stale.ts'
+import { useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
 import { PrivatePaths } from './private-paths.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
-import type { Store } from './response-store.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
+import { type FallbackOptions, StaleFallback } from './stale-fallback.ts'
 import { forbidsStoring, hasCredentials, hasStatedLifetime, isCookie, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
@@ -30,21 +30,16 @@ import { storeArriving } from './store-arriving.ts'
 import { type Head, matches, type Readable, type Stored, variantNames } from './stored-response.ts'
 import type { StorageOptions } from './unsized-body.ts'
 
-export interface CoalescerOptions extends StorageOptions {
+export interface CoalescerOptions extends StorageOptions, FallbackOptions, SlotScope {
   /** Name of this cache in Cache-Status and CDN-Loop: a token. */
   readonly name: string
-  readonly store: Store
-  /** What all threads have learned about the origin's responses. */
-  readonly hints: Notes
   /** Limit on the complete resources that are fetched after range requests. */
   readonly completing: Share
-  readonly meter: Meter
   readonly heuristic: Heuristic
   /** Whether responses that set a cookie may be stored. Every client then gets the same cookie. */
   readonly sharesCookies: boolean
-  /** Maximum staleness of a response that replaces an error, if the origin does not state it. */
-  readonly staleOnErrorMs: number
-  readonly now: () => number
+  /** Receives errors of background fetches other than Faults. */
+  readonly onBug: (error: unknown) => void
 }
 
 /** Forwards the request to the origin, with the given changes. Others may wait for a shared one. */
@@ -92,22 +87,60 @@ const waitMs = { personal: 500, short: 5000, long: 30_000 }
 const waitsMax = 3
 
 export class RequestCoalescer {
+  readonly fallback: StaleFallback
   readonly #options: CoalescerOptions
   readonly #privatePaths: PrivatePaths
   readonly #hints: SharingHints
 
   constructor(options: CoalescerOptions) {
+    this.fallback = new StaleFallback(options)
     this.#options = options
     this.#privatePaths = new PrivatePaths(options.hints)
     this.#hints = new SharingHints(options)
   }
 
   /** `seen` is the stored response that the caller could not use. Rejects with the reason of the request's signal. */
-  async fetch(
+  fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin, seen?: Stored): Promise<Outcome> {
+    if (seen === undefined || !this.fallback.replacesDelay(seen, request))
+      return this.#fetch(key, request, fetchOrigin, seen)
+    if (!this.fallback.isDue(seen, request)) return this.#fetchOrStale(key, request, fetchOrigin, seen)
+    this.refresh(key, request, fetchOrigin, seen).catch(this.#options.onBug)
+    return Promise.resolve(standIn(seen))
+  }
+
+  /** If a stale response stands in, a request that was forwarded goes on in the background. */
+  async #fetchOrStale(
     key: string,
     request: IngressRequest,
     fetchOrigin: FetchFromOrigin,
-    seen?: Stored,
+    seen: Stored,
+  ): Promise<Outcome> {
+    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    if (cancellation.reason !== undefined) throw cancellation.reason
+    const watcher = { cancelled: (reason: unknown) => canceller.cancel(reason!) }
+    cancellation.watch(watcher)
+    let isForwarded = false
+    const forward: FetchFromOrigin = (...args) => {
+      isForwarded = true
+      return fetchOrigin(...args)
+    }
+    const outcome = this.#fetch(key, withChanges(request, {}, canceller), forward, seen)
+    const stale = await this.fallback.insteadOf(outcome, key, request)
+    if (stale === undefined) return outcome
+    cancellation.unwatch(watcher)
+    if (!isForwarded) canceller.cancel(new Error('A stale response was served.'))
+    outcome.then(
+      late => this.#dropUnread(key, late),
+      error => error === (canceller.reason ?? cancellation.reason) || this.#options.onBug(error),
+    )
+    return standIn(stale)
+  }
+
+  async #fetch(
+    key: string,
+    request: IngressRequest,
+    fetchOrigin: FetchFromOrigin,
+    seen: Stored | undefined,
   ): Promise<Outcome> {
     const { store, name } = this.#options
     let lane = 0
@@ -123,6 +156,10 @@ export class RequestCoalescer {
         const expected = this.#hints.expected(key, request)
         if (flight.id === previous || expected === 'private' || asksForEvents(request)) break
         previous = flight.id
+        if (!isSecond && isInBacklog(this.#options, request.target)) {
+          isSecond = true
+          continue
+        }
         // In a loop, or if two edges take each other for the shield, the fetch waits for this very request. That is
         // impossible among requests that have passed equally many edges.
         const passes = passesOf(request.fields, name)
@@ -177,10 +214,15 @@ export class RequestCoalescer {
       this.#suitsWaiter(outcome.stored, request)
     // The next range request must not try again.
     if (!isUseful) this.#hints.note(key, request, 'paused')
+    this.#dropUnread(key, outcome)
+  }
+
+  /** Ends a fetch in the background. */
+  #dropUnread(key: string, outcome: Outcome): void {
     if (outcome.kind === 'stored') return
     discard(outcome.response.body)
     // The resource is no longer cacheable.
-    if (outcome.response.status < 500 && outcome.sharing !== undefined) store.invalidate(key)
+    if (outcome.response.status < 500 && outcome.sharing !== undefined) this.#options.store.invalidate(key)
   }
 
   /**
@@ -230,11 +272,6 @@ export class RequestCoalescer {
     const { freshness } = head
     const isPublic = hasStatedLifetime(freshness) && !freshness.directives.has('no-cache')
     return isPublic ? matches(head, request.fields) : this.#isShared(head, request)
-  }
-
-  #replacesError({ freshness }: Head, { proxied }: IngressRequest): boolean {
-    const { staleOnErrorMs, now } = this.#options
-    return mayReplaceError(freshness, proxied?.staleOnErrorMs ?? staleOnErrorMs, now())
   }
 
   #learn(key: string, request: IngressRequest, outcome: Outcome, requestedAt: number): void {
@@ -288,7 +325,7 @@ export class RequestCoalescer {
       if (stored?.key !== key) return 'failed'
       const suits = isError(status)
         ? this.#isShared(stored, request) ||
-          (status !== stored.status && this.#replacesError(stored, request))
+          (status !== stored.status && this.fallback.replacesError(stored, request))
         : this.#suitsWaiter(stored, request)
       return suits ? this.#collapsed(stored, status) : stored.names
     }
@@ -379,6 +416,7 @@ export class RequestCoalescer {
     const { status } = response
     const fields = withDate(response.fields, receivedAt)
     const times = { requestedAt, receivedAt }
+    if (old !== undefined && !isError(status)) this.fallback.originAnswered()
     if (status === 304 && old !== undefined) {
       discard(response.body)
       const cookies = sharesCookies ? [] : fields.filter(isCookie)
@@ -390,10 +428,12 @@ export class RequestCoalescer {
       else store.invalidate(flight.key)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
-    if (old !== undefined && isError(status) && this.#replacesError(old, request)) {
+    // The stale response may have been purged while the origin was failing.
+    const stale = old && isError(status) ? store.find(flight.key, request.fields) : undefined
+    if (stale !== undefined && this.fallback.replacesError(stale, request)) {
       discard(response.body)
       meter.count('cache.staleOnError')
-      return { kind: 'stored', stored: old, status, cookies: [] }
+      return standIn(stale, status)
     }
     // This is an error page of the edge.
     if (response.body instanceof Uint8Array && response.source === undefined)
@@ -418,6 +458,13 @@ export class RequestCoalescer {
     return { kind: 'stored', ...arriving, status, cookies: [] }
   }
 }
+
+const standIn = (stored: Stored, status = 504): StoredOutcome => ({
+  kind: 'stored',
+  stored,
+  status,
+  cookies: [],
+})
 
 /** RFC 5861 §4 */
 export function isError(status: number): boolean {

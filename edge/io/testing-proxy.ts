@@ -119,6 +119,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
       shieldOf: async () => undefined,
       ...site.otherEdges,
     },
+    headMs: 60_000,
     backoffMs: 0,
     backoffMaxMs: 0,
     staleOnErrorMs: 0,

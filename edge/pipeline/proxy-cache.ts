@@ -32,6 +32,7 @@ import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard, noBody } from '../semantics/body.ts'
+import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Answer,
   hasField,
@@ -44,8 +45,6 @@ export interface CacheOptions extends CoalescerOptions {
   readonly origin: Pick<Origin, 'name'>
   /** Size of the slices in which larger resources are stored for range requests. */
   readonly sliceBytes: number
-  /** Receives errors of background fetches other than Faults. */
-  readonly onBug: (error: unknown) => void
 }
 
 type Next = (context: RequestContext) => Answer
@@ -151,9 +150,11 @@ class CacheRequest {
     if (sliced !== undefined) return sliced
     const requestedAt = now()
     const isShared = !coalescer.isUnshared(this.#key, request)
-    const response = await this.#bypass('partial', { ...this.#context, isShared })
-    if (stale !== undefined && isError(response.status)) {
-      discard(response.body)
+    const response = await this.#unlessLate(stale, context =>
+      this.#bypass('partial', { ...context, isShared }),
+    )
+    if (response === undefined || (stale !== undefined && isError(response.status))) {
+      discard(response?.body)
       return this.#fetchWhole(stale)
     }
     const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
@@ -187,7 +188,8 @@ class CacheRequest {
     if (wantsOnlyCached(request.fields)) return notCached()
     const requestedAt = now()
     const flight = store.beginAlone(this.#key)
-    const response = await this.#next(this.#context)
+    const response = await this.#unlessLate(stored, this.#next)
+    if (response === undefined) return this.#staleHead()
     const { fields, sizeBytes, status } = response
     // The stored response may have been purged meanwhile.
     if (
@@ -204,6 +206,31 @@ class CacheRequest {
       } else store.invalidate(this.#key)
     }
     return this.#withStatus(response, 'method')
+  }
+
+  #staleHead(): Answer {
+    const stored = this.#cache.store.find(this.#key, this.#request.fields)
+    return stored ? this.#fromStored(stored, { fwd: 'stale', fwdStatus: 504, stored: true }) : this.#head()
+  }
+
+  /** Forwards a request that fills no cache. Gives it up, and returns undefined, if `stale` should stand in. */
+  async #unlessLate(stale: Stored | undefined, forward: Next): Promise<IngressResponse | undefined> {
+    const { fallback } = this.#cache.coalescer
+    const request = this.#request
+    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    if (stale === undefined || !fallback.replacesDelay(stale, request) || cancellation.reason !== undefined)
+      return forward(this.#context)
+    cancellation.watch({ cancelled: reason => canceller.cancel(reason!) })
+    const answer = Promise.resolve(
+      forward({ ...this.#context, request: withChanges(request, {}, canceller) }),
+    )
+    if ((await fallback.insteadOf(answer, this.#key, request)) === undefined) return answer
+    canceller.cancel(new Error('A stale response was served.'))
+    answer.then(
+      late => discard(late.body),
+      () => {},
+    )
+    return undefined
   }
 
   async #otherMethod(): Promise<IngressResponse> {

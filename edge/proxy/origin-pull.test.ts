@@ -81,6 +81,7 @@ function bench(
     now,
     after: realClock.after,
     open,
+    headMs: 60_000,
     backoffMs: 0,
     backoffMaxMs: 0,
     staleOnErrorMs: 60_000,

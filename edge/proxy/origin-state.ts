@@ -19,6 +19,7 @@ export interface OriginMemory {
   /** Visitors can fill the hints, so the health of servers is kept apart. */
   readonly hints: CacheMemory
   readonly health: CacheMemory
+  readonly windows: CacheMemory
   readonly addresses: CacheMemory
   /** Absent for the first thread. */
   readonly counts?: CountsMemory
@@ -44,6 +45,7 @@ export function allocateOriginMemory(
     compressed: allocateSharedCache({ bytesMax: bytesMax / 8 }),
     hints: allocateSharedCache({ bytesMax: 4 * 1024 * 1024, entriesMax: 32_768 }),
     health: allocateSharedCache({ bytesMax: 1024 * 1024, entriesMax: 8192 }),
+    windows: allocateSharedCache({ bytesMax: 1024 * 1024, entriesMax: 4096 }),
     addresses: allocateSharedCache({ bytesMax: 1024 * 1024, entriesMax: 4096 }),
   }
 }
@@ -57,6 +59,7 @@ export class OriginState {
   readonly #arriving: SharedFairShare
   readonly #hints: SharedCache
   readonly #health: SharedCache
+  readonly #windows: SharedCache
 
   constructor(memory: OriginMemory, options: Omit<EntriesOptions, 'counts'>) {
     const counts = new SharedCounts(memory.counts)
@@ -72,6 +75,7 @@ export class OriginState {
     this.#arriving = new SharedFairShare(counts, 'arriving', memory.arrivingBytesMax)
     this.#hints = new SharedCache(memory.hints)
     this.#health = new SharedCache(memory.health)
+    this.#windows = new SharedCache(memory.windows)
   }
 
   /** Returns the memory for another thread, and the function to call when that thread has ended. */
@@ -108,6 +112,7 @@ export class OriginState {
       completing: counts.limit(`completing ${scope}`, completingMax),
       hints: notesIn(this.#hints, scope),
       health: notesIn(this.#health, scope),
+      windows: this.#windows,
     }
   }
 }

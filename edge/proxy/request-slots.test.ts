@@ -1,23 +1,27 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
+import { allocateSharedCache, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { OriginAnswer, OriginRequest } from './origin-messages.ts'
-import { type AcquireSlot, type SlotScope, withSlots } from './request-slots.ts'
-import { siteSlots } from './site-slots.ts'
-import { queueSlots } from './slot-queue.ts'
+import { withSlots } from './request-slots.ts'
+import { type AcquireSlot, connectionSlots, siteSlots } from './site-slots.ts'
+import type { QueueOptions } from './slot-queue.ts'
 
-const limits = { requestsPerSiteMax: 8, waitingPerSiteMax: 0, streamsPerSiteMax: 8, after: () => () => {} }
+const limits = { requestsPerSiteMax: 8, waitingPerSiteMax: 0, streamsPerSiteMax: 8 }
 
-/** An origin whose responses end on request, and a timer that fires on request. */
-function createTestOrigin(slotsOf: (scope: SlotScope) => AcquireSlot, counts = new SharedCounts()) {
-  const scope = { counts, scope: 1 }
+/** An origin whose responses end on request, and a clock that the test moves. */
+function createTestOrigin(slotsOf: (scope: QueueOptions) => AcquireSlot, counts = new SharedCounts()) {
   const ends: (() => void)[] = []
-  const timers = new Set<() => void>()
-  const after = (_ms: number, action: () => void) => {
-    timers.add(action)
-    return () => timers.delete(action)
+  const timers = new Set<{ at: number; action: () => void }>()
+  let now = 1_000_000
+  const after = (ms: number, action: () => void) => {
+    const timer = { at: now + ms, action }
+    timers.add(timer)
+    return () => timers.delete(timer)
   }
+  const scope = { counts, scope: 1, after }
+  const windows = new SharedCache(allocateSharedCache({ bytesMax: 65_536 }))
   const origin = withSlots(
     {
       name: 'http://origin.example',
@@ -28,33 +32,34 @@ function createTestOrigin(slotsOf: (scope: SlotScope) => AcquireSlot, counts = n
       },
     },
     slotsOf(scope),
-    { ...scope, after },
+    { ...scope, now: () => now, windows, headMs: 100_000, waiting: 'none' },
   )
   const request = async (path: string, client = 'a', signal = new AbortController().signal) => {
     const about = { method: 'GET', path, fields: [], body: undefined, upgrade: undefined, client, signal }
     const outcome = await origin.request(about satisfies OriginRequest)
     return 'failure' in outcome ? outcome.failure : outcome.status
   }
-  const passSecond = (): void => {
-    for (const action of timers) action()
+  const pass = (ms: number): void => {
+    now += ms
+    for (const timer of [...timers]) if (timer.at <= now && timers.delete(timer)) timer.action()
   }
-  return { request, ends, passSecond, counts }
+  return { request, ends, pass, counts }
 }
 
 async function* empty(): AsyncGenerator<Uint8Array> {}
 
 test('event streams and long responses leave their places to other requests', async () => {
-  const { request, passSecond } = createTestOrigin(scope => queueSlots(scope, 2))
+  const { request, pass } = createTestOrigin(scope => connectionSlots(scope, 2))
   for (let i = 0; i < 10; i++) assert.equal(await request('/events'), 200)
   assert.deepEqual([await request('/film'), await request('/film')], [200, 200])
   const page = request('/page')
   assert.equal(await Promise.race([page, new Promise(resolve => setImmediate(resolve, 'waits'))]), 'waits')
-  passSecond()
+  pass(1000)
   assert.equal(await page, 200)
 })
 
 test('waiting requests proceed in order, and a client that leaves gives up its turn', async () => {
-  const { request, ends } = createTestOrigin(scope => queueSlots(scope, 1))
+  const { request, ends } = createTestOrigin(scope => connectionSlots(scope, 1))
   await request('/1')
   const leaving = new AbortController()
   const second = request('/2', 'a', leaving.signal)
@@ -68,7 +73,7 @@ test('waiting requests proceed in order, and a client that leaves gives up its t
 
 test('no client takes all places of a site, neither for requests nor for streams', async () => {
   for (const path of ['/page', '/events']) {
-    const { request } = createTestOrigin(scope => siteSlots(scope, limits, () => {}))
+    const { request } = createTestOrigin(scope => siteSlots(scope, limits))
     // Addresses of one IPv6 customer.
     const greedy = await Promise.all(
       Array.from({ length: 40 }, (_, i) => request(path, `2001:db8::${i.toString(16)}`)),
@@ -78,13 +83,13 @@ test('no client takes all places of a site, neither for requests nor for streams
   }
 })
 
-function twoThreads(slotsOf: (scope: SlotScope) => AcquireSlot) {
+function twoThreads(slotsOf: (scope: QueueOptions) => AcquireSlot) {
   const one = createTestOrigin(slotsOf)
   return [one, createTestOrigin(slotsOf, new SharedCounts(one.counts.invite()))] as const
 }
 
 test('threads share one queue, and one that ends gives up its slot and its turn', async () => {
-  const [one, other] = twoThreads(scope => queueSlots(scope, 1))
+  const [one, other] = twoThreads(scope => connectionSlots(scope, 1))
   const started: number[] = []
   for (const [i, thread] of [one, other, one, other, one].entries())
     void thread.request('/').then(() => started.push(i))
@@ -103,7 +108,7 @@ test('threads share one queue, and one that ends gives up its slot and its turn'
 })
 
 test('two threads admit as many requests of a site as one', async () => {
-  const slotsOf = (scope: SlotScope) => siteSlots(scope, limits, () => {})
+  const slotsOf = (scope: QueueOptions) => siteSlots(scope, limits)
   const admitted = (threads: readonly ReturnType<typeof createTestOrigin>[]) =>
     Promise.all(
       Array.from({ length: 20 }, (_, i) => threads[i % threads.length]!.request('/', `192.0.2.${i % 3}`)),
@@ -114,7 +119,7 @@ test('two threads admit as many requests of a site as one', async () => {
 })
 
 test('a burst waits on both threads, within the limit, and another client passes it', async () => {
-  const threads = twoThreads(scope => siteSlots(scope, { ...limits, waitingPerSiteMax: 40 }, () => {}))
+  const threads = twoThreads(scope => siteSlots(scope, { ...limits, waitingPerSiteMax: 40 }))
   const outcomes: unknown[] = []
   for (let i = 0; i < 40; i++)
     void threads[i % 2]!.request(`/${i}`, '192.0.2.1').then(one => outcomes.push(one))
@@ -133,16 +138,11 @@ test('a burst waits on both threads, within the limit, and another client passes
 })
 
 test('a request that waits too long is refused, and leaves its place in the queue', async () => {
-  let expire = (): void => {}
-  const after = (_: number, action: () => void) => {
-    expire = action
-    return () => {}
-  }
-  const narrow = { ...limits, requestsPerSiteMax: 1, waitingPerSiteMax: 1, after }
-  const { request, ends } = createTestOrigin(scope => siteSlots(scope, narrow, () => {}))
+  const narrow = { ...limits, requestsPerSiteMax: 1, waitingPerSiteMax: 1, streamsPerSiteMax: 0 }
+  const { request, ends, pass } = createTestOrigin(scope => siteSlots(scope, narrow))
   await request('/1')
   const second = request('/2')
-  expire()
+  pass(30_000)
   assert.equal(await second, 'busy')
   const third = request('/3')
   ends[0]!()

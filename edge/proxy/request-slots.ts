@@ -1,16 +1,16 @@
-// Limits concurrent requests to an origin, without letting long responses keep others out.
+// Takes a request through its slots: first that of the origin, which protects the origin, then that of the site, which
+// protects the edge.
 //
 // Long polls, event streams, tunnels and downloads may last for hours. A request that lasts longer than a second, or
-// that is known to be a stream, therefore leaves its slot to the next one. Long polls look like any other request, and
-// thousands may arrive at once. So a request also counts as a stream from the start if several others below the same
-// first path segment are being held by the origin, or if these fill half of the site's slots.
+// that is known to be a stream, therefore leaves its slot of the site to the next one. Long polls look like any other
+// request, and thousands may arrive at once. So a request also counts as a stream from the start if the origin holds
+// several like it, or if many below the same first path segment crowd the site's slots.
 //
-// All counts are those of the whole edge.
+// All counts are those of the whole edge. A request that need not wait locks them twice, and has no timer.
 
-import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import type { Clock } from '../../base/io/clock.ts'
-import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
-import { fieldValue } from '../semantics/message.ts'
+import { discard } from '../semantics/body.ts'
+import { type Cancellation, Canceller, cancellationOf, type Watcher } from '../semantics/cancellation.ts'
+import { fieldValue, withChanges } from '../semantics/message.ts'
 import { firstSegment } from '../semantics/request-target.ts'
 import {
   isGrpc,
@@ -19,128 +19,228 @@ import {
   type OriginFailure,
   type OriginRequest,
 } from './origin-messages.ts'
+import { type OriginSlot, type OriginSlotOptions, OriginSlots } from './origin-slots.ts'
+import type { AcquireSlot, Refusal, Slot } from './site-slots.ts'
 
-export interface Slot {
-  /** The response takes long: it no longer counts as a request. */
-  becomeStream(): void
-  release(): void
+export interface SlotOptions extends OriginSlotOptions {
+  /** Unanswered requests from which a quarter as many more with the same first path segment are a burst of polls. */
+  readonly crowdedAt?: number
+  /** Called for each refusal. */
+  readonly onFull?: () => void
 }
 
-/** Why there is no room. */
-export type Refusal = string
-
-/** Rejects with the reason of the signal. */
-export type AcquireSlot = (
-  request: OriginRequest,
-  isStream: boolean,
-) => Promise<Slot | Refusal> | Slot | Refusal
+type Outcome = OriginAnswer | OriginFailure
+type Admission = Running | Refusal
 
 /** Duration after which a request counts as a stream. */
 const streamAfterMs = 1000
-/** A few slow requests are no sign of long polls. */
-const heldMin = 8
-
-/** Threads that use the same scope share its slots. */
-export interface SlotScope {
-  readonly counts: SharedCounts
-  readonly scope: number
-}
-
-export interface SlotOptions extends SlotScope {
-  readonly after: Clock['after']
-  /** Further requests with the same first path segment count as streams. */
-  readonly crowdedAt?: number
-}
-
-/** Keys of the counts of the requests in progress that have the same first path segment. */
-interface Group {
-  /** Ordinary requests, without streams. */
-  readonly short: number
-  /** Requests that have waited for more than a second for their responses to begin. */
-  readonly held: number
-}
+/** One timer of this interval serves all requests of an origin. */
+const tickMs = 200
 
 export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOptions): Origin {
-  const { counts, scope, crowdedAt = Number.POSITIVE_INFINITY } = options
+  const { counts, scope, now, onFull, crowdedAt = Number.POSITIVE_INFINITY } = options
+  const slots = new OriginSlots(options)
+  const shared = { options, slots, aging: new Aging(options) }
   const groups = counts.keyOf('groups', scope)
-  const isHeld = (group: Group): boolean => counts.get(group.held) >= heldMin
-  const send = (request: OriginRequest, running: Running | Refusal) => {
-    if (typeof running === 'string')
-      return Promise.resolve<OriginAnswer | OriginFailure>({ failure: 'busy', what: running })
-    const outcome = origin.request(request)
-    outcome.then(
-      known => running.answered(known),
-      () => running.release(),
-    )
-    return outcome
-  }
-  const admit = (request: OriginRequest, group: Group, isKnownStream: boolean) => {
-    const isStream = isKnownStream || isHeld(group) || counts.get(group.short) >= crowdedAt
+  const enterSite = (request: OriginRequest, turn: OriginSlot | Refusal): Admission | Promise<Admission> => {
+    if (typeof turn === 'string') return turn
+    const group = turn.load > crowdedAt ? counts.keyOf(firstSegment(request.path), groups) : 0
+    const isCrowded = group !== 0 && counts.get(group) >= crowdedAt / 4
+    const isStream = turn.isLikelyPoll || isCrowded || isStreamRequest(request)
     const slot = acquire(request, isStream)
-    if (!(slot instanceof Promise))
-      return typeof slot === 'string' ? slot : new Running(options, group, slot, isStream)
-    // The group may have proved to be held while this request waited for its slot.
-    return slot.then(later =>
-      typeof later === 'string' ? later : new Running(options, group, later, isStream || isHeld(group)),
+    if (!(slot instanceof Promise)) return begin(turn, slot, isStream ? 0 : group)
+    return slot.then(
+      later => {
+        // Such requests may have proved to be long polls meanwhile.
+        if (typeof later !== 'string' && slots.looksLikePoll(turn)) later.becomeStream()
+        return begin(turn, later, group)
+      },
+      error => {
+        slots.release(turn)
+        throw error
+      },
     )
+  }
+  const begin = (turn: OriginSlot, slot: Slot | Refusal, group: number): Admission => {
+    if (typeof slot !== 'string') return new Running(shared, turn, slot, group)
+    slots.release(turn)
+    return slot
+  }
+  const admit = (request: OriginRequest): Admission | Promise<Admission> => {
+    const turn = slots.acquire(request)
+    return turn instanceof Promise ? turn.then(later => enterSite(request, later)) : enterSite(request, turn)
+  }
+  const send = (request: OriginRequest, admission: Admission): Promise<Outcome> => {
+    if (typeof admission !== 'string') return admission.send(origin, request, now())
+    onFull?.()
+    return Promise.resolve({ failure: 'busy', what: admission })
   }
   return {
     name: origin.name,
     request(request) {
       // Visitors can fill the slots. Edges limit the rate of checks themselves.
       if (request.check !== undefined) return origin.request(request)
-      const short = counts.keyOf(firstSegment(request.path), groups)
-      const running = admit(request, { short, held: -short }, isStreamRequest(request))
-      return running instanceof Promise ? running.then(later => send(request, later)) : send(request, running)
+      const admission = counts.atomically(() => admit(request))
+      return admission instanceof Promise
+        ? admission.then(later => send(request, later))
+        : send(request, admission)
     },
   }
 }
 
-/** A request that has its slot. */
+/** The requests of one thread whose slots may still change with time. */
+class Aging {
+  readonly #clock: SlotOptions
+  readonly #requests: Running[] = []
+  #hasTimer = false
+
+  constructor(clock: SlotOptions) {
+    this.#clock = clock
+  }
+
+  add(running: Running): void {
+    running.agingIndex = this.#requests.push(running) - 1
+    if (!this.#hasTimer) this.#startTimer()
+  }
+
+  remove(running: Running): void {
+    const index = running.agingIndex
+    if (index < 0) return
+    const last = this.#requests.pop()!
+    if (last !== running) (this.#requests[index] = last).agingIndex = index
+    running.agingIndex = -1
+  }
+
+  #startTimer(): void {
+    this.#hasTimer = true
+    this.#clock.after(tickMs, () => {
+      const now = this.#clock.now()
+      for (const running of [...this.#requests]) if (running.agingIndex >= 0) running.age(now)
+      this.#hasTimer = false
+      if (this.#requests.length > 0) this.#startTimer()
+    })
+  }
+}
+
+interface Shared {
+  readonly options: SlotOptions
+  readonly slots: OriginSlots
+  readonly aging: Aging
+}
+
+/** A request that has its slots. */
 class Running {
-  readonly #counts: SharedCounts
-  readonly #group: Group
+  agingIndex = -1
+  readonly #shared: Shared
+  readonly #turn: OriginSlot
   readonly #slot: Slot
-  readonly #cancelTimer: () => void
-  #state: 'short' | 'held' | 'stream' = 'stream'
-  #isAnswered = false
+  /** Key of the count of requests with the same first path segment; 0 if the request is not counted there. */
+  #group: number
+  #state: 'sent' | 'disconnected' | 'answered' = 'sent'
+  /** Ends a request that outlives its client. */
+  #canceller: Canceller | undefined
 
-  constructor({ counts, after }: SlotOptions, group: Group, slot: Slot, isStream: boolean) {
-    this.#counts = counts
-    this.#group = group
+  constructor(shared: Shared, turn: OriginSlot, slot: Slot, group: number) {
+    this.#shared = shared
+    this.#turn = turn
     this.#slot = slot
-    this.#cancelTimer = after(streamAfterMs, () => this.prolong(this.#isAnswered ? 'stream' : 'held'))
-    if (isStream) slot.becomeStream()
-    else this.#enter('short')
+    this.#group = group
+    if (group !== 0) shared.options.counts.add(group, 1)
   }
 
-  answered(outcome: OriginAnswer | OriginFailure): void {
-    this.#isAnswered = true
-    if ('failure' in outcome || outcome.whole !== undefined) {
-      this.release()
-      return
+  send(origin: Origin, request: OriginRequest, now: number): Promise<Outcome> {
+    this.#turn.sentAt = now
+    this.#shared.aging.add(this)
+    const cancellation = cancellationOf(request)
+    if (cancellation.reason !== undefined) {
+      this.#release()
+      return Promise.reject(cancellation.reason)
     }
-    if (this.#state === 'held' || isStreamResponse(outcome)) this.prolong('stream')
-    void outcome.ended.then(() => this.release())
+    if (this.#turn.isWatched && request.upgrade === undefined)
+      return this.#sendWatched(origin, request, cancellation)
+    return this.#follow(origin.request(request))
   }
 
-  prolong(next: 'held' | 'stream'): void {
-    this.#enter(next)
-    this.#slot.becomeStream()
+  age(now: number): void {
+    const { slots, aging } = this.#shared
+    const turn = this.#turn
+    if (this.#state !== 'answered' && !slots.age(turn, this.#state === 'sent', now)) {
+      this.#release()
+      this.#canceller?.cancel(new Error('The client has left.'))
+    } else if (now - turn.sentAt >= streamAfterMs) {
+      this.#becomeStream()
+      if (this.#state === 'answered' || turn.isHeld) aging.remove(this)
+    }
   }
 
-  release(): void {
-    this.#cancelTimer()
-    this.#counts.atomically(() => {
-      this.#enter('stream')
-      this.#slot.release()
+  /** Most origins finish a page whose client has left, so its slot stays taken until the response begins. */
+  #sendWatched(origin: Origin, request: OriginRequest, cancellation: Cancellation): Promise<Outcome> {
+    const canceller = new Canceller()
+    this.#canceller = canceller
+    const outcome = this.#follow(origin.request(withChanges(request, {}, canceller)))
+    return new Promise((resolve, reject) => {
+      const watcher: Watcher = {
+        cancelled: reason => {
+          reject(reason)
+          if (this.#state !== 'sent' || !this.#shared.slots.abandon(this.#turn)) canceller.cancel(reason!)
+        },
+      }
+      cancellation.watch(watcher)
+      outcome.then(known => {
+        if (cancellation.reason === undefined) return resolve(known)
+        if (!('failure' in known)) discard(known.body)
+        canceller.cancel(cancellation.reason!)
+      }, reject)
     })
   }
 
-  #enter(next: 'short' | 'held' | 'stream'): void {
-    if (this.#state !== 'stream') this.#counts.add(this.#group[this.#state], -1)
-    if (next !== 'stream') this.#counts.add(this.#group[next], 1)
-    this.#state = next
+  #follow(outcome: Promise<Outcome>): Promise<Outcome> {
+    outcome.then(
+      known => this.#shared.options.counts.atomically(() => this.#answered(known)),
+      () => this.#disconnected(),
+    )
+    return outcome
+  }
+
+  #answered(outcome: Outcome): void {
+    const { slots, options } = this.#shared
+    this.#state = 'answered'
+    slots.headArrived(this.#turn, !('failure' in outcome), options.now())
+    if ('failure' in outcome || outcome.whole !== undefined) this.#release()
+    else this.#followBody(outcome)
+  }
+
+  #followBody(answer: OriginAnswer): void {
+    if (answer.tunnel !== undefined || isStreamResponse(answer)) {
+      this.#shared.slots.release(this.#turn)
+      this.#becomeStream()
+    }
+    void answer.ended.then(() => this.#release())
+  }
+
+  #disconnected(): void {
+    this.#state = 'disconnected'
+    this.#leaveGroup()
+    this.#slot.release()
+    if (this.#turn.isHeld || !this.#shared.slots.abandon(this.#turn)) this.#release()
+  }
+
+  #becomeStream(): void {
+    this.#leaveGroup()
+    this.#slot.becomeStream()
+  }
+
+  #release(): void {
+    const { slots, aging } = this.#shared
+    aging.remove(this)
+    this.#leaveGroup()
+    slots.release(this.#turn)
+    this.#slot.release()
+  }
+
+  #leaveGroup(): void {
+    if (this.#group !== 0) this.#shared.options.counts.add(this.#group, -1)
+    this.#group = 0
   }
 }
 
@@ -150,33 +250,5 @@ function isStreamRequest({ upgrade, fields, body }: OriginRequest): boolean {
 }
 
 function isStreamResponse({ fields }: OriginAnswer): boolean {
-  return /^text\/event-stream\b/i.test(fieldValue(fields, 'content-type') ?? '')
-}
-
-/** A request needs a slot of both. */
-export function bothSlots(first: AcquireSlot, second: AcquireSlot): AcquireSlot {
-  return (request, isStream) =>
-    andThen(first(request, isStream), one => {
-      if (typeof one === 'string') return one
-      const other = second(request, isStream)
-      if (other instanceof Promise) other.catch(one.release)
-      return andThen(other, known => joined(one, known))
-    })
-}
-
-function joined(one: Slot, other: Slot | Refusal): Slot | Refusal {
-  if (typeof other === 'string') {
-    one.release()
-    return other
-  }
-  return {
-    becomeStream() {
-      one.becomeStream()
-      other.becomeStream()
-    },
-    release() {
-      one.release()
-      other.release()
-    },
-  }
+  return /^text\/event-stream\b/i.test(fieldValue(fields, 'content-type') ?? '') || isGrpc(fields)
 }

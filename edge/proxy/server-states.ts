@@ -3,6 +3,9 @@
 import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { OriginCheck } from './check-origin.ts'
 
+/** An edge may have stopped checking a server, so an older result says nothing. */
+const resultLastsMs = 300_000
+
 export class ServerState {
   readonly #notes: Notes
   /** Name of the time at which the last check began. */
@@ -22,6 +25,10 @@ export class ServerState {
 
   get isHealthy(): boolean {
     return this.#notes.get(this.#known) >= 0
+  }
+
+  isFailingAt(now: number): boolean {
+    return !this.isHealthy && now - this.checkedAt < resultLastsMs
   }
 
   get checkedAt(): number {

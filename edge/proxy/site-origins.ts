@@ -20,10 +20,17 @@ import type { Origin } from './origin-messages.ts'
 import { openServer, type ServerSources } from './origin-server.ts'
 import type { OriginState } from './origin-state.ts'
 import type { OtherEdges } from './other-edges.ts'
-import { type AcquireSlot, bothSlots, withSlots } from './request-slots.ts'
+import { type SlotOptions, withSlots } from './request-slots.ts'
+import { ServerState } from './server-states.ts'
 import { throughShield } from './shield.ts'
-import { type SiteLimits, siteSlots } from './site-slots.ts'
-import { queueSlots } from './slot-queue.ts'
+import {
+  type AcquireSlot,
+  bothSlots,
+  connectionSlots,
+  type SiteLimits,
+  siteSlots,
+  waitingRequests,
+} from './site-slots.ts'
 
 export interface SiteOriginsOptions
   extends Omit<
@@ -31,6 +38,7 @@ export interface SiteOriginsOptions
       'origin' | keyof ReturnType<OriginState['of']>
     >,
     SiteLimits,
+    Pick<SlotOptions, 'headMs'>,
     ServerSources {
   readonly state: OriginState
   /** Further requests to one origin wait. */
@@ -51,6 +59,7 @@ export class SiteOrigins {
   readonly #tenure: string
   readonly #options: SiteOriginsOptions
   readonly #slots: AcquireSlot
+  readonly #waiting: SlotOptions['waiting'] & {}
   readonly #chains = new LRUCache<string, Chain>({ max: originsMax })
 
   constructor(label: string, tenure: string, options: SiteOriginsOptions) {
@@ -58,7 +67,10 @@ export class SiteOrigins {
     this.#tenure = tenure
     this.#options = options
     const { counts } = options.state
-    this.#slots = siteSlots({ counts, scope: counts.keyOf(tenure) }, options, () => options.onFull(label))
+    const site = { counts, scope: counts.keyOf(tenure), after: options.after }
+    this.#slots = siteSlots(site, options)
+    this.#waiting =
+      options.waitingPerSiteMax === 0 ? 'none' : waitingRequests(site, options.waitingPerSiteMax)
   }
 
   /** An origin that `_proxy.json` does not list has no settings. */
@@ -70,15 +82,20 @@ export class SiteOrigins {
   }
 
   #join(url: string, settings: OriginSettings | undefined): Chain {
-    const { after, name, otherEdges, connectionsMax, requestsPerSiteMax } = this.#options
+    const { now, after, headMs, name, otherEdges, connectionsMax, requestsPerSiteMax } = this.#options
     const shared = this.#options.state.of(this.#tenure, settings?.id ?? url)
     const acquire =
       connectionsMax < requestsPerSiteMax
-        ? bothSlots(this.#slots, queueSlots(shared, connectionsMax))
+        ? bothSlots(this.#slots, connectionSlots({ ...shared, after }, connectionsMax))
         : this.#slots
     const limited = withSlots(this.#open(url, settings, shared.health), acquire, {
       ...shared,
+      now,
       after,
+      headMs,
+      concurrency: settings?.concurrency,
+      waiting: this.#waiting,
+      onFull: () => this.#options.onFull(this.#label),
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
     // A server with HTTP/2 has no worker for each request, and may expect streams in both directions.
@@ -90,7 +107,9 @@ export class SiteOrigins {
     const passesHost = settings
       ? settings.host === 'visitor'
       : (applicationIn(url) ?? tunnelIn(url)) !== undefined
-    const options = { ...this.#options, ...shared, origin, passesHost }
+    const servers = [url, ...(settings?.fallbacks ?? [])].map((_, i) => new ServerState(shared.health, i))
+    const isUnhealthy = (): boolean => servers.every(server => server.isFailingAt(now()))
+    const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy }
     const steps = [proxyCache(options)]
     const shield = settings?.shield
     if (shield && otherEdges)

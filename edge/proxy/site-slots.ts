@@ -1,58 +1,96 @@
-// The requests, waiting requests and streams of one site. Each kind is shared fairly among the site's clients.
+// The operator's limits, which protect the edge: the requests, waiting requests and streams of one site, each shared
+// fairly among the site's clients, and the connections to one origin.
 
-import type { Clock } from '../../base/io/clock.ts'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import { networkOf } from '../../base/ip-address.ts'
+import { cancellationOf } from '../semantics/cancellation.ts'
 import { memoized } from '../semantics/memoized.ts'
-import type { AcquireSlot, Refusal, Slot, SlotScope } from './request-slots.ts'
-import { SlotQueue } from './slot-queue.ts'
+import type { OriginRequest } from './origin-messages.ts'
+import { type QueueOptions, SlotQueue, type SlotScope } from './slot-queue.ts'
+
+export interface Slot {
+  /** The response takes long: it no longer counts as a request. */
+  becomeStream(): void
+  release(): void
+}
+
+/** Why there is no room. */
+export type Refusal = string
+
+/** Rejects with the reason of the signal. */
+export type AcquireSlot = (
+  request: OriginRequest,
+  isStream: boolean,
+) => Promise<Slot | Refusal> | Slot | Refusal
 
 export interface SiteLimits {
   /** Further requests wait. Streams are counted apart. */
   readonly requestsPerSiteMax: number
   readonly waitingPerSiteMax: number
   readonly streamsPerSiteMax: number
-  readonly after: Clock['after']
 }
 
-/** A slot is held for a second at most, so with the default limits a full queue empties in about half this time. */
+/** A slot is held for about a second at most, so with the default limits a full queue empties in less time. */
 const waitSMax = 30
 
-const clientOf = memoized(address => networkOf(address, 32))
+/** Returns the IPv4 address, or the network of an IPv6 customer. */
+export const clientOf = memoized(address => networkOf(address, 32))
 
-/** `onFull` is called for each refusal. */
-export function siteSlots({ counts, scope }: SlotScope, limits: SiteLimits, onFull: () => void): AcquireSlot {
-  const requests = new SharedFairShare(counts, `requests ${scope}`, limits.requestsPerSiteMax)
-  const waiting = new SharedFairShare(counts, `waiting ${scope}`, limits.waitingPerSiteMax)
-  const streams = new SharedFairShare(counts, `streams ${scope}`, limits.streamsPerSiteMax)
-  const queue = new SlotQueue({ counts, scope }, requests)
-  const refuse = (why: Refusal): Refusal => {
-    onFull()
-    return why
+export const tooManyWaiting: Refusal = 'too many requests of the site are waiting'
+
+/** Counts the requests of a site that wait in any queue. */
+export function waitingRequests({ counts, scope }: SlotScope, max: number): SharedFairShare {
+  return new SharedFairShare(counts, `waiting ${scope}`, max)
+}
+
+interface SitePools {
+  readonly requests: SharedFairShare
+  readonly streams: SharedFairShare
+  readonly queue: SlotQueue
+}
+
+class SiteSlot implements Slot {
+  readonly #pools: SitePools
+  readonly #client: string
+  #holder: SharedFairShare | undefined
+
+  constructor(pools: SitePools, client: string, holder: SharedFairShare) {
+    this.#pools = pools
+    this.#client = client
+    this.#holder = holder
   }
-  const slotOf = (client: string, holder: SlotQueue | SharedFairShare | undefined): Slot => ({
-    becomeStream() {
-      // Without room among the streams it still counts as a request.
-      if (holder !== queue || !streams.acquire(client)) return
-      queue.release(client)
-      holder = streams
-    },
-    release() {
-      holder?.release(client)
-      holder = undefined
-    },
-  })
-  const wait = async (client: string, signal: AbortSignal): Promise<Slot | Refusal> => {
-    const late = new AbortController()
-    const cancel = limits.after(1000 * waitSMax, () => late.abort())
+
+  becomeStream(): void {
+    const { requests, streams } = this.#pools
+    // Without room among the streams it still counts as a request.
+    if (this.#holder !== requests || !streams.acquire(this.#client)) return
+    this.release()
+    this.#holder = streams
+  }
+
+  release(): void {
+    const { requests, queue } = this.#pools
+    this.#holder?.release(this.#client)
+    if (this.#holder === requests) queue.wake(this.#client)
+    this.#holder = undefined
+  }
+}
+
+export function siteSlots(options: QueueOptions, limits: SiteLimits): AcquireSlot {
+  const { counts, scope } = options
+  const requests = new SharedFairShare(counts, `requests ${scope}`, limits.requestsPerSiteMax)
+  const streams = new SharedFairShare(counts, `streams ${scope}`, limits.streamsPerSiteMax)
+  const waiting = waitingRequests(options, limits.waitingPerSiteMax)
+  const queue = new SlotQueue(options)
+  const pools = { requests, streams, queue }
+  const wait = async (client: string, request: OriginRequest): Promise<Slot | Refusal> => {
+    const take = (reserved: number): boolean => requests.free() > reserved && requests.acquire(client)
     try {
-      await queue.wait(client, AbortSignal.any([signal, late.signal]))
-      return slotOf(client, queue)
-    } catch {
-      signal.throwIfAborted()
-      return refuse(`the request has waited ${waitSMax} s for other requests of the site`)
+      return (await queue.wait(client, take, cancellationOf(request), 1000 * waitSMax))
+        ? new SiteSlot(pools, client, requests)
+        : `the request has waited ${waitSMax} s for other requests of the site`
     } finally {
-      cancel()
       waiting.release(client)
     }
   }
@@ -60,11 +98,63 @@ export function siteSlots({ counts, scope }: SlotScope, limits: SiteLimits, onFu
     const client = clientOf(request.client)
     if (isStream)
       return streams.acquire(client)
-        ? slotOf(client, streams)
-        : refuse('too many long requests of the site are in progress')
-    if (queue.takeFree(client)) return slotOf(client, queue)
-    return waiting.acquire(client)
-      ? wait(client, request.signal)
-      : refuse('too many requests of the site are waiting')
+        ? new SiteSlot(pools, client, streams)
+        : 'too many long requests of the site are in progress'
+    if (!queue.isAwaited && requests.acquire(client)) return new SiteSlot(pools, client, requests)
+    return waiting.acquire(client) ? wait(client, request) : tooManyWaiting
+  }
+}
+
+const noSlot: Slot = { becomeStream() {}, release() {} }
+
+/** Limits the requests to one origin. Streams do not count, and no request is refused. */
+export function connectionSlots(options: QueueOptions, max: number): AcquireSlot {
+  const { counts } = options
+  const key = counts.keyOf('slots', options.scope)
+  const queue = new SlotQueue({ ...options, scope: key })
+  const take = (reserved: number): boolean => counts.get(key) + reserved < max && counts.add(key, 1)
+  const slotOf = (client: string): Slot => {
+    let isCounted = true
+    const release = (): void => {
+      if (!isCounted) return
+      isCounted = false
+      counts.add(key, -1)
+      queue.wake(client)
+    }
+    return { becomeStream: release, release }
+  }
+  return (request, isStream) => {
+    if (isStream) return noSlot
+    const client = clientOf(request.client)
+    if (counts.atomically(() => !queue.isAwaited && take(0))) return slotOf(client)
+    return queue.wait(client, take, cancellationOf(request), Infinity).then(() => slotOf(client))
+  }
+}
+
+/** A request needs a slot of both. */
+export function bothSlots(first: AcquireSlot, second: AcquireSlot): AcquireSlot {
+  return (request, isStream) =>
+    andThen(first(request, isStream), one => {
+      if (typeof one === 'string') return one
+      const other = second(request, isStream)
+      if (other instanceof Promise) other.catch(() => one.release())
+      return andThen(other, known => joined(one, known))
+    })
+}
+
+function joined(one: Slot, other: Slot | Refusal): Slot | Refusal {
+  if (typeof other === 'string') {
+    one.release()
+    return other
+  }
+  return {
+    becomeStream() {
+      one.becomeStream()
+      other.becomeStream()
+    },
+    release() {
+      one.release()
+      other.release()
+    },
   }
 }

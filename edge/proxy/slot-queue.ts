@@ -1,131 +1,129 @@
-// Lets a limited number of requests run at a time in all threads together. The others wait, and clients take turns.
+// Lets requests wait for the slots of a pool that all threads share. Clients take turns.
 //
-// A waiting request draws a ticket. Each thread publishes its next ticket, and takes a free slot only if that leaves
-// one for every thread with an older ticket.
+// A client draws a ticket when it begins to wait, and again whenever it takes or returns a slot. Each thread publishes
+// its oldest ticket, and leaves a free slot to every thread with an older one.
 
+import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
-import type { AcquireSlot, Slot, SlotScope } from './request-slots.ts'
+import type { Cancellation } from '../semantics/cancellation.ts'
 
-interface SlotPool {
-  free(): number
-  /** May refuse a client who has many slots, although some are free. */
-  acquire(client: string): boolean
-  release(client: string): void
+/** Threads that use the same scope share its slots. */
+export interface SlotScope {
+  readonly counts: SharedCounts
+  readonly scope: number
 }
 
+export interface QueueOptions extends SlotScope {
+  readonly after: Clock['after']
+}
+
+/** Takes a slot, unless that would use one of the `reserved` free ones. It runs inside a transaction. */
+export type TakeSlot = (reserved: number) => boolean
+
 interface Waiter {
-  readonly client: string
-  readonly ticket: number
+  readonly take: TakeSlot
   readonly start: () => void
 }
 
-const noSlot: Slot = { becomeStream() {}, release() {} }
-
-/** Slots that go to requests in the order of their arrival. */
-export function queueSlots({ counts, scope }: SlotScope, max: number): AcquireSlot {
-  const key = counts.keyOf('slots', scope)
-  const pool: SlotPool = {
-    free: () => max - counts.get(key),
-    acquire: () => counts.get(key) < max && counts.add(key, 1),
-    release: () => counts.add(key, -1),
-  }
-  const queue = new SlotQueue({ counts, scope: key }, pool)
-  const slot = (): Slot => {
-    let isCounted = true
-    const release = (): void => {
-      if (isCounted) queue.release('')
-      isCounted = false
-    }
-    return { becomeStream: release, release }
-  }
-  return (request, isStream) => {
-    if (isStream) return noSlot
-    return queue.takeFree('') ? slot() : queue.wait('', request.signal).then(slot)
-  }
+interface Line {
+  ticket: number
+  readonly waiters: Set<Waiter>
 }
 
-export class SlotQueue {
+/** Bounds the work for one free slot. A pool refuses only clients who have slots, and their turns come last. */
+const triedClientsMax = 32
+
+export class SlotQueue<Client = string> {
   readonly #counts: SharedCounts
+  readonly #after: Clock['after']
   readonly #ticketKey: number
-  readonly #pool: SlotPool
-  /** Waiters by client, in the order of the clients' turns. */
-  readonly #waiting = new Map<string, Set<Waiter>>()
+  /** In the order of the clients' turns. */
+  readonly #lines = new Map<Client, Line>()
   #publishedTicket = 0
   #isServing = false
 
-  constructor({ counts, scope }: SlotScope, pool: SlotPool) {
+  constructor({ counts, scope, after }: QueueOptions) {
     this.#counts = counts
+    this.#after = after
     this.#ticketKey = counts.keyOf('tickets', scope)
-    this.#pool = pool
   }
 
-  /** Takes a slot if one is free and nobody waits. */
-  takeFree(client: string): boolean {
-    const counts = this.#counts
-    return counts.atomically(() => counts.get(this.#ticketKey) === 0 && this.#pool.acquire(client))
+  /** Whether a request waits in any thread. */
+  get isAwaited(): boolean {
+    return this.#counts.get(this.#ticketKey) > 0
   }
 
-  /** Resolves when the client has a slot. Rejects with the reason of the signal. */
-  wait(client: string, signal: AbortSignal): Promise<void> {
+  /** Resolves to false after `limitMs` without a slot. Rejects with the reason of the cancellation. */
+  wait(client: Client, take: TakeSlot, cancellation: Cancellation, limitMs: number): Promise<boolean> {
+    if (cancellation.reason !== undefined) return Promise.reject(cancellation.reason)
     return new Promise((resolve, reject) => {
-      signal.throwIfAborted()
-      const stop = (): void => {
-        this.#remove(waiter)
-        reject(signal.reason)
+      const line = this.#lines.get(client) ?? { ticket: this.#counts.nextSerial(), waiters: new Set() }
+      const leave = (): void => {
+        cancelTimer()
+        cancellation.unwatch(waiter)
+        line.waiters.delete(waiter)
+        if (line.waiters.size === 0) this.#lines.delete(client)
+        this.#publish()
       }
-      const start = (): void => {
-        signal.removeEventListener('abort', stop)
-        resolve()
+      const end = (hasSlot: boolean): void => {
+        leave()
+        resolve(hasSlot)
       }
-      const waiter = { client, ticket: this.#counts.nextSerial(), start }
-      signal.addEventListener('abort', stop, { once: true })
-      this.#waiting.set(client, (this.#waiting.get(client) ?? new Set<Waiter>()).add(waiter))
+      const cancelled = (reason: unknown): void => {
+        leave()
+        reject(reason)
+      }
+      const waiter = { take, start: () => end(true), cancelled }
+      const cancelTimer = this.#after(limitMs, () => end(false))
+      cancellation.watch(waiter)
+      line.waiters.add(waiter)
+      this.#lines.set(client, line)
       this.#publish()
       if (!this.#isServing) void this.#serve()
     })
   }
 
-  release(client: string): void {
-    const counts = this.#counts
-    const isAwaited = counts.atomically(() => {
-      this.#pool.release(client)
-      return counts.get(this.#ticketKey) > 0
-    })
-    if (isAwaited) counts.signals.notify(this.#ticketKey)
+  /** Call this when a client has returned a slot, or without a client when the pool has grown. */
+  wake(client?: Client): void {
+    if (!this.isAwaited) return
+    if (client !== undefined) this.#moveBack(client)
+    this.#publish()
   }
 
   async #serve(): Promise<void> {
     this.#isServing = true
-    while (this.#waiting.size > 0) {
+    while (this.#lines.size > 0) {
       const changed = this.#counts.signals.next(this.#ticketKey)
       const next = this.#counts.atomically(() => this.#takeForNext())
       if (next === undefined) await changed
-      else {
-        this.#remove(next)
-        next.start()
-      }
+      else next.start()
     }
     this.#isServing = false
   }
 
   #takeForNext(): Waiter | undefined {
-    if (this.#pool.free() <= this.#counts.othersBelow(this.#ticketKey, this.#publishedTicket))
-      return undefined
-    for (const [client, [first]] of this.#waiting) if (this.#pool.acquire(client)) return first
+    let tried = 0
+    for (const [client, { ticket, waiters }] of this.#lines) {
+      const [first] = waiters
+      if (first!.take(this.#counts.othersBelow(this.#ticketKey, ticket))) {
+        this.#moveBack(client)
+        return first
+      }
+      if (++tried === triedClientsMax) break
+    }
     return undefined
   }
 
-  #remove(waiter: Waiter): void {
-    const waiters = this.#waiting.get(waiter.client)!
-    waiters.delete(waiter)
-    this.#waiting.delete(waiter.client)
-    if (waiters.size > 0) this.#waiting.set(waiter.client, waiters)
-    this.#publish()
+  #moveBack(client: Client): void {
+    const line = this.#lines.get(client)
+    if (line === undefined) return
+    line.ticket = this.#counts.nextSerial()
+    this.#lines.delete(client)
+    this.#lines.set(client, line)
   }
 
   #publish(): void {
-    const [waiters = []] = this.#waiting.values()
-    const [next] = waiters
+    const [next] = this.#lines.values()
     const ticket = next?.ticket ?? 0
     if (this.#counts.add(this.#ticketKey, ticket - this.#publishedTicket)) this.#publishedTicket = ticket
     this.#counts.signals.notify(this.#ticketKey)

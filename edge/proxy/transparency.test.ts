@@ -212,3 +212,23 @@ test('a personal response needs no abort signal and no stream', async t => {
   for (const path of ['/first', '/second']) assert.equal((await send(path)).text, 'yours')
   assert.deepEqual([signals.mock.callCount(), streams.mock.callCount()], [0, 0])
 })
+
+test('the limit of the owner holds, and a visitor does not wait for a page in the backlog of a scraper', async t => {
+  const held: ServerResponse[] = []
+  const { url: origin, seen } = await startOrigin(t, (_, to) => held.push(to))
+  const { send, counts } = await startEdge(t, { origin, settings: { concurrency: 1 } })
+  const scraped: Promise<unknown>[] = []
+  for (let i = 1; i <= 40; i++) {
+    scraped.push(send(`/${i}`))
+    await eventually('the request has arrived', () => counts()['origin.requests'] === i)
+  }
+  const visit = send('/40', { localAddress: '127.0.0.2' })
+  await eventually('the visitor has a request of their own', () => counts()['origin.requests'] === 41)
+  for (let i = 0; i < 41; i++) {
+    await eventually('the next request reaches the origin', () => held.length > i)
+    assert.equal(held.length, i + 1)
+    held[i]!.end('page')
+  }
+  assert.deepEqual([seen[1]!.url, (await visit).text], ['/40', 'page'])
+  await Promise.all(scraped)
+})

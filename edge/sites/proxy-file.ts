@@ -21,6 +21,7 @@ export const proxyFileBytesMax = 64 * 1024
 const rulesMax = 100
 const pathsMax = 20
 const fallbacksMax = 7
+const concurrencyMax = 100_000
 
 /** Reads a text with `read`, which returns undefined for an invalid one. */
 function parsed<Value>(read: (text: string) => Value | undefined, expected: string) {
@@ -151,6 +152,7 @@ const originFields = fields({
   ca: v.optional(parsed(certificatesOf, 'certificates in PEM format, without a key')),
   http2: v.optional(v.boolean(), false),
   buffer: v.optional(v.boolean()),
+  concurrency: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(concurrencyMax))),
   fallbacks: v.optional(v.pipe(listOf(originName), v.maxLength(fallbacksMax)), []),
   balance: v.optional(v.boolean(), false),
   check: v.optional(originCheck),

@@ -258,7 +258,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     conda: ['minio-server'],
   },
   'small-origin': {
-    summary: 'crowds, bursts and slow visitors before two workers of gunicorn',
+    summary: 'crowds, a scraper, a hang and a restart before two workers of gunicorn',
     command: 'test/small-origin/main.ts',
     usualS: 106,
     covers: ['edge'],

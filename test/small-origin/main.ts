@@ -1,5 +1,6 @@
 // `npm run test:long -- small-origin`: an edge answers every visitor that nginx with a cache answers, in front of
-// Django under gunicorn's default workers. It needs root, and Debian's gunicorn, python3-django and nginx.
+// Django under gunicorn's default workers. On a bad day its default settings do as well as a tuned nginx.
+// It needs root, and Debian's gunicorn, python3-django and nginx.
 
 import assert from 'node:assert/strict'
 import { hash, randomBytes } from 'node:crypto'
@@ -14,11 +15,12 @@ import { delay } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { sloppyResponses } from '../../edge/http1/testing-responses.ts'
 import { must } from '../applications/origins.ts'
-import { startDevnet } from '../harness/launcher.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { inxtPath } from '../harness/processes.ts'
 import { beginRequest } from '../harness/reader.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
+import { besideScraper, duringHang, summary } from './bad-days.ts'
 import { nginxAddress, oneWayMs, origins, startServers, ttlS } from './servers.ts'
 
 enterPrivateNetwork()
@@ -33,13 +35,13 @@ let visitors = 0
 
 type Begin = (path: string, headers?: object, method?: string) => ClientRequest
 
-/** Sends each request from its own address, with a timeout below the 30 s after which gunicorn kills a worker. */
+/** Sends each request from its own address by default, with a timeout below the 30 s after which gunicorn kills a worker. */
 const through =
-  (proxy: keyof typeof addresses, site: keyof typeof origins): Begin =>
+  (proxy: keyof typeof addresses, site: keyof typeof origins, from?: string): Begin =>
   (path, headers, method = 'GET') =>
     beginRequest({
       address: addresses[proxy],
-      localAddress: `127.200.${++visitors >> 7}.${1 + (visitors & 127)}`,
+      localAddress: from ?? `127.200.${++visitors >> 7}.${1 + (visitors & 127)}`,
       method,
       path,
       host: `${site}.inxt`,
@@ -60,11 +62,13 @@ const differentPages = async (count: number, begin: (i: number) => ClientRequest
 describe('a small origin', () => {
   const stack = new AsyncDisposableStack()
   let servers: Awaited<ReturnType<typeof startServers>>
+  const flags = [...data, '--edges', '1', '--http-port', '80', '--set', 'http.workers=2']
+  let devnet: Devnet
   before(async () => {
     stack.defer(() => removeFolder(folder))
     servers = await startServers(folder, stack)
-    const flags = [...data, '--edges', '1', '--http-port', '80', '--set', 'http.workers=2']
-    const devnet = stack.use(await startDevnet({ flags }))
+    devnet = await startDevnet({ flags })
+    stack.defer(() => devnet[Symbol.asyncDispose]())
     addresses.edge = devnet.edges[0]!.address
     for (const [label, url] of Object.entries(origins)) await inxt('proxy', label, url)
   })
@@ -147,5 +151,56 @@ describe('a small origin', () => {
     await delay(1000 * ttlS)
     const moving = through('edge', 'moving')
     assert.deepEqual([...(await differentPages(20, i => moving(`/${i}`)))], ['127.0.0.20'])
+  })
+
+  const visit = (proxy: keyof typeof addresses, from?: string) => (path: string) =>
+    read(through(proxy, 'shop', from)(path))
+
+  test('beside a scraper, a visitor waits for no more pages than behind nginx', async t => {
+    const scraped = async (proxy: keyof typeof addresses) => {
+      const { aloneMs, waitsMs, pagesAhead, scraper } = await besideScraper(
+        visit(proxy),
+        visit(proxy, '127.201.0.1'),
+      )
+      t.diagnostic(`${proxy}: alone ${summary(aloneMs)}; beside the scraper ${summary(waitsMs)}`)
+      t.diagnostic(`${proxy}: ${pagesAhead} pages of the scraper ended during these visits`)
+      t.diagnostic(`${proxy}: the scraper got ${scraper.pages} pages and ${scraper.errors} errors`)
+      return pagesAhead
+    }
+    const behindNginx = await scraped('nginx')
+    assert.ok((await scraped('edge')) <= behindNginx)
+  })
+
+  test('while the origin hangs, every visitor gets the expired copy', async t => {
+    t.after(() => void (servers.shop.state = 'up'))
+    for (const proxy of ['nginx', 'edge'] as const) {
+      servers.shop.state = 'up'
+      const { copies, waitsMs } = await duringHang(visit(proxy), () => void (servers.shop.state = 'hanging'))
+      t.diagnostic(`${proxy}: ${copies} of ${waitsMs.length} visitors got the copy, ${summary(waitsMs)}`)
+      assert.equal(copies, waitsMs.length, proxy)
+    }
+  })
+
+  test('after a restart while the origin is down, every cached page is still served', async t => {
+    const paths = Array.from({ length: 20 }, (_, i) => `/article/${i}?ttl=${i % 2 ? 1 : 600}`)
+    const restartEdge = async (): Promise<void> => {
+      await devnet[Symbol.asyncDispose]()
+      devnet = await startDevnet({ flags })
+    }
+    for (const [proxy, restart] of [
+      ['nginx', servers.restartNginx],
+      ['edge', restartEdge],
+    ] as const) {
+      servers.shop.state = 'up'
+      const before: string[] = []
+      for (const path of paths) before.push(await visit(proxy)(path))
+      servers.shop.state = 'down'
+      await restart()
+      const later = await Promise.all(paths.map(path => visit(proxy)(path).catch(() => 'an error')))
+      t.diagnostic(
+        `${proxy}: ${later.filter((page, i) => page === before[i]).length} of ${paths.length} pages`,
+      )
+      assert.deepEqual(later, before, proxy)
+    }
   })
 })

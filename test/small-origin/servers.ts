@@ -20,7 +20,12 @@ export const origins = {
   distant: 'http://127.0.0.1:9002',
   sloppy: 'http://127.0.0.1:9003',
   moving: 'http://app.hoster.example:9004',
+  shop: 'http://127.0.0.1:9005',
 }
+
+/** What an experienced operator sets for two workers. The other sites would lose their bursts and slow pages. */
+const tuning = `limit_conn clients 4; limit_conn_log_level info; proxy_read_timeout 5s;
+  proxy_cache_use_stale error timeout updating http_500 http_502 http_503 http_504;`
 
 /** The process must have a network and a mount namespace of its own. */
 export async function startServers(folder: string, stack: AsyncDisposableStack) {
@@ -65,6 +70,12 @@ export async function startServers(folder: string, stack: AsyncDisposableStack) 
     passLate(near, far)
     passLate(far, near)
   })
+  const shop = { state: 'up' as 'up' | 'hanging' | 'down' }
+  serve('127.0.0.1', 9005, near => {
+    if (shop.state === 'down') near.resetAndDestroy()
+    else if (shop.state === 'hanging') near.resume()
+    else near.pipe(connect(9000, '127.0.0.1').on('error', () => near.destroy())).pipe(near)
+  })
   serve('127.0.0.1', 9003, socket =>
     socket.once('data', head => socket.end(Object.values(sloppyResponses)[Number(/\d+/.exec(`${head}`))]!)),
   )
@@ -73,8 +84,15 @@ export async function startServers(folder: string, stack: AsyncDisposableStack) 
       socket.on('data', () => socket.write(`HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n${address}`)),
     )
   await writeFile(join(folder, 'nginx.conf'), nginxConfig())
-  await start(nginxAddress, 80, '/usr/sbin/nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'])
-  return { resolver, moveTo }
+  const startNginx = () =>
+    start(nginxAddress, 80, '/usr/sbin/nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'])
+  const nginx = await startNginx()
+  const restartNginx = async (): Promise<void> => {
+    nginx.kill()
+    await once(nginx, 'exit')
+    await startNginx()
+  }
+  return { resolver, moveTo, shop, restartNginx }
 }
 
 function passLate(from: Socket, to: Socket): void {
@@ -88,11 +106,11 @@ function nginxConfig(): string {
   )
   const servers = Object.entries(origins).map(
     ([label, url]) => `server { listen ${nginxAddress}:80; server_name ${label}.inxt;
-      location / { set $origin ${url}; proxy_pass $origin; } }`,
+      location / { set $origin ${url}; proxy_pass $origin; ${label === 'shop' ? tuning : ''} } }`,
   )
   return `daemon off; user root; pid nginx.pid; events { worker_connections 4096; }
     http { access_log off; ${temporary.join(' ')} resolver ${resolverAddress};
-      proxy_cache_path cache keys_zone=pages:1m; proxy_cache pages;
+      proxy_cache_path cache keys_zone=pages:1m; proxy_cache pages; limit_conn_zone $binary_remote_addr zone=clients:1m;
       proxy_cache_lock on; proxy_cache_lock_timeout 60s; proxy_cache_lock_age 60s;
       server { listen ${nginxAddress}:80 backlog=4096; }
       ${servers.join('\n')} }`

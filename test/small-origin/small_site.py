@@ -17,6 +17,15 @@ def news(request):
     return HttpResponse(uuid.uuid4().hex, headers={"Cache-Control": "public, max-age=600"})
 
 
+def search(request):
+    time.sleep(0.2)
+    return HttpResponse("results", headers={"Cache-Control": "private"})
+
+
+def article(request):
+    return HttpResponse(uuid.uuid4().hex, headers={"Cache-Control": "public, max-age=" + request.GET["ttl"]})
+
+
 def upload(request):
     return HttpResponse(hashlib.sha256(request.body).hexdigest())
 
@@ -30,5 +39,5 @@ def page(request):
     return HttpResponse("page", headers={"Cache-Control": "private"})
 
 
-urlpatterns = [re_path("^news", news), re_path("^upload", upload), re_path("^export", export), re_path("", page)]
+urlpatterns = [re_path("^" + view.__name__, view) for view in (news, search, article, upload, export)] + [re_path("", page)]
 application = get_wsgi_application()

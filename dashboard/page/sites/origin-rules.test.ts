@@ -15,6 +15,7 @@ test('a form changes its own fields, and keeps every other rule', () => {
   const changed = withFields(text, origin, {
     ...fields,
     host: '',
+    concurrency: '5',
     fallbacks: 'https://b.example, https://c.example',
   })
   assert.deepEqual(JSON.parse(changed), {
@@ -23,6 +24,7 @@ test('a form changes its own fields, and keeps every other rule', () => {
       'https://Origin.example.com/': {
         shield: '203.0.113.7',
         tlsName: 'a.example',
+        concurrency: 5,
         fallbacks: ['https://b.example', 'https://c.example'],
       },
     },

@@ -7,6 +7,7 @@ export interface OriginFields {
   /** Space-separated URLs. */
   readonly fallbacks: string
   readonly healthPath: string
+  readonly concurrency: string
   readonly http2: boolean
   readonly shield: boolean
   readonly httpsOnly: boolean
@@ -33,6 +34,7 @@ export function readFields(text: string, origin: string): OriginFields {
     fallbacks = [],
     check = '',
     healthPath = check,
+    concurrency = '',
     http2,
     shield,
   } = rules.origins?.[keyOf(rules, origin)] ?? {}
@@ -40,6 +42,7 @@ export function readFields(text: string, origin: string): OriginFields {
     host: `${host}`,
     fallbacks: [fallbacks].flat().join(' '),
     healthPath: `${healthPath}`,
+    concurrency: `${concurrency}`,
     http2: http2 === true,
     shield: Boolean(shield),
     httpsOnly: rules.httpsOnly === true,
@@ -51,6 +54,9 @@ function checkEntry(text: string) {
   const isPath = text.startsWith('/')
   return { healthPath: isPath ? text : undefined, check: isPath ? undefined : text || undefined }
 }
+
+/** Any other text stays text, so that the check of the file names it. */
+const numberEntry = (text: string) => (/^\d+$/.test(text) ? Number(text) : text || undefined)
 
 /** Only the fields that differ are written, and all other rules stay. A changed file loses its comments. */
 export function withFields(text: string, origin: string, fields: OriginFields): string {
@@ -66,6 +72,7 @@ export function withFields(text: string, origin: string, fields: OriginFields): 
     const value = name === 'fallbacks' && fields[name] ? fields[name].split(/[\s,]+/) : fields[name]
     if (name === 'httpsOnly') rules.httpsOnly = fields.httpsOnly
     else if (name === 'healthPath') Object.assign(entry, checkEntry(fields.healthPath))
+    else if (name === 'concurrency') entry[name] = numberEntry(fields.concurrency)
     else entry[name] = value || undefined
   }
   return `${JSON.stringify({ ...rules, origins: { ...rules.origins, [key]: entry } }, null, 2)}\n`

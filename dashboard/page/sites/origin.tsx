@@ -91,7 +91,7 @@ export function Origin({ site }: SiteProps) {
 }
 
 function OriginFacts({ origin, rules }: { readonly origin: string; readonly rules: string }) {
-  const { host, fallbacks, healthPath, http2, shield, httpsOnly } = readFields(rules, origin)
+  const { host, fallbacks, healthPath, concurrency, http2, shield, httpsOnly } = readFields(rules, origin)
   const hostText = ['', 'visitor'].includes(host)
     ? 'That of the visitor'
     : host === 'origin'
@@ -104,6 +104,7 @@ function OriginFacts({ origin, rules }: { readonly origin: string; readonly rule
         ['Host header', hostText],
         ['Fallbacks', fallbacks || 'None'],
         healthPath !== '' && ['Health check', healthPath],
+        ['Concurrent requests', concurrency ? `Up to ${concurrency} from each edge` : 'Automatic'],
         ['Protocol', http2 ? 'HTTP/2' : 'HTTP/1.1'],
         ['Shield', shield ? 'One edge fetches for all others' : 'Off'],
         ['Visitors', httpsOnly ? 'HTTPS only' : 'HTTP and HTTPS'],
@@ -114,12 +115,20 @@ function OriginFacts({ origin, rules }: { readonly origin: string; readonly rule
 
 function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: EditProps) {
   const fields = readFields(rules, origin)
-  const changeOf = ({ url = '', host = '', fallbacks = '', healthPath = '', ...boxes }: FormValues) => ({
+  const changeOf = ({
+    url = '',
+    host = '',
+    fallbacks = '',
+    healthPath = '',
+    concurrency = '',
+    ...boxes
+  }: FormValues) => ({
     url: url.trim() === origin ? undefined : url.trim(),
     text: withFields(rules, origin, {
       host: host.trim(),
       fallbacks: fallbacks.trim(),
       healthPath: healthPath.trim(),
+      concurrency: concurrency.trim(),
       http2: 'http2' in boxes,
       shield: 'shield' in boxes,
       httpsOnly: 'httpsOnly' in boxes,
@@ -169,6 +178,13 @@ function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: Edi
         name="fallbacks"
         value={fields.fallbacks}
         hint="These servers answer while the first one fails."
+      />
+      <Field
+        label="Concurrent requests"
+        name="concurrency"
+        value={fields.concurrency}
+        placeholder="automatic"
+        hint="Each edge sends at most this many at once. Long polls count too."
       />
       <div>
         <Check name="http2" label="Speak HTTP/2 to the server" isOn={fields.http2} />

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { eventually } from '../../base/io/eventually.ts'
+import { cancellationOf } from '../semantics/cancellation.ts'
+import type { Field, IngressResponse } from '../semantics/message.ts'
+import { createTestCache, readResponse, respond } from './testing-cache.ts'
+
+/** Creates a cache with expired copies of `/a` and `/b`, whose origin then answers only on request. */
+async function hangingOrigin(control = 'max-age=60', options: Parameters<typeof createTestCache>[1] = {}) {
+  const version = (text: string) => respond(text, ['Cache-Control', control], ['ETag', `"${text}"`])
+  const pending: ((response: IngressResponse) => void)[] = []
+  let isHanging = false
+  const cache = createTestCache(request => {
+    if (!isHanging) return version('old')
+    return new Promise((resolve, reject) => {
+      cancellationOf(request).watch({ cancelled: reject })
+      pending.push(resolve)
+    })
+  }, options)
+  for (const path of ['/a', '/b']) await cache.get(path)
+  await nextTurn()
+  isHanging = true
+  cache.pass(70_000)
+  /** Returns the text that a visitor has after `ms`. */
+  const textAfter = async (ms: number, visit: Promise<{ text: string }>): Promise<string> => {
+    await nextTurn()
+    cache.pass(ms)
+    return Promise.race([visit.then(({ text }) => text), nextTurn('waits')])
+  }
+  return { ...cache, pending, version, textAfter }
+}
+
+test('visitors of a hanging origin get the stale copy, and the one fetch goes on', async () => {
+  const { get, send, addThread, pending, version, textAfter, bugs } = await hangingOrigin()
+  const leaving = new AbortController()
+  const first = send('/a', { signal: leaving.signal }).then(readResponse)
+  const joined = addThread().get('/a', ['Cache-Control', 'max-age=0'])
+  assert.equal(await textAfter(1400, first), 'waits')
+  assert.deepEqual([await textAfter(100, first), await textAfter(0, joined)], ['old', 'old'])
+  leaving.abort()
+  assert.deepEqual([await textAfter(0, get('/a')), pending.length], ['old', 1])
+  assert.deepEqual([await textAfter(0, get('/b')), pending.length], ['old', 2])
+  pending[0]!(version('new'))
+  await eventually('the copy is refreshed', async () => (await get('/a')).text === 'new')
+  assert.equal(await textAfter(0, get('/b')), 'waits', 'the origin is back')
+  assert.deepEqual(bugs, [])
+})
+
+test('no copy stands in that the origin, the owner or the request forbids', async () => {
+  const rows: [control: string, fields?: Field[], staleOnErrorMs?: number][] = [
+    ['max-age=60, must-revalidate'],
+    ['s-maxage=60'],
+    ['no-cache'],
+    ['max-age=0'],
+    ['max-age=60, stale-if-error=5'],
+    ['max-age=60', [], 0],
+    ['max-age=60', [['Cache-Control', 'no-cache']]],
+  ]
+  for (const [control, fields = [], staleOnErrorMs] of rows) {
+    const { send, textAfter } = await hangingOrigin(control, { isUnhealthy: () => true })
+    const proxied = { publicTarget: '/a', alias: '', staleOnErrorMs }
+    const visit = send('/a', { fields, proxied }).then(readResponse)
+    assert.equal(await textAfter(50_000, visit), 'waits', control)
+  }
+})
+
+test('a copy that is purged during the wait replaces neither the delay nor the error', async () => {
+  const { get, state, pending, textAfter } = await hangingOrigin()
+  const visit = get('/a')
+  state.storeOf('shop').purge('all')
+  assert.equal(await textAfter(2000, visit), 'waits')
+  pending[0]!({ ...respond('failed'), status: 503 })
+  assert.equal((await visit).status, 503)
+})
+
+test('while the origin fails its health check, nobody waits', async () => {
+  const { get, pending, textAfter } = await hangingOrigin('max-age=60', { isUnhealthy: () => true })
+  assert.deepEqual([await textAfter(0, get('/a')), await textAfter(0, get('/a'))], ['old', 'old'])
+  assert.equal(pending.length, 1)
+})
+
+test('a late response that may not be stored ends the use of the copy', async () => {
+  const { get, pending, textAfter } = await hangingOrigin()
+  assert.equal(await textAfter(1500, get('/a')), 'old')
+  pending[0]!(respond('yours', ['Cache-Control', 'private']))
+  await nextTurn()
+  assert.equal(await textAfter(2000, get('/a')), 'waits')
+})
+
+test('HEAD and ranges get the copy too', async () => {
+  for (const [more, text] of [
+    [{ method: 'HEAD' }, 'old'],
+    [{ fields: [['Range', 'bytes=1-']] }, 'ld'],
+  ] as const) {
+    const { send, textAfter } = await hangingOrigin()
+    assert.equal(await textAfter(1500, send('/a', more).then(readResponse)), text)
+  }
+})

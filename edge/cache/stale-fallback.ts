@@ -1,0 +1,82 @@
+// Lets a stale response stand in for an origin that hangs or is unhealthy, like Varnish's grace.
+//
+// A visitor waits briefly for the origin. Once that wait has been in vain, or while the origin fails its health check,
+// nobody waits: stale responses are served at once, and refreshed in the background.
+
+import { within } from '../../base/concurrency/within.ts'
+import type { Clock } from '../../base/io/clock.ts'
+import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Meter } from '../../base/meter.ts'
+import type { IngressRequest } from '../semantics/message.ts'
+import { mayReplaceDelay, mayReplaceError } from './fresh-or-stale.ts'
+import type { Store } from './response-store.ts'
+import type { Head, Stored } from './stored-response.ts'
+
+export interface FallbackOptions {
+  readonly now: () => number
+  readonly after: Clock['after']
+  readonly store: Store
+  /** What all threads have learned about the origin's responses. */
+  readonly hints: Notes
+  readonly meter: Meter
+  /** Maximum staleness of a response that replaces an error, if the origin does not state it. */
+  readonly staleOnErrorMs: number
+  /** Whether every server of the origin fails its health check. */
+  readonly isUnhealthy?: () => boolean
+}
+
+/** Leaves half a second of two for the visitor's connection. */
+const patienceMs = 1500
+/** An origin counts as hanging for this long, unless it answers a revalidation earlier. */
+const hangingMs = 60_000
+const hangingNote = 'hanging'
+
+export class StaleFallback {
+  readonly #options: FallbackOptions
+
+  constructor(options: FallbackOptions) {
+    this.#options = options
+  }
+
+  replacesError({ freshness }: Head, { proxied }: IngressRequest): boolean {
+    const { staleOnErrorMs, now } = this.#options
+    return mayReplaceError(freshness, proxied?.staleOnErrorMs ?? staleOnErrorMs, now())
+  }
+
+  replacesDelay(head: Head, request: IngressRequest): boolean {
+    return mayReplaceDelay(head.freshness, request.fields) && this.replacesError(head, request)
+  }
+
+  /** Whether `stale` should be served without a wait for the origin. */
+  isDue(stale: Head, request: IngressRequest): boolean {
+    const { hints, now, isUnhealthy, meter } = this.#options
+    if (!this.replacesDelay(stale, request) || !(hints.get(hangingNote) > now() || isUnhealthy?.()))
+      return false
+    meter.count('cache.staleOnError')
+    return true
+  }
+
+  /** Returns the response that stands in if `pending` takes too long, and undefined as soon as that settles. */
+  async insteadOf(
+    pending: Promise<unknown>,
+    key: string,
+    request: IngressRequest,
+  ): Promise<Stored | undefined> {
+    const { store, hints, meter, now } = this.#options
+    const settled = pending.then(
+      () => true,
+      () => true,
+    )
+    if (await within(this.#options, patienceMs, settled)) return undefined
+    // The response that the caller has seen may have been purged meanwhile.
+    const stored = store.find(key, request.fields)
+    if (stored === undefined || !this.replacesDelay(stored, request)) return undefined
+    hints.set(hangingNote, now() + hangingMs)
+    meter.count('cache.staleOnError')
+    return stored
+  }
+
+  originAnswered(): void {
+    this.#options.hints.set(hangingNote, 0)
+  }
+}

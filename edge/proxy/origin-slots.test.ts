@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { type Setup, Traffic } from './testing-traffic.ts'
+
+const [scraper, office, visitor] = ['192.0.2.1', '192.0.2.2', '198.51.100.1']
+type Visit = Parameters<Traffic['visit']>[0]
+
+/** Starts a scraper with random paths. */
+function scraped(
+  setup: Setup,
+  differences: (index: number) => Partial<Visit> = () => ({}),
+  open = 200,
+): Traffic {
+  const traffic = new Traffic(setup)
+  const path = (): string => `/${traffic.random().toString(36).slice(2)}`
+  traffic.keepOpen(open, index => ({ client: scraper, path: path(), ...differences(index) }))
+  return traffic
+}
+
+/** Returns the longest wait of a visitor as a multiple of a page's time, after the scraper's first requests. */
+function longestWait(traffic: Traffic, pageMs: number, pages = 30): Promise<number> {
+  const visit = async (): Promise<number> => {
+    let longestMs = 0
+    await traffic.sleep(8 * pageMs)
+    for (const endsAt = traffic.now() + pages * pageMs; traffic.now() < endsAt; ) {
+      longestMs = Math.max(longestMs, await traffic.visit({ client: visitor, path: '/mine' }))
+      await traffic.sleep(3 * pageMs * traffic.random())
+    }
+    return longestMs / pageMs
+  }
+  return traffic.run(visit())
+}
+
+function assertAtMost(value: number, max: number): void {
+  assert.ok(value <= max, `${value} is above ${max}`)
+}
+
+/** Returns the pages that the origin serves in `ms`, after as much time to adapt. */
+async function pagesIn(traffic: Traffic, ms: number): Promise<number> {
+  await traffic.run(traffic.sleep(ms))
+  const before = traffic.origin.pages
+  await traffic.run(traffic.sleep(ms))
+  return traffic.origin.pages - before
+}
+
+describe('beside a scraper, a visitor waits at most three times as long as alone', () => {
+  for (const workers of [1, 2, 5, 50])
+    for (const pageMs of [20, 500, 2000])
+      test(`${workers} workers, pages of ${pageMs} ms`, async () => {
+        const traffic = scraped({ workers, pageMs, threads: 2 })
+        assertAtMost(await longestWait(traffic, pageMs, workers < 5 ? 100 : 20), 3)
+        assertAtMost(0.75 * workers * (workers < 5 ? 108 : 28), traffic.origin.pages)
+      })
+
+  const uneven = (_: string, random: () => number): number => 450 + 100 * random()
+  const kinds: Record<string, (index: number) => Partial<Visit>> = {
+    'one path': () => ({ path: '/search' }),
+    'one connection': () => ({ thread: 0 }),
+    'claims to want event streams': () => ({ fields: [['Accept', 'text/event-stream']] }),
+    'aborts its requests': () => ({ abortsAfterMs: 400 }),
+    'many addresses of one IPv6 network': index => ({ client: `2001:db8::${index.toString(16)}` }),
+  }
+  for (const [kind, differences] of Object.entries(kinds))
+    for (const workers of [2, 5])
+      test(`${workers} workers, ${kind}`, async () => {
+        const traffic = scraped({ workers, pageMs: uneven, threads: 2 }, differences, 100)
+        assertAtMost(await longestWait(traffic, 500), 3)
+        assert.equal(traffic.refused, 0)
+      })
+
+  test('a scraper that aborts each request at once, and has only one open', async () => {
+    const traffic = scraped({ workers: 5, pageMs: uneven }, () => ({ abortsAfterMs: 10 }), 1)
+    assertAtMost(await longestWait(traffic, 500), 3)
+  })
+
+  test('two edges, and three scrapers', async () => {
+    assertAtMost(await longestWait(scraped({ workers: 5, pageMs: uneven, edges: 2 }), 500), 3)
+    const three = scraped({ workers: 5, pageMs: uneven }, index => ({ client: `192.0.2.${index % 3}` }))
+    assertAtMost(await longestWait(three, 500), 3)
+  })
+
+  test('an origin that becomes slower', async () => {
+    let pageMs = 50
+    const traffic = scraped({ workers: 5, pageMs: () => pageMs })
+    await traffic.run(traffic.sleep(3000))
+    pageMs = 500
+    assertAtMost(await longestWait(traffic, 500, 60), 3)
+  })
+})
+
+describe('one busy client keeps its throughput', () => {
+  const origins: Record<string, Setup['pageMs']> = {
+    'equal pages': 100,
+    'random times': (_, random) => -100 * Math.log(1 - random()),
+    'files and slow pages': (_, random) => (random() < 0.8 ? 5 : 480),
+    'a few quick pages': (_, random) => (random() < 0.05 ? 5 : 105),
+  }
+  for (const [kind, pageMs] of Object.entries(origins))
+    for (const workers of [20, 1000])
+      test(`${workers} workers, ${kind}`, async () => {
+        const traffic = scraped({ workers, pageMs, threads: 2 }, undefined, 64)
+        assertAtMost(0.85 * 30 * Math.min(workers, 64), await pagesIn(traffic, 3000))
+        assert.equal(traffic.refused, 0)
+      })
+
+  test('a quick origin needs no timer for a request', async () => {
+    const traffic = scraped({ workers: 1000, pageMs: 1 }, undefined, 64)
+    await traffic.run(traffic.sleep(100))
+    const { timers } = traffic
+    assertAtMost(3100, await pagesIn(traffic, 50))
+    assertAtMost(traffic.timers - timers, 1)
+  })
+
+  test('six requests of a browser, and single requests of a crowd, never wait at the edge', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: 500 })
+    const clients = [...Array(6).fill(office), ...Array.from({ length: 100 }, (_, i) => `203.0.113.${i}`)]
+    const waits = await traffic.run(Promise.all(clients.map(client => traffic.visit({ client, path: '/' }))))
+    assert.deepEqual(new Set(waits), new Set([500]))
+  })
+})
+
+describe('an office behind one address', () => {
+  const page = { client: office, path: '/page' }
+
+  test('its long polls reach the origin, and its pages pass them at all times', async () => {
+    const traffic = new Traffic({ workers: 5, pageMs: 50, pollMs: 10_000, threads: 2 })
+    traffic.keepOpen(200, index => ({
+      client: office,
+      path: `/poll/${index}?since=${traffic.now()}`,
+      thread: 0,
+    }))
+    for (let ms = 0; ms < 40_000; ms += 550) {
+      assert.equal(await traffic.run(traffic.visit({ ...page, thread: 1 })), 50)
+      if (ms > 3500 && ms < 9000) assert.equal(traffic.origin.polls, 200)
+      await traffic.run(traffic.sleep(500))
+    }
+    assertAtMost(190, traffic.origin.polls)
+  })
+
+  test('long polls need no pages beside them, and no common path', async () => {
+    const letters = (index: number): string => String(index).replace(/\d/g, digit => 'abcdefghij'[+digit]!)
+    for (const [pathOf, ms] of [
+      [() => '/poll', 3500],
+      [(index: number) => `/poll/${letters(index)}`, 20_000],
+    ] as const) {
+      const traffic = new Traffic({ workers: 5, pageMs: 50 })
+      traffic.keepOpen(200, index => ({ client: office, path: pathOf(index) }))
+      await traffic.run(traffic.sleep(ms))
+      assert.equal(traffic.origin.polls, 200)
+    }
+  })
+
+  test('event streams open within moments, and take no slots', async () => {
+    const traffic = new Traffic({ workers: 5, pageMs: 50 })
+    const streams = Array.from({ length: 200 }, () => traffic.visit({ client: office, path: '/events' }))
+    assertAtMost(Math.max(...(await traffic.run(Promise.all(streams)))), 100)
+    assert.equal(await traffic.run(traffic.visit(page)), 50)
+  })
+
+  test('more long polls than may wait are not refused', async () => {
+    const traffic = new Traffic({ workers: 5, pageMs: 50, waitingPerSiteMax: 100 })
+    traffic.keepOpen(1000, () => ({ client: office, path: '/poll' }))
+    await traffic.run(traffic.sleep(4000))
+    assert.deepEqual([traffic.origin.polls, traffic.refused], [1000, 0])
+  })
+
+  test('its long polls give a scraper no room', async () => {
+    const traffic = scraped({ workers: 5, pageMs: 500 })
+    traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
+    await traffic.run(traffic.sleep(8000))
+    assert.equal(traffic.origin.polls, 200)
+    assertAtMost(await longestWait(traffic, 500), 3)
+  })
+})
+
+describe('the limit of the owner', () => {
+  test('holds for slow pages, in all threads, and for requests whose clients have left', async () => {
+    for (const abortsAfterMs of [60_000, 4000]) {
+      const traffic = scraped(
+        { workers: 5, pageMs: 10_000, concurrency: 5, threads: 2 },
+        () => ({ abortsAfterMs }),
+        20,
+      )
+      assertAtMost(await longestWait(traffic, 10_000, 10), 3)
+      assert.equal(traffic.origin.loadMax, 5)
+    }
+  })
+
+  test('holds for a crowd, and leaves out event streams', async () => {
+    const traffic = new Traffic({ workers: 100, pageMs: 50, concurrency: 3 })
+    const visits = Array.from({ length: 100 }, (_, i) =>
+      traffic.visit({ client: `203.0.113.${i}`, path: i < 10 ? '/events' : '/' }),
+    )
+    await traffic.run(Promise.all(visits))
+    assert.deepEqual([traffic.origin.loadMax, traffic.origin.pages, traffic.refused], [3, 90, 0])
+  })
+})

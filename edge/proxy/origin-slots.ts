@@ -1,0 +1,270 @@
+// Shares an origin among its clients (decision 99).
+//
+// An origin serves its own queue in order, so whoever fills that queue makes everybody wait. The edge therefore keeps
+// the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
+// A limit that the owner has stated replaces both rules, and counts each request until its response has ended.
+//
+// A request is *held* if it stays unanswered although it can be in no queue. That is a long poll, and leaves the window.
+
+import type { Clock } from '../../base/io/clock.ts'
+import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import type { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
+import { cancellationOf } from '../semantics/cancellation.ts'
+import type { OriginRequest } from './origin-messages.ts'
+import { OriginWindow, type WindowOptions } from './origin-window.ts'
+import { clientOf, type Refusal, tooManyWaiting } from './site-slots.ts'
+import { SlotQueue, type SlotScope } from './slot-queue.ts'
+
+export interface OriginSlotOptions extends WindowOptions, Clock {
+  /** The owner's limit. */
+  readonly concurrency?: number | undefined
+  /** Timeout for the head of a response. A request that waits this long would have failed at the origin too. */
+  readonly headMs: number
+  /** Without it, any number of requests may wait. With 'none', only the owner's limit holds requests back. */
+  readonly waiting?: SharedFairShare | 'none'
+}
+
+/** A browser sends this many requests at once over HTTP/1.1. */
+const browserRequests = 6
+/** A client with this many open requests is sure of only one slot. */
+const greedyFrom = 32
+/** The origin still works on a request that its client has left, so a few of them make a client greedy. */
+const abandonedWeight = 8
+/** Longer than nearly all pages take, and shorter than a long poll. */
+const heldAfterMs = 3000
+const silenceMsMax = 15_000
+/** A client's waiting requests are alike if each shape has this many on average. */
+const alikeFrom = 8
+
+/** The counts of a client or a shape. Each has the key of its owner plus one of these numbers. */
+const count = { unanswered: 0, backlog: 1, held: 2, shapes: 3 } as const
+/** Distance between the key of a client and that of its requests aside. */
+const lanesApart = 4
+
+/** Returns the path without what differs between the requests of one kind: numbers, ids and values of the query. */
+const shapeOf = (path: string): string =>
+  path
+    .slice(0, 200)
+    .replace(/=[^&]*/g, '')
+    .replace(/[^/?&]+/g, part => (/\d/.test(part) ? '*' : part))
+
+const backlogKeyOf = ({ counts, scope }: SlotScope, path: string): number => counts.keyOf(path, scope + 1)
+
+/** Whether a request for this path waits behind many others of its client. Nobody else should wait for that one. */
+export function isInBacklog(scope: SlotScope, path: string): boolean {
+  return scope.counts.get(backlogKeyOf(scope, path)) > 0
+}
+
+/** The place of one request at the origin. */
+export class OriginSlot {
+  /** Key of the client's counts. */
+  lane: number
+  /** Unanswered requests of the origin when this one got its slot, including it. */
+  load = 0
+  sentAt = 0
+  /** Last time at which the request may have been in the origin's queue. */
+  queuedAt = 0
+  /** Whether the request passes the client's backlog, and counts as that of a second client. */
+  isAside = false
+  isCounted = false
+  isHeld = false
+  isAbandoned = false
+  /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
+  isWatched = false
+  /** Whether the origin holds several requests of the same shape. */
+  isLikelyPoll = false
+  readonly path: string
+
+  constructor(lane: number, path: string) {
+    this.lane = lane
+    this.path = path
+  }
+}
+
+export class OriginSlots {
+  readonly #options: OriginSlotOptions
+  readonly #counts: SharedCounts
+  /** Key of the counts of the whole origin. */
+  readonly #all: number
+  readonly #queue: SlotQueue<number>
+  readonly #window: OriginWindow
+  #lastClient = ''
+  #lastLane: number
+  #writtenOffAt = 0
+
+  constructor(options: OriginSlotOptions) {
+    const { counts } = options
+    this.#options = options
+    this.#counts = counts
+    this.#all = counts.keyOf('origin', options.scope)
+    this.#queue = new SlotQueue({ ...options, scope: this.#all })
+    this.#window = new OriginWindow(options, this.#queue)
+    this.#lastLane = counts.keyOf('', this.#all)
+  }
+
+  /** Needs a transaction. Rejects with the reason of the request's signal. */
+  acquire(request: OriginRequest): OriginSlot | Refusal | Promise<OriginSlot | Refusal> {
+    if (request.client !== this.#lastClient) {
+      this.#lastClient = request.client
+      this.#lastLane = this.#counts.keyOf(clientOf(request.client), this.#all)
+    }
+    const slot = new OriginSlot(this.#lastLane, request.path)
+    const reserved = this.#queue.isAwaited ? Infinity : 0
+    if (this.#take(slot, reserved)) return slot
+    // The pages of an office must not wait behind its long polls.
+    if (this.#isUnlikeBacklog(slot)) {
+      slot.lane += lanesApart
+      slot.isAside = true
+      if (this.#take(slot, reserved)) return slot
+    }
+    const { waiting, concurrency } = this.#options
+    if (waiting === undefined) return this.#wait(request, slot)
+    const client = clientOf(request.client)
+    if (waiting !== 'none' && waiting.acquire(client))
+      return this.#wait(request, slot).finally(() => waiting.release(client))
+    if (concurrency !== undefined || (waiting !== 'none' && this.#window.isSaturated)) return tooManyWaiting
+    this.#count(slot, 1)
+    return slot
+  }
+
+  /** `isAnswered` is false if the request has failed. */
+  headArrived(slot: OriginSlot, isAnswered: boolean, now: number): void {
+    const { sentAt, load } = slot
+    const isAdaptive = this.#options.concurrency === undefined
+    if (isAnswered && load > 0 && !slot.isHeld) {
+      this.#window.noteResponse(sentAt, now)
+      const isBusy =
+        this.#counts.get(slot.lane) >= browserRequests || this.#queue.isAwaited || slot.isAbandoned
+      if (isBusy && isAdaptive)
+        this.#window.add({ sentAt, latencyMs: now - sentAt, load, wasAssured: !slot.isWatched }, now)
+    }
+    if (isAdaptive) this.release(slot)
+    else if (slot.isHeld) this.#hold(slot, -1)
+  }
+
+  release(slot: OriginSlot): void {
+    if (slot.isHeld) this.#hold(slot, -1)
+    if (slot.isAbandoned) this.#counts.add(slot.lane + count.backlog, -abandonedWeight)
+    slot.isAbandoned = false
+    if (slot.isCounted) this.#count(slot, -1)
+  }
+
+  /** Notes that the client has left. Returns false if the slot need not be kept for the origin's remaining work. */
+  abandon(slot: OriginSlot): boolean {
+    if (slot.isCounted && !slot.isAbandoned)
+      slot.isAbandoned = this.#counts.add(slot.lane + count.backlog, abandonedWeight)
+    return slot.isAbandoned
+  }
+
+  /**
+   * Call this regularly until the head of the response arrives. `isConnected` is false if none can arrive any more.
+   * Returns false if the request is abandoned and should be given up.
+   */
+  age(slot: OriginSlot, isConnected: boolean, now: number): boolean {
+    if (isConnected && now - slot.sentAt < heldAfterMs / 4) return true
+    const window = this.#window
+    window.sizeAt(now)
+    const isOvertaken = slot.sentAt < window.overtakenBefore
+    slot.queuedAt = Math.max(slot.queuedAt, slot.sentAt, isOvertaken ? 0 : window.answeredAt)
+    if (isOvertaken && !isConnected) return false
+    // A slow origin that other edges use too is silent for longer.
+    const silenceMs = isOvertaken ? 0 : Math.min(silenceMsMax, 3 * window.latencyMs)
+    if (now - slot.queuedAt < Math.max(heldAfterMs, silenceMs)) return true
+    const isAdaptive = this.#options.concurrency === undefined
+    if (!slot.isAbandoned) {
+      this.#hold(slot, 1)
+      if (isAdaptive && slot.isCounted) this.#count(slot, -1)
+      else this.#queue.wake()
+      return true
+    }
+    if (isConnected && !isAdaptive) return true
+    // A silent origin may be working through requests whose responses nobody sees, one after the other.
+    if (!isOvertaken && now - this.#writtenOffAt < heldAfterMs) return true
+    this.#writtenOffAt = now
+    return false
+  }
+
+  /** Whether the origin holds several requests that look like this one. */
+  looksLikePoll({ path }: OriginSlot): boolean {
+    const counts = this.#counts
+    if (counts.get(this.#all + count.held) < browserRequests) return false
+    return counts.get(this.#shapeKey(path, this.#all) + count.held) >= browserRequests
+  }
+
+  #take(slot: OriginSlot, reserved: number): boolean {
+    const { concurrency } = this.#options
+    const load = this.#counts.get(this.#all)
+    slot.isLikelyPoll = this.looksLikePoll(slot)
+    if (concurrency === undefined && slot.isLikelyPoll) return true
+    const backlog = this.#counts.get(slot.lane + count.backlog)
+    const hasRoom =
+      concurrency === undefined
+        ? this.#hasRoom(slot, backlog, load + reserved)
+        : load + reserved < concurrency
+    if (!hasRoom) return false
+    slot.isWatched = backlog > 0 || concurrency !== undefined
+    this.#count(slot, 1)
+    return true
+  }
+
+  #hasRoom({ lane, isAside }: OriginSlot, backlog: number, load: number): boolean {
+    const unanswered = this.#counts.get(lane)
+    if (unanswered === 0 && !(isAside && this.#window.isSaturated)) return true
+    const isGreedy = isAside || unanswered + backlog >= greedyFrom
+    if (!isGreedy && unanswered === 1) return true
+    const size = this.#window.sizeAt(this.#options.now())
+    if (load < size) return true
+    const assured = isGreedy ? 0 : Math.min(browserRequests, this.#window.isSaturated ? size : Infinity)
+    // Long polls without a common shape double their number at each step.
+    return unanswered < assured + this.#counts.get(lane + count.held)
+  }
+
+  async #wait(request: OriginRequest, slot: OriginSlot): Promise<OriginSlot | Refusal> {
+    const counts = this.#counts
+    const { headMs } = this.#options
+    const { lane, path } = slot
+    const shape = this.#shapeKey(path, lane)
+    const marked = counts.get(lane + count.backlog) >= greedyFrom ? backlogKeyOf(this.#options, path) : 0
+    const addToBacklog = (amount: number): void =>
+      counts.atomically(() => {
+        counts.add(lane + count.backlog, amount)
+        counts.add(shape, amount, lane + count.shapes)
+        if (marked !== 0) counts.add(marked, amount)
+      })
+    addToBacklog(1)
+    try {
+      const take = (reserved: number): boolean => this.#take(slot, reserved)
+      return (await this.#queue.wait(lane, take, cancellationOf(request), headMs))
+        ? slot
+        : `the request has waited ${Math.round(headMs / 1000)} s for its turn at the origin`
+    } finally {
+      addToBacklog(-1)
+    }
+  }
+
+  #isUnlikeBacklog({ lane, path }: OriginSlot): boolean {
+    const counts = this.#counts
+    if (this.#options.concurrency !== undefined || this.#window.isSaturated) return false
+    const shapes = counts.get(lane + count.shapes)
+    if (shapes === 0 || counts.get(lane + count.backlog) < alikeFrom * shapes) return false
+    return counts.get(this.#shapeKey(path, lane)) === 0
+  }
+
+  #shapeKey(path: string, owner: number): number {
+    return this.#counts.keyOf(shapeOf(path), owner)
+  }
+
+  #count(slot: OriginSlot, amount: 1 | -1): void {
+    slot.isCounted = amount > 0
+    this.#counts.add(this.#all, amount)
+    if (amount > 0) slot.load = this.#counts.get(this.#all)
+    this.#counts.add(slot.lane, amount)
+    if (amount < 0) this.#queue.wake(slot.lane)
+  }
+
+  #hold(slot: OriginSlot, amount: 1 | -1): void {
+    slot.isHeld = amount > 0
+    for (const owner of [this.#all, slot.lane, this.#shapeKey(slot.path, this.#all)])
+      this.#counts.add(owner + count.held, amount)
+  }
+}

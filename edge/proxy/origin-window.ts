@@ -1,0 +1,83 @@
+// One thread's view of an origin's window, and of its latest responses. All threads share one record.
+
+import type { SharedCache } from '../../base/io/threads/byte-cache.ts'
+import type { SlotQueue, SlotScope } from './slot-queue.ts'
+import { addSample, initialWindow, type Sample } from './window-rounds.ts'
+
+export interface WindowOptions extends SlotScope {
+  readonly windows: SharedCache
+}
+
+const initial = { ...initialWindow, sampledAt: 0, answeredAt: 0, overtakenBefore: 0 }
+const names = Object.keys(initial) as (keyof typeof initial)[]
+const record = new Float64Array(names.length)
+const recordBytes = new Uint8Array(record.buffer)
+
+/** A quick origin gives many samples in this time, which then share one update of the record. */
+const syncMs = 5
+/** The next busy client may ask for slower pages, so the window starts small again. */
+const forgottenAfterMs = 30_000
+
+export class OriginWindow {
+  /** Time of the latest response. */
+  answeredAt = 0
+  /** A request that was sent before this time is in no queue, because a later one has been answered. */
+  overtakenBefore = 0
+  readonly #options: WindowOptions
+  readonly #queue: SlotQueue<number>
+  readonly #key: string
+  readonly #state = { ...initial }
+  readonly #samples: Sample[] = []
+  #syncedAt = Number.NEGATIVE_INFINITY
+
+  constructor(options: WindowOptions, queue: SlotQueue<number>) {
+    this.#options = options
+    this.#queue = queue
+    this.#key = options.scope.toString(36)
+  }
+
+  /** Whether the origin has lately had a queue. */
+  get isSaturated(): boolean {
+    return this.#state.queuedAtSize > 0 || this.#state.sizeBeforeCut > 0
+  }
+
+  get latencyMs(): number {
+    return this.#state.latestMs
+  }
+
+  sizeAt(now: number): number {
+    if (now - this.#syncedAt >= syncMs) this.sync(now)
+    return this.#state.size
+  }
+
+  noteResponse(sentAt: number, now: number): void {
+    this.answeredAt = now
+    if (sentAt > this.overtakenBefore) this.overtakenBefore = sentAt
+  }
+
+  add(sample: Sample, now: number): void {
+    this.#samples.push(sample)
+    if (now - this.#syncedAt >= syncMs) this.sync(now)
+  }
+
+  sync(now: number): void {
+    const { counts, windows } = this.#options
+    const state = this.#state
+    this.#syncedAt = now
+    counts.atomically(() => {
+      if (windows.usedBytes > 0 && windows.readInto(this.#key, recordBytes))
+        for (const [i, name] of names.entries()) state[name] = record[i]!
+      if (now - state.sampledAt > forgottenAfterMs) Object.assign(state, initial)
+      state.answeredAt = this.answeredAt = Math.max(state.answeredAt, this.answeredAt)
+      state.overtakenBefore = this.overtakenBefore = Math.max(state.overtakenBefore, this.overtakenBefore)
+      if (this.#samples.length === 0) return
+      const { size } = state
+      const isLimiting = this.#queue.isAwaited
+      for (const sample of this.#samples.splice(0)) addSample(state, sample, isLimiting, now)
+      state.sampledAt = now
+      for (const [i, name] of names.entries()) record[i] = state[name]
+      windows.set(this.#key, recordBytes)
+      if (state.size > size) this.#queue.wake()
+    })
+  }
+}
