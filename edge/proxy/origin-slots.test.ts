@@ -21,10 +21,10 @@ function scraped(
 function longestWait(traffic: Traffic, pageMs: number, pages = 30): Promise<number> {
   const visit = async (): Promise<number> => {
     let longestMs = 0
-    await traffic.sleep(8 * pageMs)
+    await traffic.pass(8 * pageMs)
     for (const endsAt = traffic.now() + pages * pageMs; traffic.now() < endsAt; ) {
       longestMs = Math.max(longestMs, await traffic.visit({ client: visitor, path: '/mine' }))
-      await traffic.sleep(3 * pageMs * traffic.random())
+      await traffic.pass(3 * pageMs * traffic.random())
     }
     return longestMs / pageMs
   }
@@ -37,9 +37,9 @@ function assertAtMost(value: number, max: number): void {
 
 /** Returns the pages that the origin serves in `ms`, after as much time to adapt. */
 async function pagesIn(traffic: Traffic, ms: number): Promise<number> {
-  await traffic.run(traffic.sleep(ms))
+  await traffic.run(traffic.pass(ms))
   const before = traffic.origin.pages
-  await traffic.run(traffic.sleep(ms))
+  await traffic.run(traffic.pass(ms))
   return traffic.origin.pages - before
 }
 
@@ -82,7 +82,7 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
   test('an origin that becomes slower', async () => {
     let pageMs = 50
     const traffic = scraped({ workers: 5, pageMs: () => pageMs })
-    await traffic.run(traffic.sleep(3000))
+    await traffic.run(traffic.pass(3000))
     pageMs = 500
     assertAtMost(await longestWait(traffic, 500, 60), 3)
   })
@@ -96,19 +96,28 @@ describe('one busy client keeps its throughput', () => {
     'a few quick pages': (_, random) => (random() < 0.05 ? 5 : 105),
   }
   for (const [kind, pageMs] of Object.entries(origins))
-    for (const workers of [20, 1000])
+    for (const workers of [10, 1000])
       test(`${workers} workers, ${kind}`, async () => {
-        const traffic = scraped({ workers, pageMs, threads: 2 }, undefined, 64)
-        assertAtMost(0.85 * 30 * Math.min(workers, 64), await pagesIn(traffic, 3000))
+        const traffic = scraped({ workers, pageMs, threads: 2 }, undefined, 40)
+        assertAtMost(0.85 * 30 * Math.min(workers, 40), await pagesIn(traffic, 3000))
         assert.equal(traffic.refused, 0)
       })
 
   test('a quick origin needs no timer for a request', async () => {
-    const traffic = scraped({ workers: 1000, pageMs: 1 }, undefined, 64)
-    await traffic.run(traffic.sleep(100))
+    const traffic = scraped({ workers: 1000, pageMs: 1 }, undefined, 40)
+    await traffic.run(traffic.pass(50))
     const { timers } = traffic
-    assertAtMost(3100, await pagesIn(traffic, 50))
+    assertAtMost(760, await pagesIn(traffic, 20))
     assertAtMost(traffic.timers - timers, 1)
+  })
+
+  test('a visitor who leaves a page while it loads waits for one abandoned response at most', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: 500 })
+    const parts = Array.from({ length: 20 }, () =>
+      traffic.visit({ client: visitor, path: '/', abortsAfterMs: 100 }),
+    )
+    await traffic.run(Promise.all(parts))
+    assertAtMost(await traffic.run(traffic.visit({ client: visitor, path: '/next' })), 2 * 500)
   })
 
   test('six requests of a browser, and single requests of a crowd, never wait at the edge', async () => {
@@ -132,7 +141,7 @@ describe('an office behind one address', () => {
     for (let ms = 0; ms < 40_000; ms += 550) {
       assert.equal(await traffic.run(traffic.visit({ ...page, thread: 1 })), 50)
       if (ms > 3500 && ms < 9000) assert.equal(traffic.origin.polls, 200)
-      await traffic.run(traffic.sleep(500))
+      await traffic.run(traffic.pass(500))
     }
     assertAtMost(190, traffic.origin.polls)
   })
@@ -145,7 +154,7 @@ describe('an office behind one address', () => {
     ] as const) {
       const traffic = new Traffic({ workers: 5, pageMs: 50 })
       traffic.keepOpen(200, index => ({ client: office, path: pathOf(index) }))
-      await traffic.run(traffic.sleep(ms))
+      await traffic.run(traffic.pass(ms))
       assert.equal(traffic.origin.polls, 200)
     }
   })
@@ -160,14 +169,14 @@ describe('an office behind one address', () => {
   test('more long polls than may wait are not refused', async () => {
     const traffic = new Traffic({ workers: 5, pageMs: 50, waitingPerSiteMax: 100 })
     traffic.keepOpen(1000, () => ({ client: office, path: '/poll' }))
-    await traffic.run(traffic.sleep(4000))
+    await traffic.run(traffic.pass(4000))
     assert.deepEqual([traffic.origin.polls, traffic.refused], [1000, 0])
   })
 
   test('its long polls give a scraper no room', async () => {
     const traffic = scraped({ workers: 5, pageMs: 500 })
     traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
-    await traffic.run(traffic.sleep(8000))
+    await traffic.run(traffic.pass(8000))
     assert.equal(traffic.origin.polls, 200)
     assertAtMost(await longestWait(traffic, 500), 3)
   })

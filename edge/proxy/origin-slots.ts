@@ -28,8 +28,8 @@ export interface OriginSlotOptions extends WindowOptions, Clock {
 const browserRequests = 6
 /** A client with this many open requests is sure of only one slot. */
 const greedyFrom = 32
-/** The origin still works on a request that its client has left, so a few of them make a client greedy. */
-const abandonedWeight = 8
+/** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
+const abort = { weight: 4, countsMs: 3000 }
 /** Longer than nearly all pages take, and shorter than a long poll. */
 const heldAfterMs = 3000
 const silenceMsMax = 15_000
@@ -68,7 +68,6 @@ export class OriginSlot {
   isAside = false
   isCounted = false
   isHeld = false
-  isAbandoned = false
   /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
   isWatched = false
   /** Whether the origin holds several requests of the same shape. */
@@ -90,7 +89,6 @@ export class OriginSlots {
   readonly #window: OriginWindow
   #lastClient = ''
   #lastLane: number
-  #writtenOffAt = 0
 
   constructor(options: OriginSlotOptions) {
     const { counts } = options
@@ -133,8 +131,7 @@ export class OriginSlots {
     const isAdaptive = this.#options.concurrency === undefined
     if (isAnswered && load > 0 && !slot.isHeld) {
       this.#window.noteResponse(sentAt, now)
-      const isBusy =
-        this.#counts.get(slot.lane) >= browserRequests || this.#queue.isAwaited || slot.isAbandoned
+      const isBusy = this.#counts.get(slot.lane) >= browserRequests || this.#queue.isAwaited || slot.isWatched
       if (isBusy && isAdaptive)
         this.#window.add({ sentAt, latencyMs: now - sentAt, load, wasAssured: !slot.isWatched }, now)
     }
@@ -144,44 +141,29 @@ export class OriginSlots {
 
   release(slot: OriginSlot): void {
     if (slot.isHeld) this.#hold(slot, -1)
-    if (slot.isAbandoned) this.#counts.add(slot.lane + count.backlog, -abandonedWeight)
-    slot.isAbandoned = false
     if (slot.isCounted) this.#count(slot, -1)
   }
 
-  /** Notes that the client has left. Returns false if the slot need not be kept for the origin's remaining work. */
-  abandon(slot: OriginSlot): boolean {
-    if (slot.isCounted && !slot.isAbandoned)
-      slot.isAbandoned = this.#counts.add(slot.lane + count.backlog, abandonedWeight)
-    return slot.isAbandoned
+  /** Notes that the client has left before the response. */
+  noteAbort({ lane }: OriginSlot): void {
+    const key = lane + count.backlog
+    if (this.#counts.add(key, abort.weight))
+      this.#options.after(abort.countsMs, () => this.#counts.add(key, -abort.weight))
   }
 
-  /**
-   * Call this regularly until the head of the response arrives. `isConnected` is false if none can arrive any more.
-   * Returns false if the request is abandoned and should be given up.
-   */
-  age(slot: OriginSlot, isConnected: boolean, now: number): boolean {
-    if (isConnected && now - slot.sentAt < heldAfterMs / 4) return true
+  /** Call this regularly until the head of the response arrives, or the request is held. */
+  age(slot: OriginSlot, now: number): void {
+    if (now - slot.sentAt < heldAfterMs / 4) return
     const window = this.#window
     window.sizeAt(now)
     const isOvertaken = slot.sentAt < window.overtakenBefore
     slot.queuedAt = Math.max(slot.queuedAt, slot.sentAt, isOvertaken ? 0 : window.answeredAt)
-    if (isOvertaken && !isConnected) return false
     // A slow origin that other edges use too is silent for longer.
     const silenceMs = isOvertaken ? 0 : Math.min(silenceMsMax, 3 * window.latencyMs)
-    if (now - slot.queuedAt < Math.max(heldAfterMs, silenceMs)) return true
-    const isAdaptive = this.#options.concurrency === undefined
-    if (!slot.isAbandoned) {
-      this.#hold(slot, 1)
-      if (isAdaptive && slot.isCounted) this.#count(slot, -1)
-      else this.#queue.wake()
-      return true
-    }
-    if (isConnected && !isAdaptive) return true
-    // A silent origin may be working through requests whose responses nobody sees, one after the other.
-    if (!isOvertaken && now - this.#writtenOffAt < heldAfterMs) return true
-    this.#writtenOffAt = now
-    return false
+    if (now - slot.queuedAt < Math.max(heldAfterMs, silenceMs)) return
+    this.#hold(slot, 1)
+    if (slot.isCounted && this.#options.concurrency === undefined) this.#count(slot, -1)
+    else this.#queue.wake()
   }
 
   /** Whether the origin holds several requests that look like this one. */
@@ -237,6 +219,9 @@ export class OriginSlots {
       return (await this.#queue.wait(lane, take, cancellationOf(request), headMs))
         ? slot
         : `the request has waited ${Math.round(headMs / 1000)} s for its turn at the origin`
+    } catch (reason) {
+      this.noteAbort(slot)
+      throw reason
     } finally {
       addToBacklog(-1)
     }

@@ -57,7 +57,7 @@ export class OriginWindow {
 
   add(sample: Sample, now: number): void {
     this.#samples.push(sample)
-    if (now - this.#syncedAt >= syncMs) this.sync(now)
+    if (now - this.#syncedAt >= syncMs || sample.latencyMs >= 3 * syncMs) this.sync(now)
   }
 
   sync(now: number): void {

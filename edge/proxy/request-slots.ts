@@ -8,7 +8,7 @@
 //
 // All counts are those of the whole edge. A request that need not wait locks them twice, and has no timer.
 
-import { discard } from '../semantics/body.ts'
+import { collect, discard, noBody } from '../semantics/body.ts'
 import { type Cancellation, Canceller, cancellationOf, type Watcher } from '../semantics/cancellation.ts'
 import { fieldValue, withChanges } from '../semantics/message.ts'
 import { firstSegment } from '../semantics/request-target.ts'
@@ -136,9 +136,9 @@ class Running {
   readonly #slot: Slot
   /** Key of the count of requests with the same first path segment; 0 if the request is not counted there. */
   #group: number
-  #state: 'sent' | 'disconnected' | 'answered' = 'sent'
-  /** Ends a request that outlives its client. */
-  #canceller: Canceller | undefined
+  #isAnswered = false
+  /** Ends a request that has outlived its client. */
+  #giveUp: (() => void) | undefined
 
   constructor(shared: Shared, turn: OriginSlot, slot: Slot, group: number) {
     this.#shared = shared
@@ -156,40 +156,37 @@ class Running {
       this.#release()
       return Promise.reject(cancellation.reason)
     }
-    if (this.#turn.isWatched && request.upgrade === undefined)
-      return this.#sendWatched(origin, request, cancellation)
+    if (this.#turn.isWatched) return this.#sendWatched(origin, request, cancellation)
     return this.#follow(origin.request(request))
   }
 
   age(now: number): void {
     const { slots, aging } = this.#shared
     const turn = this.#turn
-    if (this.#state !== 'answered' && !slots.age(turn, this.#state === 'sent', now)) {
-      this.#release()
-      this.#canceller?.cancel(new Error('The client has left.'))
-    } else if (now - turn.sentAt >= streamAfterMs) {
-      this.#becomeStream()
-      if (this.#state === 'answered' || turn.isHeld) aging.remove(this)
-    }
+    if (!this.#isAnswered) slots.age(turn, now)
+    if (now - turn.sentAt < streamAfterMs) return
+    this.#becomeStream()
+    if (this.#isAnswered || turn.isHeld) aging.remove(this)
+    if (!turn.isCounted) this.#giveUp?.()
   }
 
   /** Most origins finish a page whose client has left, so its slot stays taken until the response begins. */
   #sendWatched(origin: Origin, request: OriginRequest, cancellation: Cancellation): Promise<Outcome> {
     const canceller = new Canceller()
-    this.#canceller = canceller
     const outcome = this.#follow(origin.request(withChanges(request, {}, canceller)))
     return new Promise((resolve, reject) => {
       const watcher: Watcher = {
         cancelled: reason => {
           reject(reason)
-          if (this.#state !== 'sent' || !this.#shared.slots.abandon(this.#turn)) canceller.cancel(reason!)
+          this.#giveUp = () => canceller.cancel(reason!)
+          if (this.#isAnswered || !this.#turn.isCounted) this.#giveUp()
+          else this.#shared.slots.noteAbort(this.#turn)
         },
       }
       cancellation.watch(watcher)
       outcome.then(known => {
         if (cancellation.reason === undefined) return resolve(known)
-        if (!('failure' in known)) discard(known.body)
-        canceller.cancel(cancellation.reason!)
+        if (!('failure' in known)) close(known)
       }, reject)
     })
   }
@@ -197,14 +194,14 @@ class Running {
   #follow(outcome: Promise<Outcome>): Promise<Outcome> {
     outcome.then(
       known => this.#shared.options.counts.atomically(() => this.#answered(known)),
-      () => this.#disconnected(),
+      () => this.#aborted(),
     )
     return outcome
   }
 
   #answered(outcome: Outcome): void {
     const { slots, options } = this.#shared
-    this.#state = 'answered'
+    this.#isAnswered = true
     slots.headArrived(this.#turn, !('failure' in outcome), options.now())
     if ('failure' in outcome || outcome.whole !== undefined) this.#release()
     else this.#followBody(outcome)
@@ -218,11 +215,10 @@ class Running {
     void answer.ended.then(() => this.#release())
   }
 
-  #disconnected(): void {
-    this.#state = 'disconnected'
-    this.#leaveGroup()
-    this.#slot.release()
-    if (this.#turn.isHeld || !this.#shared.slots.abandon(this.#turn)) this.#release()
+  #aborted(): void {
+    const turn = this.#turn
+    if (turn.isCounted && !turn.isWatched) this.#shared.slots.noteAbort(turn)
+    this.#release()
   }
 
   #becomeStream(): void {
@@ -242,6 +238,12 @@ class Running {
     if (this.#group !== 0) this.#shared.options.counts.add(this.#group, -1)
     this.#group = 0
   }
+}
+
+function close({ body, tunnel }: OriginAnswer): void {
+  discard(body)
+  // A tunnel closes its connection once it has been read.
+  if (tunnel !== undefined) void collect(tunnel(noBody), 0).catch(() => {})
 }
 
 function isStreamRequest({ upgrade, fields, body }: OriginRequest): boolean {

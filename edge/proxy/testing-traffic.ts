@@ -3,6 +3,7 @@
 import { Heap } from '../../base/heap.ts'
 import { allocateSharedCache, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { SharedCounts } from '../../base/io/threads/joint-counts.ts'
+import { createYield } from '../../base/io/yield.ts'
 import { seededRandom } from '../../base/random.ts'
 import { noBody, noTrailers } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
@@ -31,6 +32,7 @@ interface Visit {
   readonly thread?: number
 }
 
+const nextTurn = createYield(-1, 1)
 const neverSent = { method: 'GET', body: undefined, upgrade: undefined, signal: new AbortController().signal }
 
 export class Traffic {
@@ -87,7 +89,7 @@ export class Traffic {
     return () => void (isCancelled = true)
   }
 
-  sleep(ms: number): Promise<void> {
+  pass(ms: number): Promise<void> {
     return new Promise(resolve => this.after(ms, resolve))
   }
 
@@ -96,7 +98,7 @@ export class Traffic {
     let isDone = false
     const watched = task.finally(() => (isDone = true))
     for (;;) {
-      await new Promise(resolve => process.nextTick(resolve))
+      await nextTurn()
       if (isDone) return watched
       const { order, item } = this.#events.pop()!
       this.#now = order
@@ -123,7 +125,7 @@ export class Traffic {
       for (;;) {
         const visit = next(index)
         const hasFailed = (await this.visit(visit)) === Infinity && visit.abortsAfterMs === undefined
-        await this.sleep(hasFailed ? 1000 : 0.01)
+        await this.pass(hasFailed ? 1000 : 0.01)
       }
     }
     for (let i = 0; i < count; i++) void repeat(i)
