@@ -1,9 +1,9 @@
-// `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx and Knot.
+// `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx, Caddy and Knot.
 //
 //   npm run load -- edge [--json] [--rounds 5] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
 //                        [--baseline CHECKOUT] [--baseline-set NAME=VALUE]
 //
-// The edge and its peer take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
+// The edge and its peers take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
 // not count. The figures are medians of the rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
 // `--baseline` names a built checkout of another release, whose edge takes turns too, with one thread.
@@ -70,7 +70,7 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
     if (!flags.json) {
       if (workers !== undefined) console.log(`http.workers=${workers}`)
       console.log(
-        lineOf('row', ['edge µs', 'peer µs', 'ratio', 'main thread', baseline && 'to baseline'], 'peer'),
+        lineOf('row', ['edge µs', 'peer µs', 'ratio', 'to Caddy', 'main thread', baseline && 'to baseline'], 'peer'),
       )
     }
     for (const [at, row] of rows.entries())
@@ -93,6 +93,7 @@ function print({ name, peer, traffic }: Row, found: Figures): void {
   const cells = [
     ...[found.edgeUs, found.peerUs].map(us => us.toFixed(us < 1000 ? 1 : 0)),
     found.ratio.toFixed(2),
+    found.caddyRatio?.toFixed(2) ?? '',
     `${Math.round(100 * found.mainThreadShare)} %`,
     found.baselineRatio?.toFixed(2),
   ]
@@ -108,14 +109,14 @@ function lineOf(name: string, cells: readonly (string | undefined)[], rest: stri
 }
 
 function missingTools(): string | undefined {
-  const missing = ['nginx', 'h2load', 'knotd', 'dnsperf', 'dig', 'curl'].filter(
+  const missing = ['nginx', 'caddy', 'h2load', 'knotd', 'dnsperf', 'dig', 'curl'].filter(
     command => !isInstalled(command),
   )
   if (!hasNginxBrotli()) missing.push('the Brotli module of nginx')
   if (missing.length === 0) return undefined
   const packages =
     'nginx-light libnginx-mod-http-brotli-static nghttp2-client knot dnsperf bind9-dnsutils curl'
-  return `The benchmark lacks ${missing.join(', ')}. On Debian, run: apt-get install ${packages}`
+  return `The benchmark lacks ${missing.join(', ')}. On Debian, run: apt-get install ${packages}. Caddy must be 2.7 or later.`
 }
 
 function invalidNumber(): string | undefined {

@@ -1,4 +1,4 @@
-// The rows of HTTP, beside an nginx that has the same files, the same origin and a certificate of the same kind.
+// The rows of HTTP.
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -6,12 +6,10 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { seededRandom, shuffle } from '../../base/random.ts'
 import { stopProcess } from '../../test/harness/processes.ts'
-import { nginxWords } from '../http-servers.ts'
-import { startOn } from '../server-process.ts'
 import type { BrowserLoad } from './browser-client.ts'
+import { originOf, startPeers, type Target } from './http-peers.ts'
 import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
@@ -20,22 +18,15 @@ import { measuredRules } from './site-rules.ts'
 /** Versions shared by the names of the row `sites`. Few, because a publication takes a second. */
 const versionCount = 10
 
-interface Target {
-  readonly address: string
-  readonly pid: number
-}
-
 type Drive = Contender['drive']
 
 export class HttpRows {
   readonly #network: MeasuredNetwork
-  readonly #origin: string
   readonly #random = seededRandom(1)
   readonly #done = new Map<string, Promise<unknown>>()
 
   constructor(network: MeasuredNetwork) {
     this.#network = network
-    this.#origin = `${network.addressOf(101)}:5809`
   }
 
   rows(): Row[] {
@@ -89,11 +80,17 @@ export class HttpRows {
         await this.#application()
         return this.#h2load(at, 'application', items)
       }),
-      this.#row('origin-hits', 'the 4,000 files from the cache of an origin', async at => {
-        await this.#application()
-        await this.#requestOnce(at, 'application', await images())
-        return this.#h2load(at, 'application', await images())
-      }),
+      this.#row(
+        'origin-hits',
+        'the 4,000 files from the cache of an origin',
+        async at => {
+          await this.#application()
+          await this.#requestOnce(at, 'application', await images())
+          return this.#h2load(at, 'application', await images())
+        },
+        // Caddy caches only with a plug-in.
+        { hasCaddy: false },
+      ),
       {
         ...this.#row(
           'function',
@@ -118,19 +115,45 @@ export class HttpRows {
         const words = ['-c', '1', 'curl', '-sf', '-o', '/dev/null', '--connect-to', `::${address}:`, url]
         return this.#repeated(() => run('taskset', words).then(() => 1))
       }),
+      this.#afterStart(
+        this.#row('start', '`files` in the first five seconds of load after a start', async at =>
+          this.#h2load(at, 'images', await images()),
+        ),
+      ),
     ]
   }
 
-  #row(name: string, traffic: string, driveOf: (at: Target) => Promise<Drive>): Row {
-    const contender = async (at: Target): Promise<Contender> => ({ pid: at.pid, drive: await driveOf(at) })
+  #row(name: string, traffic: string, driveOf: (at: Target) => Promise<Drive>, { hasCaddy = true } = {}): Row {
+    const contender = async (at: Target): Promise<Contender> => ({
+      get pid() {
+        return at.pid
+      },
+      drive: await driveOf(at),
+    })
     return {
       name,
       traffic,
       peer: 'nginx',
-      prepare: async () => ({
-        edge: await contender({ address: this.#network.address, pid: this.#network.pid }),
-        peer: await contender(await this.#nginx()),
-      }),
+      prepare: async () => {
+        const { nginx, caddy } = await this.#once('peers', () => startPeers(this.#network))
+        return {
+          edge: await contender(this.#network),
+          peer: await contender(nginx),
+          ...(hasCaddy && { caddy: await contender(caddy) }),
+        }
+      },
+    }
+  }
+
+  /** Only the edge is restarted: the peers are compiled ahead of time, and have the files in the kernel's cache. */
+  #afterStart(row: Row): Row {
+    return {
+      ...row,
+      prepare: async () => {
+        const contenders = await row.prepare()
+        const restart = () => this.#network.restartEdge()
+        return { ...contenders, edge: Object.assign(contenders.edge, { restart }) }
+      },
     }
   }
 
@@ -198,7 +221,8 @@ export class HttpRows {
   #application(): Promise<void> {
     return this.#site('application', folder => {
       writeFileSync(join(folder, 'index.html'), '<!doctype html>\n<title>Application</title>\n')
-      const rules = ['api', 'media'].map(part => `/${part}/* http://${this.#origin}/${part}/:splat 200\n`)
+      const origin = originOf(this.#network)
+      const rules = ['api', 'media'].map(part => `/${part}/* http://${origin}/${part}/:splat 200\n`)
       writeFileSync(join(folder, '_redirects'), rules.join(''))
     })
   }
@@ -212,50 +236,10 @@ export class HttpRows {
     })
   }
 
-  /** Starts the origin on core 1 and the peer on core 0. */
-  #nginx(): Promise<Target> {
-    return this.#once('nginx', async () => {
-      const { folder, stack } = this.#network
-      const [nginxAddress, origin] = [this.#network.addressOf(100), this.#origin]
-      const { chain, key } = createTestCertificate('texts.inxt')
-      writeFileSync(join(folder, 'nginx.pem'), chain + key)
-      const start = (core: number, name: string, servers: string): number => {
-        const child = startOn(core, { name, command: 'nginx', words: nginxWords(folder, name, servers) })
-        stack.defer(async () => void (await stopProcess(child)))
-        return child.pid!
-      }
-      start(
-        1,
-        'origin',
-        `server { listen ${origin}; root ${folder}/sites/images; location /media/ { expires 1h; }
-          location /api/ { add_header Cache-Control no-store; return 200 '${'x'.repeat(900)}'; } }`,
-      )
-      const listen = `listen ${nginxAddress}:${ports.https} ssl http2; listen ${nginxAddress}:${ports.http}`
-      const pid = start(
-        0,
-        'peer',
-        `ssl_certificate ${folder}/nginx.pem; ssl_certificate_key ${folder}/nginx.pem; ssl_protocols TLSv1.3;
-        proxy_cache_path ${folder}/nginx-cache keys_zone=all:10m;
-        proxy_http_version 1.1; proxy_set_header Connection ''; proxy_set_header X-Forwarded-For $remote_addr;
-        upstream origin { server ${origin}; keepalive 256; keepalive_requests 1000000000; }
-        server { ${listen}; server_name ~^shop-\\d*(?<version>\\d)\\.; root ${folder}/sites/version-$version; }
-        server { ${listen}; server_name ~^(?<site>images|archive|film)\\.; root ${folder}/sites/$site; }
-        server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
-        server { ${listen}; server_name application.inxt function.inxt;
-          location /api/ { proxy_pass http://origin; }
-          location /media/ { proxy_pass http://origin; proxy_cache all; } }`,
-      )
-      const retries = ['--retry', '30', '--retry-all-errors', '--retry-delay', '1']
-      await run('curl', ['-sk', ...retries, `https://${nginxAddress}:${ports.https}/`])
-      return { address: nginxAddress, pid }
-    })
-  }
-
   /** The first round would leave most rare files out of the cache. */
   async #requestOnce(at: Target, site: string, paths: readonly string[]): Promise<void> {
     const file = join(this.#network.folder, 'urls')
     writeFileSync(file, paths.map(path => this.#url(site, path)).join('\n'))
-    await this.#nginx()
     await h2load(at, ['-m10', `-n${paths.length}`, '-i', file])
   }
 

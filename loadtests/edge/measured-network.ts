@@ -55,6 +55,7 @@ export class MeasuredNetwork implements AsyncDisposable {
   readonly #devnet: Devnet
   readonly #number: number
   readonly #edge: EdgeProcess
+  #start: (() => Promise<unknown>) | undefined
 
   constructor(devnet: Devnet) {
     this.#devnet = devnet
@@ -77,7 +78,13 @@ export class MeasuredNetwork implements AsyncDisposable {
   /** Replaces the first edge. `nodeFlags` are for profiling. */
   async startEdge(nodeFlags: readonly string[] = [], moreSettings: readonly string[] = []): Promise<void> {
     for (const { pid } of this.#devnet.edges.slice(1)) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
-    await this.#edge.start([...settings, ...moreSettings], { nodeFlags })
+    this.#start = () => this.#edge.start([...settings, ...moreSettings], { nodeFlags })
+    await this.#start()
+  }
+
+  /** Starts the first edge again as `startEdge` did. */
+  async restartEdge(): Promise<void> {
+    await this.#start!()
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */

@@ -1,4 +1,4 @@
-// A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to a peer.
+// A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to its peers.
 
 import { cpuTimeUs, engineTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-process.ts'
 
@@ -7,6 +7,8 @@ export interface Contender {
   readonly pid: number
   /** Sends the traffic from core 1 for about `seconds`. Returns the number of answers, and throws for a wrong one. */
   drive(seconds: number): Promise<number>
+  /** Set if each round begins with a new process, without a warm-up. */
+  restart?(): Promise<void>
 }
 
 export interface Row {
@@ -17,8 +19,8 @@ export interface Row {
   readonly omitsChildren?: boolean
   /** Whether the row needs a feature that earlier releases lack. */
   readonly hasNoBaseline?: boolean
-  /** Publishes what the row needs, and starts the peer on core 0. */
-  prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender }>
+  /** Publishes what the row needs, and starts the peers on core 0. */
+  prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender; readonly caddy?: Contender }>
 }
 
 /** Medians of the rounds. Times are the CPU time for one answer. */
@@ -26,6 +28,8 @@ export interface Figures {
   readonly edgeUs: number
   readonly peerUs: number
   readonly ratio: number
+  /** The edge's CPU time relative to Caddy's. */
+  readonly caddyRatio?: number
   /** The part of the edge's CPU time that its main thread has used, from 0 to 1. */
   readonly mainThreadShare: number
   /** The edge's CPU time relative to that of another build. */
@@ -35,6 +39,8 @@ export interface Figures {
 const warmUpS = { min: 4, max: 16, step: 2 }
 /** Share of V8's background threads in the CPU time, below which it has finished compiling. */
 const warmEngineShare = 0.06
+/** Duration of a round that follows a restart. */
+const coldS = 5
 
 /** Keeps JIT compilation out of the measurement. It runs per thread, so a fixed time would penalise more threads. */
 async function warmUp(contender: Contender): Promise<void> {
@@ -53,15 +59,17 @@ interface Rounds {
 
 /** `baseline` is the same row in the network of another build. */
 export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline?: Row): Promise<Figures> {
-  const [{ edge, peer }, other] = await Promise.all([
+  const [{ edge, peer, caddy }, other] = await Promise.all([
     row.prepare(),
     row.hasNoBaseline ? undefined : baseline?.prepare(),
   ])
-  for (const contender of [other?.edge, edge, peer]) if (contender) await warmUp(contender)
+  for (const contender of [other?.edge, edge, peer, caddy])
+    if (contender && !contender.restart) await warmUp(contender)
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
   const measure = async (contender: Contender) => {
+    await contender.restart?.()
     const [allBefore, mainBefore] = [timeOf(contender), mainThreadTimeUs(contender)]
-    const answers = await contender.drive(seconds)
+    const answers = await contender.drive(contender.restart ? coldS : seconds)
     const mainUs = mainThreadTimeUs(contender) - mainBefore
     const allUs = timeOf(contender) - allBefore
     return { us: allUs / answers, mainThreadShare: mainUs / allUs }
@@ -71,8 +79,14 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline
     const before = other && (await measure(other.edge))
     const { us: edgeUs, mainThreadShare } = await measure(edge)
     const { us: peerUs } = await measure(peer)
-    const figures = { edgeUs, peerUs, ratio: edgeUs / peerUs, mainThreadShare }
-    found.push({ ...figures, ...(before && { baselineRatio: edgeUs / before.us }) })
+    found.push({
+      edgeUs,
+      peerUs,
+      ratio: edgeUs / peerUs,
+      mainThreadShare,
+      ...(caddy && { caddyRatio: edgeUs / (await measure(caddy)).us }),
+      ...(before && { baselineRatio: edgeUs / before.us }),
+    })
   }
   const median = (key: keyof Figures): number =>
     Math.round(100 * found.map(round => round[key]!).sort((a, b) => a - b)[rounds >> 1]!) / 100
@@ -81,6 +95,7 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline
     peerUs: median('peerUs'),
     ratio: median('ratio'),
     mainThreadShare: median('mainThreadShare'),
+    ...(caddy && { caddyRatio: median('caddyRatio') }),
     ...(other && { baselineRatio: median('baselineRatio') }),
   }
 }
