@@ -67,10 +67,16 @@ bool IsUnchanged(int file, const Part& part) {
          ChangedAt(now) == part.changed_at;
 }
 
+/** Noting the access time would write to the disk. Only the owner of a file may prevent that. */
+int OpenToRead(const char* path, int flags) {
+  const int file = open(path, O_RDONLY | O_CLOEXEC | O_NOATIME | flags);
+  return file < 0 && errno == EPERM ? open(path, O_RDONLY | O_CLOEXEC | flags) : file;
+}
+
 /** A file without a name is given by its descriptor, which is a link in /proc. */
 int Open(const char* path) {
   const bool is_named = strncmp(path, "/proc/self/fd/", 14) != 0;
-  return open(path, O_RDONLY | O_CLOEXEC | (is_named ? O_NOFOLLOW : 0));
+  return OpenToRead(path, is_named ? O_NOFOLLOW : 0);
 }
 
 Result SendBytes(Transfer* transfer, int file, const Part& part) {
@@ -265,6 +271,18 @@ ssize_t ReadCachedBytes(int file, const iovec& space) {
   return count >= 0 || errno == EAGAIN ? count : pread(file, space.iov_base, space.iov_len, 0);
 }
 
+/** openat2(2) and its RESOLVE_CACHED of Linux 5.12. The number is the same on x64 and arm64. */
+constexpr long kOpenAt2 = 437;
+constexpr uint64_t kResolveCached = 0x20;
+
+/** Fails with EAGAIN if the kernel would have to read a folder or inode. A named pipe does not block. */
+int OpenCached(const char* path) {
+  const uint64_t how[] = {O_RDONLY | O_CLOEXEC | O_NOATIME | O_NONBLOCK, 0, kResolveCached};
+  const int file = static_cast<int>(syscall(kOpenAt2, static_cast<long>(AT_FDCWD), path, how, sizeof(how)));
+  // Older kernels and some sandboxes refuse the call.
+  return file >= 0 || errno == EAGAIN || errno == ENOENT ? file : OpenToRead(path, O_NONBLOCK);
+}
+
 /** How often this thread has waited. That the kernel ran another thread in its place does not count. */
 long Sleeps() {
   rusage usage = {};
@@ -291,10 +309,10 @@ napi_value ReadCached(napi_env env, napi_callback_info info) {
   }
   const long sleeps = Sleeps();
   struct stat status = {};
-  // A longer path may have been cut, before a character of up to four bytes. A named pipe must not block.
-  const int file = path_length + 4 < sizeof(path) ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  // A longer path may have been cut, before a character of up to four bytes.
+  const int file = path_length + 4 < sizeof(path) ? OpenCached(path) : -1;
   ssize_t bytes = file < 0 ? -1 : ReadCachedBytes(file, space);
-  if (bytes >= 0 && fstat(file, &status) != 0) bytes = -1;
+  if (file < 0 || fstat(file, &status) != 0 || !S_ISREG(status.st_mode)) bytes = status.st_size = -1;
   if (file >= 0) close(file);
   double* results = static_cast<double*>(data);
   results[0] = static_cast<double>(status.st_ino);

@@ -22,7 +22,7 @@ export interface NativeTcp {
   ): Promise<readonly [readBytes: number, result: number]>
   /**
    * Reads the beginning of a file from the kernel's cache. Returns the number of bytes, or -1. `results` receives ino,
-   * size and ctimeMs after the read, and then 1 if the thread had to wait all the same, else 0.
+   * size (-1 without a file) and ctimeMs after the read, and then 1 if the thread had to wait all the same, else 0.
    */
   readCached(path: string, buffer: Uint8Array, results: Float64Array): number
   /** Returns a text such as `udp 192.0.2.1 53` for a socket that listens or is not connected. */

@@ -7,20 +7,22 @@ import type { CacheMemory } from '../../base/io/threads/byte-cache.ts'
 import { formatCid } from '../dag/cid.ts'
 import type { ReadableStore } from '../store/local-blocks.ts'
 import { BlockFileReader } from './read-block-file.ts'
+import { type ChecksumMemory, VerifiedChecksums } from './verified-checksums.ts'
 import { VerifiedFiles } from './verified-files.ts'
 
 export interface BlockFiles {
   readonly folder: string
   readonly verified: CacheMemory
+  readonly checksums: ChecksumMemory
 }
 
 /** `onUse` receives the blocks that the store has to `touch`. */
 export function readBlockFiles(
-  { folder, verified }: BlockFiles,
+  { folder, verified, checksums }: BlockFiles,
   onUse: (key: string) => void,
 ): ReadableStore {
   const versions = new VerifiedFiles(verified)
-  const reader = new BlockFileReader(versions)
+  const reader = new BlockFileReader(versions, new VerifiedChecksums(checksums))
   return {
     async get(cid) {
       const key = formatCid(cid)

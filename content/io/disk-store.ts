@@ -39,6 +39,7 @@ import { BlockFlusher } from './block-flusher.ts'
 import { type BlockFile, BlockWriter } from './block-writer.ts'
 import { spareBytes } from './disk-space.ts'
 import { BlockFileReader } from './read-block-file.ts'
+import { VerifiedChecksums } from './verified-checksums.ts'
 import { readVerifiedList, VerifiedFiles, versionOf } from './verified-files.ts'
 
 export type DiskStoreOptions = {
@@ -120,7 +121,8 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
         meter.count('store.deletions.failed'),
       )
     })
-  const files = new BlockFileReader(verified)
+  const checksums = new VerifiedChecksums()
+  const files = new BlockFileReader(verified, checksums)
   const put = createPut(options, { ...parts, erase })
 
   const read = async (key: string): Promise<Uint8Array | undefined> => {
@@ -188,7 +190,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
     isPinnedBy: (root, block) => eviction.isPinnedBy(root, block),
     usage: () => eviction.usage(),
     saveVerified: () => verified.save(join(folder, 'verified')),
-    files: { folder, verified: verified.memory },
+    files: { folder, verified: verified.memory, checksums: checksums.memory },
     touch: key => eviction.touch(key),
   }
 }

@@ -12,7 +12,8 @@ import type { FileVersion } from '../../base/file-part.ts'
 import { fileArguments, type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
 import { blockBytesMax } from '../dag/block.ts'
 import { verifiesText } from '../dag/cid.ts'
-import { isSameVersion, type VerifiedFiles, versionOf } from './verified-files.ts'
+import type { VerifiedChecksums } from './verified-checksums.ts'
+import { isSameVersion, sizeBytesMin, type VerifiedFiles, versionOf } from './verified-files.ts'
 
 const smallBytesMax = 128 * 1024
 const slowMs = 0.5
@@ -21,6 +22,11 @@ const pauseFactor = 100
 const flags = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)
 
 const results = new Float64Array(4)
+
+/** Returns the version of the file that was read last, if it could be opened. */
+function lastVersion(): FileVersion | undefined {
+  return results[1]! < 0 ? undefined : { inode: results[0]!, sizeBytes: results[1]!, changedAt: results[2]! }
+}
 
 /** Fallback for the add-on. Node.js does not report whether a read blocked, so any read may have. */
 const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
@@ -67,11 +73,13 @@ async function readInto(
 
 export class BlockFileReader {
   readonly #verified: VerifiedFiles
+  readonly #checksums: VerifiedChecksums
   readonly #readCached = nativeTcp()?.readCached ?? readByNode
   readonly #space = new Uint8Array(smallBytesMax)
   #poolUntil = 0
 
-  constructor(verified: VerifiedFiles) {
+  constructor(verified: VerifiedFiles, checksums: VerifiedChecksums) {
+    this.#checksums = checksums
     this.#verified = verified
   }
 
@@ -86,7 +94,7 @@ export class BlockFileReader {
 
   /** 'lost': the file is missing, damaged, or lacks the hash of its name. 'unread': it may be readable later. */
   async read(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
-    const bytes = this.#readNow(path, key)?.slice() ?? (await this.#readInPool(path, key))
+    const bytes = this.#readNow(path, key)?.slice() ?? (await this.#readInPool(path, key, lastVersion()))
     if (bytes === 'lost') this.#verified.delete(key)
     return bytes
   }
@@ -94,25 +102,30 @@ export class BlockFileReader {
   /** The result is valid until the next call. */
   #readNow(path: string, key: string): Uint8Array | undefined {
     const known = this.#verified.get(key)
-    const [readAt, startedAt] = [Date.now(), performance.now()]
+    const readAt = Date.now()
+    const startedAt = performance.now()
+    results[1] = -1
     if ((known?.sizeBytes ?? 0) > smallBytesMax || startedAt < this.#poolUntil) return undefined
     const sizeBytes = this.#readCached(path, this.#space, results)
     // On a busy machine, most slow reads have not waited for the disk, but for other threads.
     const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
     if (waitedMs > slowMs) this.#poolUntil = startedAt + pauseFactor * waitedMs
-    if (results[1] !== sizeBytes) return undefined
+    const version = lastVersion()
+    if (version?.sizeBytes !== sizeBytes) return undefined
     const bytes = this.#space.subarray(0, sizeBytes)
-    const version = { inode: results[0]!, sizeBytes, changedAt: results[2]! }
     return this.#isIntact(key, bytes, version, known, readAt) ? bytes : undefined
   }
 
-  async #readInPool(path: string, key: string): Promise<Uint8Array | 'lost' | 'unread'> {
+  /** `seen` saves the pool's round trip for the size of the file. */
+  async #readInPool(path: string, key: string, seen?: FileVersion): Promise<Uint8Array | 'lost' | 'unread'> {
     const readAt = Date.now()
     try {
-      const known = nativeTcp() && this.#verified.get(key)
-      if (known !== undefined) {
-        const bytes = bufferOf(known.sizeBytes)
-        if (await readVersion(bytes, path, known)) return bytes
+      const known = this.#verified.get(key)
+      const expected = known ?? seen
+      if (nativeTcp() && expected !== undefined && expected.sizeBytes <= blockBytesMax) {
+        const bytes = bufferOf(expected.sizeBytes)
+        if (await readVersion(bytes, path, expected))
+          return this.#isIntact(key, bytes, expected, known, readAt) ? bytes : 'lost'
       }
       const stats = await stat(path)
       if (!stats.isFile() || stats.size > blockBytesMax) return 'lost'
@@ -136,6 +149,8 @@ export class BlockFileReader {
   ): boolean {
     if (version.sizeBytes === bytes.length && isSameVersion(version, known)) return true
     if (known !== undefined) this.#verified.delete(key)
+    if (bytes.length < sizeBytesMin)
+      return this.#checksums.check(key, bytes, version, () => verifiesText(key, bytes))
     if (!verifiesText(key, bytes)) return false
     this.#verified.add(key, version, readAt)
     return true

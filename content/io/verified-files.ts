@@ -15,8 +15,8 @@ import type { FileVersion } from '../../base/file-part.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 
-/** Small blocks are hashed faster than they are remembered. */
-const sizeBytesMin = 32 * 1024
+/** Smaller blocks are too many for this table (verified-checksums.ts). */
+export const sizeBytesMin = 32 * 1024
 /** Covers 16 GB of full blocks. */
 const filesMax = 65_536
 /** Size of a record in the cache, with its CID. */
