@@ -14,6 +14,7 @@ import { totalmem } from 'node:os'
 import { endLoan, lendBytes } from '../../buffer-pool.ts'
 import { BytesInUse, inUseBytesMin } from '../../bytes-in-use.ts'
 import { seededHash } from '../../seeded-hash.ts'
+import { copyShared } from './copy-shared.ts'
 import { allocateMutex, type MutexMemory, SharedMutex } from './robust-mutex.ts'
 
 export interface CacheMemory {
@@ -137,11 +138,7 @@ export class SharedCache {
       const keyAt = (position * unitBytes + headerBytes) / 2
       for (let i = 0; i < key.length; i++) this.#characters[keyAt + i] = key.charCodeAt(i)
       let offset = position * unitBytes + valueOffset(key)
-      for (const part of parts) {
-        // Uint8Array's `set` takes four times as long for shared memory.
-        Buffer.prototype.copy.call(part, this.#bytes.subarray(offset, offset + part.length))
-        offset += part.length
-      }
+      for (const part of parts) offset += copyShared(part, this.#bytes.subarray(offset, offset + part.length))
       Atomics.exchange(this.#slots, slot + stampAt, changing)
       this.#slots[slot] = hash
       this.#publish(slot, position, 0)
