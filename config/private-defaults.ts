@@ -26,6 +26,10 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     // The index of blocks is in memory.
     of: ({ diskBytes, memoryBytes }) => Math.min(0.6 * diskBytes, 256 * memoryBytes),
   },
+  'store.memoryBytesMax': {
+    text: '1/32 of the memory, up to 1 GiB',
+    of: ({ memoryBytes }) => Math.min(memoryBytes / 32, gib),
+  },
   'functions.diskBytesMax': { text: 'a quarter of the disk', of: ({ diskBytes }) => diskBytes / 4 },
   'functions.storeBytesMax': {
     text: '1/16 of the memory, up to 512 MiB',

@@ -70,7 +70,11 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
     if (!flags.json) {
       if (workers !== undefined) console.log(`http.workers=${workers}`)
       console.log(
-        lineOf('row', ['edge µs', 'peer µs', 'ratio', 'to Caddy', 'main thread', baseline && 'to baseline'], 'peer'),
+        lineOf(
+          'row',
+          ['edge µs', 'peer µs', 'ratio', 'to Caddy', 'main thread', baseline && 'to baseline'],
+          'peer',
+        ),
       )
     }
     for (const [at, row] of rows.entries())

@@ -18,6 +18,7 @@ import { openReaderContent } from './reader-content.ts'
 import type { ReaderContext } from './reader-context.ts'
 import { edgeSetup } from './reader-setup.ts'
 import { isForMainThread } from './route-requests.ts'
+import { pathBytesPerWorker } from './thread-count.ts'
 import { openTraffic } from './traffic.ts'
 import { openDecisions } from './version-decisions.ts'
 
@@ -44,7 +45,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     openApplication,
   })
   const content = functions?.withGuardedFiles(stored.content) ?? stored.content
-  const versions = new SiteVersions(content)
+  const versions = new SiteVersions(content, pathBytesPerWorker(context.threadCount))
   stored.onDenyListChange(() => versions.clear())
   const hasGateway = settings['gateway.domain'] !== ''
   const isForMain = isForMainThread({

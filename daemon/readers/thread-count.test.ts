@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readerThreadCount } from './thread-count.ts'
+import { pathBytesPerWorker, readerThreadCount } from './thread-count.ts'
 
 for (const [setting, cores, gib, platform, threads] of [
   [0, 1, 1, 'linux', 1],
@@ -20,3 +20,15 @@ for (const [setting, cores, gib, platform, threads] of [
       readerThreadCount({ 'http.workers': setting }, { cores, platform, memoryBytes: gib * 2 ** 30 }),
       threads,
     ))
+
+for (const [workers, gib, mib] of [
+  [1, 1, 24],
+  [1, 4, 64],
+  [3, 24, 128],
+  [15, 8, 24],
+  [1, 256, 256],
+] as const)
+  test(`each of ${workers} workers keeps ${mib} MiB of paths on a machine with ${gib} GiB`, () => {
+    const machine = { cores: 16, platform: 'linux', memoryBytes: gib * 2 ** 30 }
+    assert.equal(pathBytesPerWorker(workers, machine), mib * 2 ** 20)
+  })

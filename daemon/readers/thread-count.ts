@@ -1,12 +1,16 @@
-// Chooses the number of reader threads.
+// Chooses the number of HTTP workers, and the memory in which each of them keeps the paths of files.
 
 import { availableParallelism, totalmem } from 'node:os'
 import type { Settings } from '../../config/all-settings.ts'
+import { filesBytesDefault } from '../../edge/sites/site-versions.ts'
 
 /** With up to 5 % of their work on the main thread, more could wait for it. */
 const threadsMax = 16
 /** A container may see many cores and have little memory. */
 const bytesPerThread = 512 * 1024 * 1024
+
+/** Enough for 100,000 files. A larger heap would lengthen the pauses of garbage collection. */
+const pathBytesMax = 256 * 1024 * 1024
 
 const thisMachine = () => ({
   cores: availableParallelism(),
@@ -23,4 +27,9 @@ export function readerThreadCount(
   // Elsewhere, threads cannot share a port.
   if (cores < 4 || platform !== 'linux') return 1
   return Math.max(1, Math.min(threadsMax, cores - 1, Math.floor(memoryBytes / bytesPerThread)))
+}
+
+/** The workers share 1/64 of the machine's memory. */
+export function pathBytesPerWorker(workers: number, { memoryBytes } = thisMachine()): number {
+  return Math.max(filesBytesDefault, Math.min(pathBytesMax, memoryBytes / 64 / workers))
 }

@@ -227,7 +227,7 @@ const encodingOf = memoized(text => {
     name,
     /** The index in the static table, or 0. */
     index: fixed.findIndex(field => field[0] === name) + 1,
-    isIndexed: !notIndexed.has(name),
+    isRepeated: !notIndexed.has(name),
     isDropped: connectionFields.has(name),
   }
 })
@@ -295,8 +295,10 @@ export class Encoder {
 
   /** Returns the number of the field's entry in the table, if it has one. */
   #field(text: string, value: string): number | undefined {
-    const { name, index, isIndexed, isDropped } = encodingOf(text)
+    const { name, index, isRepeated, isDropped } = encodingOf(text)
     if (isDropped) return undefined
+    // The remaining lifetime of a cached response changes each second.
+    const isIndexed = isRepeated && !(name === 'cache-status' && value.includes('ttl='))
     const number = isIndexed ? this.#numbers.get(name)?.get(value) : undefined
     if (number !== undefined) {
       this.#indexed(number)
@@ -336,13 +338,23 @@ function reserve(fields: readonly Field[], skipped: number, moreBytes: number): 
 
 /** Encodes fields without the dynamic table, so the result is right for every connection. */
 function literals(fields: readonly Field[]): string {
-  const start = reserve(fields, 0, 0)
-  for (const [text, value] of fields) {
-    const { name, index } = encodingOf(text)
-    writeInteger(0, 4, index)
-    if (index === 0) writeText(name)
-    writeText(value)
-  }
+  const parts: string[] = []
+  for (const field of fields) parts.push(literalNameOf(field[0]), encodedLength(field[1].length), field[1])
+  return parts.join('')
+}
+
+const literalNameOf = memoized(text => {
+  const { name, index } = encodingOf(text)
+  const start = reserve([], 0, name.length + 16)
+  writeInteger(0, 4, index)
+  if (index === 0) writeText(name)
+  return slab.toString('latin1', start, at)
+})
+
+function encodedLength(length: number): string {
+  if (length < 0x7f) return String.fromCharCode(length)
+  const start = reserve([], 0, 8)
+  writeInteger(0, 7, length)
   return slab.toString('latin1', start, at)
 }
 

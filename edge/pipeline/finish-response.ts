@@ -34,7 +34,7 @@ export function finisher(
     if (edge !== undefined && !(has & bits.edge)) fields.push(edge)
     const source = response.isRelayed ? undefined : response.source?.()
     if (source !== undefined) {
-      const [cacheStatus, timing] = source.from === 'memory' ? fromMemory : provenance(source)
+      const [cacheStatus, timing] = provenanceOf(source)
       if (!(has & bits.cacheStatus)) fields.push(cacheStatus)
       if (!(has & bits.timing)) fields.push(timing)
     }
@@ -79,7 +79,22 @@ function dateField(at: number): Field {
   return latest.field
 }
 
-const fromMemory = provenance({ from: 'memory' })
+const unnamed = {
+  memory: provenance({ from: 'memory' }),
+  disk: provenance({ from: 'disk' }),
+  peer: provenance({ from: 'peer' }),
+  origin: provenance({ from: 'origin' }),
+  function: provenance({ from: 'function' }),
+}
+let lastNamed: { readonly source: Source; readonly fields: ReturnType<typeof provenance> } | undefined
+
+/** Returns the same objects for the same source, so that the servers need not validate and encode them again. */
+function provenanceOf(source: Source): ReturnType<typeof provenance> {
+  if (source.which === undefined) return unnamed[source.from]
+  if (lastNamed?.source.which !== source.which || lastNamed.source.from !== source.from)
+    lastNamed = { source, fields: provenance(source) }
+  return lastNamed.fields
+}
 
 function provenance(source: Source): readonly [cacheStatus: Field, timing: Field] {
   const detail = formatSource(source)

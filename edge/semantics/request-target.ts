@@ -83,7 +83,10 @@ export function encodeOctets(target: string): string {
 /** The inverse of parsing. The result is an absolute path that no browser reads as another host. */
 export function formatPath(segments: readonly string[], directory: boolean): string {
   if (segments.length === 0) return '/'
-  return `/${segments.map(encodeURIComponent).join('/')}${directory ? '/' : ''}`
+  let path = ''
+  for (const segment of segments)
+    path += `/${/^[\w.~-]*$/.test(segment) ? segment : encodeURIComponent(segment)}`
+  return directory ? `${path}/` : path
 }
 
 /** "/api" for "/api/items?page=2". */

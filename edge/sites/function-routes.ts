@@ -47,7 +47,8 @@ export const middlewareName = /\/_middleware\.m?[jt]s$/
 export const functionsFolderOf = (pages: boolean): string => (pages ? '_functions' : 'functions')
 
 const isModule = (path: string): boolean => /\.m?[jt]s$/.test(path) && !/\.d\.m?ts$/.test(path)
-const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
+const isWithin = (path: string, folder: string): boolean =>
+  path.startsWith(folder) && (path.length === folder.length || path[folder.length] === '/')
 const toWorker: RouteMatch = { routes: [], middleware: [] }
 
 export class FunctionRoutes {
@@ -108,8 +109,12 @@ export class FunctionRoutes {
     const { invokes } = this.#options
     const source = this.isSource(path) ? 'source' : undefined
     // The rule /admin/* covers /admin/ too.
-    const spellings = hasFinalSlash && path !== '' ? [`/${path}`, `/${path}/`] : [`/${path}`]
-    if (invokes !== undefined && !spellings.some(invokes)) return source
+    if (
+      invokes !== undefined &&
+      !invokes(`/${path}`) &&
+      !(hasFinalSlash && path !== '' && invokes(`/${path}/`))
+    )
+      return source
     // An author who names the paths of the program wants it to precede the files.
     if (this.worker !== undefined) return source ?? (invokes && toWorker)
     const routes = positionsOf(this.routes, parts => fits(parts, segments))

@@ -4,6 +4,7 @@
 // `charset=utf-8`, because browsers otherwise use the reader's locale.
 
 import mime from 'mime'
+import { memoized } from '../semantics/memoized.ts'
 
 const textual = /^text\/|^application\/(?:javascript|xml|xhtml\+xml|manifest\+json)$|^image\/svg\+xml$/
 
@@ -21,8 +22,12 @@ const jsonFiles = new Set(['apple-app-site-association', 'openid-configuration',
 
 export function mediaTypeOf(fileName: string): string {
   if (jsonFiles.has(fileName)) return 'application/json'
-  const extension = /\.([^.]+)$/.exec(fileName)?.[1]?.toLowerCase()
-  if (extension === undefined) return 'application/octet-stream'
+  const dot = fileName.lastIndexOf('.')
+  return typeOfExtension(dot < 0 ? '' : fileName.slice(dot + 1))
+}
+
+const typeOfExtension = memoized(text => {
+  const extension = text.toLowerCase()
   const found = overrides.get(extension) ?? mime.getType(extension) ?? 'application/octet-stream'
   return textual.test(found) ? `${found}; charset=utf-8` : found
-}
+})

@@ -167,7 +167,8 @@ export function createMatcher(sources: readonly Source[]): Matcher {
   return function* matches(requested) {
     const { segments } = requested
     if (segments.includes('')) return
-    const here = (byPath.get(segments.join('/')) ?? []).filter(index => isFor(index, requested))
+    const exact = byPath.size === 0 ? undefined : byPath.get(segments.join('/'))
+    const here = exact?.filter(index => isFor(index, requested)) ?? []
     let next = 0
     for (const index of dynamic) {
       while (next < here.length && here[next]! < index) yield { index: here[next++]!, captures: noCaptures }
@@ -200,7 +201,8 @@ function capture(
   captures: Map<string, string>,
   trim = withoutEnds,
 ): void {
-  for (const [i, { kind, text, prefix = '', suffix = '' }] of parts.entries()) {
+  for (let i = 0; i < parts.length; i++) {
+    const { kind, text, prefix = '', suffix = '' } = parts[i]!
     if (kind === 'name') captures.set(text, trim(segments[from + i]!, prefix, suffix))
   }
 }

@@ -8,7 +8,7 @@ import { assert } from '../../base/fault.ts'
 import type { Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { tagOf } from '../semantics/entity-tag.ts'
-import { areValid } from '../semantics/header-validation.ts'
+import { areValid, isValidValue } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, nothingDerived, type Representation } from '../semantics/message.ts'
 import { formatPath } from '../semantics/request-target.ts'
@@ -46,19 +46,18 @@ export class SiteFile {
     const mediaType = changes?.set.find(isContentType)?.[1] ?? found.mediaType
     // Only the URL that contains the hash may be cached for long, not a URL that a rule maps to it.
     const isLasting = status === 200 && isHashed(segments) && found.segments.join('/') === segments.join('/')
+    const path = formatPath(found.segments, false)
     const tag = tagOf(cid)
     const own: Field[] = [
       isLasting ? lastingField : revalidateField,
-      ['X-Ipfs-Path', detachedString(`/ipfs/${root}${formatPath(found.segments, false)}`)],
+      ['X-Ipfs-Path', `/ipfs/${root}${detachedString(path)}`],
       ['X-Ipfs-Roots', root === cid ? root : `${root},${cid}`],
       siteField(`${label};sequence=${sequence}`),
       ...(status === 200 ? [['ETag', tag] as const, rangesField] : []),
       typeField(mediaType),
     ]
-    const isKept = ([name]: Field): boolean => changes?.without.has(name.toLowerCase()) !== true
     // `concat` reserves no spare places.
-    const fields = own.filter(isKept).concat(changes?.set ?? [], securityFields.filter(isKept))
-    assert(areValid(fields), 'the rules of a site allow valid header fields only')
+    const fields = changes === undefined ? own.concat(securityFields) : changed(own, securityFields, changes)
     this.site = site
     this.segments = found.segments.map(detachedString)
     this.cid = cid
@@ -94,8 +93,17 @@ export class SiteFile {
   }
 }
 
+function changed(own: readonly Field[], security: readonly Field[], { set, without }: FieldChanges): Field[] {
+  assert(areValid(set), 'the rules of a site allow valid header fields only')
+  const isKept = ([name]: Field): boolean => !without.has(name.toLowerCase())
+  return own.filter(isKept).concat(set, security.filter(isKept))
+}
+
 const siteField = memoized((value): Field => ['X-Inxt-Site', value])
-const typeField = memoized((value): Field => ['Content-Type', value])
+const typeField = memoized((value): Field => {
+  assert(isValidValue(value), 'a media type is a valid field value')
+  return ['Content-Type', value]
+})
 const lastingField: Field = ['Cache-Control', immutable]
 const revalidateField: Field = ['Cache-Control', revalidate]
 const rangesField: Field = ['Accept-Ranges', 'bytes']

@@ -4,13 +4,13 @@
 // again while somebody invents new ones.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { createSieve } from '../../base/sieve-cache.ts'
+import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
 import type { Content, Resolved, Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { memoryBytesOf, type SiteFile } from './site-file.ts'
 
 /** Enough for about 10,000 files. */
-const filesBytesMax = 24 * 1024 * 1024
+export const filesBytesDefault = 24 * 1024 * 1024
 /** Enough for about 8,000 paths. */
 const pathsBytesMax = 4 * 1024 * 1024
 /** Longer paths are resolved for each request. */
@@ -18,15 +18,13 @@ const keyCharactersMax = 512
 
 export class SiteVersions {
   readonly #content: Pick<Content, 'resolve' | 'resolveNow'>
-  readonly #files = createSieve<SiteFile>({
-    bytesMax: filesBytesMax,
-    bytesOf: ({ plain }) => memoryBytesOf(plain),
-  })
+  readonly #files: Sieve<SiteFile>
   readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 200 })
   #clearings = 0
 
-  constructor(content: Pick<Content, 'resolve' | 'resolveNow'>) {
+  constructor(content: Pick<Content, 'resolve' | 'resolveNow'>, filesBytesMax = filesBytesDefault) {
     this.#content = content
+    this.#files = createSieve({ bytesMax: filesBytesMax, bytesOf: ({ plain }) => memoryBytesOf(plain) })
   }
 
   /** Changes whenever the site has another version, and with `clear`. */

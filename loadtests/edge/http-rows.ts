@@ -123,7 +123,12 @@ export class HttpRows {
     ]
   }
 
-  #row(name: string, traffic: string, driveOf: (at: Target) => Promise<Drive>, { hasCaddy = true } = {}): Row {
+  #row(
+    name: string,
+    traffic: string,
+    driveOf: (at: Target) => Promise<Drive>,
+    { hasCaddy = true } = {},
+  ): Row {
     const contender = async (at: Target): Promise<Contender> => ({
       get pid() {
         return at.pid

@@ -13,6 +13,7 @@ import type {
   OriginRequest,
 } from '../../../edge/proxy/origin-messages.ts'
 import { discard } from '../../../edge/semantics/body.ts'
+import { memoized } from '../../../edge/semantics/memoized.ts'
 import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
 import type { Host } from '../../host.ts'
 import type { Lease } from '../process-supervisor.ts'
@@ -75,8 +76,17 @@ export function openProcessClient(origin: FunctionProcess['origin'], settings: S
   return createOrigin({ ...origin, ...functionTimeouts(settings) })
 }
 
+interface VisitorFields {
+  readonly client: string
+  readonly route: string
+  readonly country: string | undefined
+  readonly added: readonly Field[]
+}
+
 export class FunctionRequests {
   readonly #sources: RequestSources
+  /** A visitor's requests come in bursts, and the same field objects are validated and encoded only once. */
+  #lastVisitor: VisitorFields | undefined
 
   constructor(sources: RequestSources) {
     this.#sources = sources
@@ -121,12 +131,17 @@ export class FunctionRequests {
     const address = this.#sources.settings['edge.address']
     const localHost = isDevnet(this.#sources.settings) ? fieldValue(sent, localHostField) : undefined
     // Visitors must not set the edge's own fields.
-    const own = localHost === undefined ? ownFields : ownAndHostFields
-    const fields = sent.filter(([name]) => !own.has(name.toLowerCase()))
+    const isReplaced = localHost === undefined ? isOwnField : isOwnOrHostField
+    const fields = sent.filter(field => !isReplaced(field[0]))
     if (localHost !== undefined) fields.push(['Host', localHost], ['X-Forwarded-Host', localHost])
     const country = this.#sources.countryOf?.(client)
-    if (country !== undefined) fields.push([countryField, country])
-    fields.push([clientField, client], [routeField, requestProperties(route, country, address)])
+    let last = this.#lastVisitor
+    if (last?.client !== client || last.route !== route || last.country !== country) {
+      const added: Field[] = country === undefined ? [] : [[countryField, country]]
+      added.push([clientField, client], [routeField, requestProperties(route, country, address)])
+      last = this.#lastVisitor = { client, route, country, added }
+    }
+    for (const field of last.added) fields.push(field)
     return fields
   }
 
@@ -164,7 +179,8 @@ const ownFields = new Set([
   depthField,
   visitField,
 ])
-const ownAndHostFields = new Set([...ownFields, 'host', 'x-forwarded-host'])
+const isOwnField = memoized(name => ownFields.has(name.toLowerCase()))
+const isOwnOrHostField = memoized(name => isOwnField(name) || /^(x-forwarded-)?host$/i.test(name))
 
 /** Throws Fault function/failed or function/limited for the response of a function that threw an error. */
 function withoutError(
