@@ -80,6 +80,7 @@ export function responseFromStored(
     sizeBytes,
     source,
     bodyId: stored.bodyId,
+    prepared: stored.prepared,
   }
 }
 

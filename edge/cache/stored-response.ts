@@ -1,6 +1,6 @@
 // A response in the cache, and the requests that it can answer (RFC 9111 §4.1).
 
-import { type Field, hasField } from '../semantics/message.ts'
+import { type Field, hasField, type PreparedFields } from '../semantics/message.ts'
 import { matchesVariant, varyNames } from './match-vary.ts'
 import type { Freshness } from './response-age.ts'
 import { hasCredentials, hasStatedLifetime } from './storable.ts'
@@ -24,6 +24,7 @@ export interface Readable extends Head {
   readonly sizeBytes: number | undefined
   /** A number that no other body has. */
   readonly bodyId: number | undefined
+  readonly prepared?: PreparedFields | undefined
 }
 
 export interface Stored extends Readable {

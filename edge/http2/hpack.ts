@@ -6,7 +6,12 @@
 
 import { type CookielessHost, needsNoCookies } from '../semantics/cookieless-host.ts'
 import { memoized } from '../semantics/memoized.ts'
-import { type Field, type IngressResponse, preparedPart } from '../semantics/message.ts'
+import {
+  type Field,
+  type IngressResponse,
+  type PreparedResponse,
+  preparedPart,
+} from '../semantics/message.ts'
 import { RecentFields } from '../semantics/recent-fields.ts'
 import { huffmanDecode } from './huffman.ts'
 import { connectionFields } from './parse-request.ts'
@@ -237,8 +242,7 @@ const fixedStatuses = new Map(
 )
 
 /** The header of a response, or trailers without `status`. */
-export type Head = Partial<Pick<IngressResponse, 'status'>> &
-  Pick<IngressResponse, 'fields' | 'representation'>
+export type Head = Partial<Pick<IngressResponse, 'status'>> & PreparedResponse
 
 /**
  * Values are not Huffman-coded. Repeated ones are in the table, and for the others the code would save some 50 bytes of

@@ -6,7 +6,7 @@
 import { http } from '../../base/io/node-http.ts'
 import type { Head } from '../http1/parse-head.ts'
 import { kindOfName } from '../semantics/header-validation.ts'
-import type { Field, IngressResponse } from '../semantics/message.ts'
+import type { Field, IngressResponse, PreparedResponse } from '../semantics/message.ts'
 import { preparedPart } from '../semantics/message.ts'
 import { RecentFields } from '../semantics/recent-fields.ts'
 
@@ -18,7 +18,7 @@ const startLines: Readonly<Record<number, string>> = Object.fromEntries(
 
 /** `ownFields`, about the connection, replace those of `fields`. */
 export function headText(
-  response: Pick<IngressResponse, 'status' | 'fields' | 'representation'>,
+  response: Pick<IngressResponse, 'status'> & PreparedResponse,
   ownFields: string,
 ): string {
   const { status, fields } = response

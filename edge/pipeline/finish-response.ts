@@ -53,14 +53,15 @@ const bits = { date: 1, edge: 2, cacheStatus: 4, timing: 8, length: 16 } as cons
 /** Returns the bits of the fields that the response has already. */
 function commonFieldsOf(response: IngressResponse): number {
   const prepared = preparedPart(response)
-  if (prepared?.fields !== response.fields) return bitsOf(response.fields)
-  return (prepared.derived.common ??= bitsOf(prepared.fields))
+  if (prepared === undefined) return bitsOf(response.fields, 0)
+  prepared.derived.common ??= bitsOf(prepared.fields, 0)
+  return prepared.derived.common | bitsOf(response.fields, prepared.fields.length)
 }
 
-function bitsOf(fields: readonly Field[]): number {
+function bitsOf(fields: readonly Field[], skipped: number): number {
   let found = 0
-  for (const field of fields) {
-    const name = field[0]
+  for (let i = skipped; i < fields.length; i++) {
+    const name = fields[i]![0]
     if (isNamed(name, 'date')) found |= bits.date
     else if (isNamed(name, 'x-inxt-edge')) found |= bits.edge
     else if (isNamed(name, 'cache-status')) found |= bits.cacheStatus

@@ -31,7 +31,7 @@ export interface OriginMemory {
  */
 const completingMax = 4
 /** Heap of each thread for parsed heads. */
-const headBytesMax = 16 * 1024 * 1024
+const headBytesMax = 32 * 1024 * 1024
 
 /** Stored and arriving responses share `bytesMax`. Compressed copies take an eighth in addition. */
 export function allocateOriginMemory(

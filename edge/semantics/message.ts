@@ -190,6 +190,8 @@ export interface IngressResponse {
   readonly bodyId?: number | undefined
   /** Set if the response is a whole file of a site, or its 304. A step that changes such a response removes it. */
   readonly representation?: Representation | undefined
+  /** The fields of a response from the cache for origins. They are ignored once a step has changed one of them. */
+  readonly prepared?: PreparedFields | undefined
   /** Why the edge refused or failed the request. The server gives such a response a request id. */
   readonly failure?: string | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
@@ -197,19 +199,21 @@ export interface IngressResponse {
 }
 
 /** Returns the prepared fields that the response begins with. */
-export function preparedPart({
-  fields,
-  representation,
-}: Pick<IngressResponse, 'fields' | 'representation'>): PreparedFields | undefined {
-  if (representation === undefined) return undefined
+export function preparedPart(response: PreparedResponse): PreparedFields | undefined {
+  const { fields, representation, prepared } = response
+  if (representation === undefined)
+    return prepared && beginsWith(fields, prepared.fields) ? prepared : undefined
   const { notModified } = representation.derived
   // The first field of a 304 is an object of its own.
-  const prepared =
-    notModified !== undefined && fields[0] === notModified.fields[0] ? notModified : representation
-  const last = prepared.fields.length - 1
-  return last >= 0 && fields[0] === prepared.fields[0] && fields[last] === prepared.fields[last]
-    ? prepared
-    : undefined
+  const own = notModified !== undefined && fields[0] === notModified.fields[0] ? notModified : representation
+  return beginsWith(fields, own.fields) ? own : undefined
+}
+
+export type PreparedResponse = Pick<IngressResponse, 'fields' | 'representation' | 'prepared'>
+
+function beginsWith(fields: readonly Field[], first: readonly Field[]): boolean {
+  for (let i = 0; i < first.length; i++) if (fields[i] !== first[i]) return false
+  return first.length > 0
 }
 
 /** Synchronous if nothing had to be waited for; such a response is sent in the same turn of the event loop. */

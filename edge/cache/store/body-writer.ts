@@ -2,6 +2,7 @@
 //
 // If nobody reads a file any more before half of it has arrived, the rest is not fetched.
 
+import { copyShared } from '../../../base/io/threads/copy-shared.ts'
 import { Fault } from '../../../base/fault.ts'
 import { chunksOf, exactly } from '../../semantics/body.ts'
 import type { Body } from '../../semantics/message.ts'
@@ -67,10 +68,7 @@ export class BodyWriter implements Arrival {
   #toPages(chunk: Uint8Array): void {
     for (let at = 0; at < chunk.length; ) {
       const run = this.#body.runs[this.#runIndex]!
-      const copiedBytes: number = Buffer.prototype.copy.call(
-        chunk.subarray(at),
-        run.subarray(this.#runOffset),
-      )
+      const copiedBytes = copyShared(chunk.subarray(at), run.subarray(this.#runOffset))
       at += copiedBytes
       this.#runOffset = (this.#runOffset + copiedBytes) % run.length
       if (this.#runOffset === 0) this.#runIndex++

@@ -3,8 +3,15 @@
 // A head has two lines. A purge reads all heads of a site, and needs only the short first line of each.
 
 import { LRUCache } from 'lru-cache'
+import { isValidValue, kindOfName } from '../../semantics/header-validation.ts'
 import { memoized } from '../../semantics/memoized.ts'
-import type { Field } from '../../semantics/message.ts'
+import {
+  type Field,
+  hasField,
+  isNamed,
+  nothingDerived,
+  type PreparedFields,
+} from '../../semantics/message.ts'
 import { controlOf } from '../cdn-cache-control.ts'
 import { type PurgeNames, purgeNamesOf } from '../purge.ts'
 import type { Freshness } from '../response-age.ts'
@@ -24,6 +31,13 @@ const fieldOf = memoized((line): Field => {
   return [sameName(line.slice(0, colon)), line.slice(colon + 1)]
 })
 const sameName = memoized(name => name)
+
+/** Each response gets an Age of its own. */
+function prepare(all: readonly Field[]): PreparedFields | undefined {
+  const fields = hasField(all, 'age') ? all.filter(([name]) => !isNamed(name, 'age')) : all
+  const arePlain = fields.every(([name, value]) => kindOfName(name) === 'plain' && isValidValue(value))
+  return arePlain ? { fields, derived: nothingDerived() } : undefined
+}
 
 export function encodeHead(site: string, key: string, head: Head): Uint8Array {
   const { status, fields, freshness, names, variant, publicTarget } = head
@@ -57,7 +71,7 @@ export class Heads {
     const known = this.#parsed.get(row)
     if (known?.version === table.get(row + entry.version)) return known
     const stored = this.#parse(row)
-    const size = overheadBytes + 2 * table.get(row + entry.headBytes) + runBytes * stored.body.runs.length
+    const size = overheadBytes + 3 * table.get(row + entry.headBytes) + runBytes * stored.body.runs.length
     this.#parsed.set(row, stored, { size })
     return stored
   }
@@ -94,6 +108,7 @@ export class Heads {
       body,
       sizeBytes: body.sizeBytes,
       bodyId: body.id,
+      prepared: prepare(fields),
     }
   }
 }

@@ -1,5 +1,6 @@
 // Shared memory for heads and bodies, as chains of equal pages. Any free pages will do, so no gap is wasted.
 
+import { copyShared } from '../../../base/io/threads/copy-shared.ts'
 import type { SharedTable } from '../../../base/io/threads/row-table.ts'
 import { pageBytes, pageLinksAt, pagesFor, variable } from './layout.ts'
 
@@ -61,19 +62,18 @@ export class Pages {
   }
 }
 
-/** Fills `target` with the bytes from `start` on. Buffer's `copy` is quicker than `set` for shared memory. */
+/** Fills `target` with the bytes from `start` on. */
 export function readRuns(runs: Runs, start: number, target: Uint8Array): void {
   let at = -start
   for (const run of runs) {
     if (at >= target.length) return
-    // `copy` keeps only 32 bits of an offset.
-    if (at >= 0) run.copy(target, at)
-    else if (at + run.length > 0) run.subarray(-at).copy(target)
+    if (at >= 0) copyShared(run, at === 0 ? target : target.subarray(at))
+    else if (at + run.length > 0) copyShared(run.subarray(-at), target)
     at += run.length
   }
 }
 
 export function writeRuns(runs: Runs, source: Uint8Array): void {
   let at = 0
-  for (const run of runs) at += Buffer.prototype.copy.call(source, run, 0, at)
+  for (const run of runs) at += copyShared(source.subarray(at), run)
 }
