@@ -245,7 +245,10 @@ for (const count of [1, 3])
       await site.goto('https://shop.cdn.test/')
       await site.evaluate(`for (let i = 0; i < 180; i++)
         document.cookie = 'c' + i + '=' + 'a'.repeat(4000) + '; domain=cdn.test'`)
-      assert.equal((await page.context().cookies(address)).length, 180)
+      await until('the browser has stored them', 60_000, async () => {
+        assert.equal((await page.context().cookies(address)).length, 180)
+        return true
+      })
       await page.reload()
       await page.getByRole('button', { name: 'Sign out' }).waitFor()
       assert.match(await ask(page, '/visitor'), /^200/)

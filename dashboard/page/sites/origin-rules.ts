@@ -16,11 +16,14 @@ export interface OriginFields {
 interface Rules {
   httpsOnly?: boolean
   origins?: Record<string, Record<string, unknown>>
+  cache?: readonly Readonly<Record<string, unknown>>[]
 }
 
-function rulesIn(text: string): Rules {
+export function rulesIn(text: string): Rules {
   return parseJsonText(text.replace(/^\ufeff/, '').trim() || '{}') as Rules
 }
+
+export const textOfRules = (rules: Rules): string => `${JSON.stringify(rules, null, 2)}\n`
 
 /** The file may spell the origin with a trailing slash or in upper case. */
 function keyOf({ origins = {} }: Rules, origin: string): string {
@@ -75,7 +78,7 @@ export function withFields(text: string, origin: string, fields: OriginFields): 
     else if (name === 'concurrency') entry[name] = numberEntry(fields.concurrency)
     else entry[name] = value || undefined
   }
-  return `${JSON.stringify({ ...rules, origins: { ...rules.origins, [key]: entry } }, null, 2)}\n`
+  return textOfRules({ ...rules, origins: { ...rules.origins, [key]: entry } })
 }
 
 /** Returns the lines between the common beginning and the common end, the removed ones first. */

@@ -9,18 +9,14 @@ import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
+import { CacheRules, ChangeRules, newVersion, type RulesFile } from './cache-rules.tsx'
 import { changedLines, readFields, withFields } from './origin-rules.ts'
 import { Targets } from './site-health.tsx'
 import { isPublished, type SiteProps } from './site-state.tsx'
 import { skipTrialField, skipTrialInput, skipTrialOption } from './skip-trial.ts'
 
-interface EditProps extends OriginSettings {
-  readonly name: string
-  readonly digest: string
-  readonly reload: () => void
-}
+type EditProps = OriginSettings & RulesFile
 
-const newVersion = 'The change is published as a new version, so you can roll it back.'
 const linesOf = (text = ''): string[] =>
   text
     .split('\n')
@@ -66,14 +62,17 @@ export function Origin({ site }: SiteProps) {
             note="The edges drop cached responses, and ask the origin again."
             tools={<Purge name={name} />}
           />
+          <OnChange reload={settings.reload}>
+            <CacheRules text={found.rules} file={props} />
+          </OnChange>
           <Card
             class="wide"
-            title="Cache and access rules"
-            note="They are in the public file _proxy.json."
+            title="_proxy.json"
+            note="This public file has the settings above, and access rules."
             tools={
               props && (
                 <OnChange reload={settings.reload}>
-                  <EditRules {...props} />
+                  <EditFile {...props} />
                 </OnChange>
               )
             }
@@ -196,33 +195,12 @@ function EditOrigin({ name, origins: [origin = ''], rules, digest, reload }: Edi
   )
 }
 
-function EditRules({ name, rules, digest, reload }: EditProps) {
+function EditFile(file: RulesFile) {
   return (
-    <OperationButton
-      needs="publish"
-      label="Edit the rules"
-      title="Edit _proxy.json"
-      confirm="Publish"
-      review={({ text = '' }) => ({ difference: changedLines(rules, text), digest })}
-      onFailure={reload}
-      operation="origin.change"
-      input={({ text = '', ...values }, shown) => ({
-        site: name,
-        rules: text,
-        shown,
-        ...skipTrialInput(values),
-      })}
-      command={values => ({
-        command: 'proxy',
-        arguments: [name],
-        options: { rules: '-', ...skipTrialOption(values) },
-      })}
-      done="The rules are live."
-    >
+    <ChangeRules file={file} label="Edit the file" title="Edit _proxy.json" textOf={({ text = '' }) => text}>
       <p>{newVersion} Anyone can read the file, so name secrets in it and never write their values.</p>
-      <Field label="Rules" name="text" rows={14} value={rules || '{}'} required />
-      <Check {...skipTrialField} />
-    </OperationButton>
+      <Field label="Rules" name="text" rows={14} value={file.rules || '{}'} required />
+    </ChangeRules>
   )
 }
 
