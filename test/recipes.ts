@@ -34,6 +34,7 @@ const testedElsewhere = {
   'Offer HTTP/3': ['test/applications/main.ts', 'HTTP/3 is offered'],
   // The test covers forward auth, but with oauth2-proxy in place of Anubis.
   'Challenge bots': ['test/sign-in.ts', 'through oauth2-proxy'],
+  'Block scanners automatically': ['test/crowdsec.ts', 'CrowdSec bans attackers'],
   "Follow a router's address": ['test/domain-tools.ts', 'ddclient'],
 } as const
 
@@ -179,8 +180,12 @@ describe('the recipes', () => {
 
   recipe('Block a country', async type => {
     await gets(200, '/', `--interface ${german}`)
-    await type()
+    assert.match(await type(), /Countries are from the database of 20.*DB-IP/)
     await gets(403, '/', `--interface ${german}`)
+    assert.match(
+      (await lab.try(`inxt doctor mysite --roots ${privateRoot}`)).stdout,
+      /countries.*database of 20/,
+    )
     await gets(200, '/')
   })
 

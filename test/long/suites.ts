@@ -276,6 +276,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     usualS: 163,
     covers: ['cli', 'edge', 'docs/publishing/recipes.md'],
   },
+  crowdsec: {
+    summary: "docs/publishing/crowdsec.md word for word, with Debian's CrowdSec",
+    command: 'test/crowdsec.ts',
+    usualS: 90,
+    covers: ['cli/commands/rule', 'client/rules', 'client/requests', 'docs/publishing/crowdsec.md'],
+    debian: ['jq'],
+  },
   'sign-in': {
     summary: 'a tunnel as an origin, with middleware, an error page and single sign-on',
     command: 'test/sign-in.ts',
