@@ -4,6 +4,7 @@ import { type EdgeStatus, isFailing } from '../base/api/edge.ts'
 import { printableText } from '../base/text/printable-text.ts'
 import { removedHint } from '../registry-contract/built-in/removed-hint.ts'
 import { type CheckResult, failed, ok, warning } from './check-result.ts'
+import { checkCountryDatabase } from './country-database.ts'
 
 const fullShare = 0.9
 const certificatesShown = 5
@@ -59,6 +60,7 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
     ),
     ...checkNamed(status, isPrivate, isLeftOut),
     ...checkStore(status),
+    ...(status.countries === undefined ? [] : [checkCountryDatabase(status.countries)]),
     ...status.certificates.problems
       .slice(0, certificatesShown)
       .map(({ host, what }) =>

@@ -10,8 +10,9 @@ export const clientSettings = {
   },
   'clients.countries': {
     ...path,
-    description: 'Country database for the statistics of sites, in the MMDB format (MaxMind, DB-IP, IPinfo).',
-    advice: 'Set it for a newer or more exact database than the installed one.',
+    description:
+      'File or URL of the country database for rules and statistics, in the MMDB format, plain or with gzip.',
+    advice: 'Set it if sites have country rules. A URL is downloaded every week, and may contain {month}.',
   },
   'clients.requestsPerSMax': {
     default: 0,

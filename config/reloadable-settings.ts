@@ -33,6 +33,7 @@ const reloadableSettings = [
   'store.bytesMax',
   'content.denyLists',
   'clients.map',
+  'clients.countries',
 ] as const satisfies readonly SettingName[]
 
 const names: ReadonlySet<string> = new Set(reloadableSettings)

@@ -104,7 +104,7 @@ import { createStatus } from './status.ts'
 import { checkOrigins } from './targets/check-origins.ts'
 import { healthRoutes } from './targets/health-routes.ts'
 import { Targets } from './targets/targets.ts'
-import { openCountries } from './usage/io/country-database.ts'
+import { type Countries, openCountries } from './usage/io/country-database.ts'
 import { openUsageStore, queriesFile, trafficDetailsFile } from './usage/io/usage-store.ts'
 import { queryRoutes } from './usage/query-routes.ts'
 import { openZones } from './zones/open-owner-zones.ts'
@@ -224,11 +224,12 @@ async function start(
   files.reportTo(core.health.problems)
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
-  const reports = await reportStatus(context, core, early, naming, checkSuffix)
+  const countryOfClient = await openCountries(context, context.folder)
+  const reports = await reportStatus(context, core, { ...early, countryOfClient }, naming, checkSuffix)
   lifecycle.status = reports.status
   lifecycle.targets = () => core.targets.list()
   const notify = core.chain.builtIn && (await openNotify(context, core))
-  const sites = await openSites(context, core, early, naming)
+  const sites = await openSites(context, core, { ...early, countryOfClient }, naming)
   if (core.chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming))
   watchCopy(context, core)
   await early.siteRules.start()
@@ -454,10 +455,12 @@ async function openNaming(
   }
 }
 
+type WithCountries = Early & { readonly countryOfClient: Countries }
+
 async function reportStatus(
   context: ServiceContext,
   { network, content, reputation, health, access, chain, targets }: Core,
-  { admission }: Early,
+  { admission, countryOfClient }: WithCountries,
   naming: Naming,
   checkSuffix: CheckSuffix | undefined,
 ) {
@@ -489,6 +492,7 @@ async function reportStatus(
     closedPorts: reachability.own,
     problems: () => health.problems.list(),
     backup: () => health.backup,
+    countries: countryOfClient.status,
     sandbox: watchSandboxes(context, health.problems),
     watched: () => watch.status(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,
@@ -500,15 +504,14 @@ async function reportStatus(
 }
 
 /** Opens what an edge does for the owners of sites: admission and the other services. */
-async function openSites(context: ServiceContext, core: Core, early: Early, naming: Naming) {
+async function openSites(context: ServiceContext, core: Core, early: WithCountries, naming: Naming) {
   const { events, network, content, access } = core
-  const { payments, discovery, admission } = early
+  const { payments, discovery, admission, countryOfClient } = early
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
   })
   const tenures = await followOwners(context, core)
-  const countryOfClient = await openCountries(context.settings['clients.countries'], context.log)
   const host = createHost(early.host, {
     events,
     network,

@@ -27,6 +27,7 @@ export interface PartStatus {
   readonly isExcluded: () => boolean
   readonly problems: () => readonly EdgeProblem[]
   readonly backup: () => EdgeStatus['backup']
+  readonly countries: () => EdgeStatus['countries']
   readonly sandbox: () => EdgeStatus['sandbox']
   readonly watched: () => Pick<EdgeStatus, 'ends' | 'disk'>
   readonly domains: () => EdgeStatus['domains']
@@ -74,6 +75,7 @@ export function createStatus(
       names: follower.registry.nameCount(),
       backup: parts.backup(),
       sandbox: parts.sandbox(),
+      countries: parts.countries(),
       missingAddOns: missing,
       linksAllSites: linksAllSites(edgeContext.settings),
       expiringNames: expiring.status(Date.now()),

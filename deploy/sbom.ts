@@ -68,6 +68,9 @@ function installedFolders(lock: Lock): string[] {
   return [...folders].filter(folder => folder !== '' && folder in lock).sort()
 }
 
+/** The country database names its licence as "SEE LICENSE IN FILE (CC-BY-4.0)", which is no SPDX expression. */
+const spdxOf = (license: string): string => license.replace(/^SEE LICENSE IN \S+ \((.+)\)$/, '$1')
+
 function componentOf(folder: string, entry: Package, delivery: Delivery) {
   const { name = folder.split('node_modules/').at(-1)!, version, license, integrity } = entry
   const hash = integrity?.match(/^sha512-(\S+)/)?.[1]
@@ -77,7 +80,7 @@ function componentOf(folder: string, entry: Package, delivery: Delivery) {
     name,
     version,
     purl: `pkg:npm/${name.replace('@', '%40')}@${encodeURIComponent(version)}`,
-    ...(typeof license === 'string' && { licenses: [{ expression: license }] }),
+    ...(typeof license === 'string' && { licenses: [{ expression: spdxOf(license) }] }),
     ...(hash && { hashes: [{ alg: 'SHA-512', content: Buffer.from(hash, 'base64').toString('hex') }] }),
     properties: [{ name: 'inxt:delivery', value: delivery }],
   }

@@ -130,6 +130,15 @@ const namesFrom = about(
   'Set while the endpoints of the edge lag: `records` of the P-Grid with attested headers, or only its `disk`.',
 )
 
+const countryDatabase = v.object({
+  name: v.string(),
+  builtAt: v.pipe(wholeNumber, v.maxValue(8.64e15)),
+  isOld: about(v.boolean(), 'The database is older than half a year.'),
+  isUsedByRules: about(v.boolean(), 'A rule has asked for a country in the last week, and since the start.'),
+  error: about(v.optional(v.string()), 'Why the last download failed.'),
+})
+export type CountryDatabase = Infer<typeof countryDatabase>
+
 const edgeStatus = v.object({
   peer: v.string(),
   address: v.string(),
@@ -190,6 +199,7 @@ const edgeStatus = v.object({
     v.nullish(v.object({ period: v.string(), succeededAt: v.optional(v.number()) })),
     'The schedule of backups, and the time of the last complete one. Null without a schedule.',
   ),
+  countries: about(v.optional(countryDatabase), 'The database that gives visitors their countries.'),
   missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
   linksAllSites: about(
     v.optional(v.boolean()),

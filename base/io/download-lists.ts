@@ -30,6 +30,8 @@ const firstMs = 500
 const bytesMax = 64 * 1024 * 1024
 const limits = { bytesMax, connectMs: 10_000, idleMs: 20_000, totalMs: 120_000 }
 const redirectsMax = 5
+/** `{month}` in a URL stands for the newest monthly edition, which appears in the first days of its month. */
+const publishedAfterMs = 3 * 86_400_000
 
 export function isUrl(source: string): boolean {
   return /^https?:\/\//i.test(source)
@@ -97,7 +99,7 @@ function stateOf(file: string) {
 
 /** Fault net/unreachable. */
 async function download(client: HttpClient, url: string): Promise<Uint8Array> {
-  let current = url
+  let current = url.replaceAll('{month}', new Date(Date.now() - publishedAfterMs).toISOString().slice(0, 7))
   for (let left = redirectsMax; left > 0; left--) {
     const response = await client.request(current, limits).catch(cause => {
       throw new Fault('net/unreachable', `${url}: ${cause.message}`, { cause })

@@ -12,6 +12,7 @@ import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
+import { printCountrySource } from './country-source.ts'
 import { requestText, summaryLines } from './request-lines.ts'
 
 interface LogOptions
@@ -80,6 +81,7 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
     )
     for (const line of summaryLines(past, typedLine(flags))) terminal.line(line)
   }
+  if (past.requests.some(({ country }) => country !== undefined)) await printCountrySource(request.network)
   for (const note of past.notes) printWarning(printableText(note))
 }
 

@@ -14,6 +14,7 @@ import type { AccountOptions } from '../open-chain.ts'
 import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../terminal.ts'
+import { printCountrySource } from './country-source.ts'
 import { timeText } from './publication-options.ts'
 
 const barColumns = 30
@@ -26,7 +27,8 @@ export async function stats(
   const { days, details } = options
   requireDays(days, statisticsDaysMax, '--days')
   const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
-  const all = await readStatistics({ ...(await requestFor(options)), sites: names, days, details })
+  const request = await requestFor(options)
+  const all = await readStatistics({ ...request, sites: names, days, details })
   const isOne = names.length === 1
   if (options.json) return printJson(isOne ? all[0]! : all)
   const terminal = createTerminal()
@@ -35,6 +37,8 @@ export async function stats(
     print(terminal, found)
     if (found.details !== undefined) printDetails(terminal, found.details)
   }
+  const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
+  if (counts.length > 0) await printCountrySource(request.network)
 }
 
 function printDetails(terminal: Terminal, details: TrafficDetails): void {

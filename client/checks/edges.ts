@@ -3,6 +3,7 @@
 import { type EdgeProblem, type EdgeStatus, isFailing, problemSubjectsMax } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
+import { checkCountryDatabases } from '../country-database.ts'
 import { unsupportedEdges } from '../edge-features.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
@@ -64,7 +65,8 @@ export function checkEdges(
       ? ok(name, answering)
       : warning(name, `${answering}; not ${silent.slice(0, 8).join(', ')}`, startHint(silent[0]!, isDevnet))
   const tooOld = unsupportedEdges(reports).map(({ what, hint }) => warning('release', what, hint))
-  return [first, ...tooOld, ...summarise(name, results, '')]
+  const countries = checkCountryDatabases(statusesOf(reports).filter(({ address }) => address !== ownAddress))
+  return [first, ...tooOld, ...summarise(name, results, ''), ...countries]
 }
 
 function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: boolean): CheckResult[] {

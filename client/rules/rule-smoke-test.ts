@@ -14,6 +14,7 @@ import {
   visitPages,
   withSmokeTest,
 } from '../smoke-test/smoke-test.ts'
+import { hasCountries } from './old-countries.ts'
 
 export interface RuleStep<Result> extends Pick<Change<Result>, 'change' | 'undoCommand' | 'onWarning'> {
   readonly rule: SiteRule
@@ -33,8 +34,7 @@ export function pageOfRule({ when }: SiteRule, siteHost: string): Page {
 }
 
 /** A limit causes no server error unless it needs the country database, and a test would use up its rate. */
-export const canBreakPages = ({ action, when, unless }: SiteRule): boolean =>
-  action !== 'limit' || (when?.countries ?? unless?.countries) !== undefined
+export const canBreakPages = (rule: SiteRule): boolean => rule.action !== 'limit' || hasCountries(rule)
 
 /** Also tests a page of the rule, which nobody may have visited. Faults: publish/broken, and those of `change`. */
 export async function addIfWorking<Result>(

@@ -11,6 +11,7 @@ import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { isProtective } from './lost-protection.ts'
+import { warnOfOldCountries } from './old-countries.ts'
 import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { type RuleEdges, withRuleEdges } from './rule-edges.ts'
@@ -78,6 +79,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
       return undefined
     })
     if (edges.outdated) request.onWarning?.(edges.outdated.what)
+    await warnOfOldCountries(request, [...inForce(changes).map(({ rule }) => rule), ...(inFile?.rules ?? [])])
     for (const { id, rule } of inForce(changes)) {
       const lacking = edges.unableFor(rule)
       if (lacking && lacking.what !== edges.outdated?.what)
@@ -147,6 +149,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     const others = present.filter(one => one !== same)
     for (const text of ruleWarnings(rule, { host, isTeam: await keepsPrivate(chain), others }))
       onWarning?.(text)
+    await warnOfOldCountries(request, [rule])
     const id = same?.id ?? newRuleId()
     const added = same ?? (await edges.sign({ id, at: Date.now(), summary, rule }))
     const change = () => edges.send(added, onWarning)

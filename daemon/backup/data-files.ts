@@ -132,6 +132,7 @@ const leftOut = [
   'lock',
   'local-secret',
   'edge.log',
+  'countries',
   'requests.sqlite',
   'lost+found',
   'scrubbed',

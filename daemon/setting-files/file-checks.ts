@@ -15,7 +15,7 @@ import { readServersFile } from '../../services/key-value/io/servers-file.ts'
 import { checkChainFile, checkKeyFile, readTrustFile } from '../certificates/certificate-files.ts'
 import { addDenyFile } from '../content/load-deny-list.ts'
 import { readClientMap } from '../selection/open-client-map.ts'
-import { readCountryFile } from '../usage/io/country-database.ts'
+import { readCountryFile } from '../usage/io/country-file.ts'
 
 type PathSetting = {
   [Name in SettingName]: (typeof settingDefinitions)[Name]['unit'] extends 'path' ? Name : never
@@ -97,7 +97,12 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
     isFollowed: true,
   },
   'clients.map': { check: reading(readClientMap), isRequired: always, isFollowed: true },
-  'clients.countries': { check: reading(readCountryFile), isRequired: always },
+  'clients.countries': {
+    check: reading(readCountryFile),
+    filesIn: value => (isUrl(value) ? [] : [value]),
+    isRequired: always,
+    isFollowed: true,
+  },
 }
 
 async function requireAddresses(file: string): Promise<void> {

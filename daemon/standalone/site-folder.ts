@@ -133,7 +133,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   const stored = storedContent(store, settings['store.memoryBytesMax'])
   const rules = originRulesOf(settings, options.reachesLocalhost)
   const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
-  const countries = await openCountries(settings['clients.countries'], log)
+  const countries = await openCountries({ settings, log, stack })
   const variants = variantsFrom({ settings, meter, log })
   if (readers !== undefined) {
     readers.each(link => link.send(folderVersion, site))

@@ -25,6 +25,7 @@ export interface EdgeFigures {
   readonly content: Pick<EdgeStatus['content'], 'blocks' | 'bytes' | 'bytesMax'>
   readonly chain: Pick<EdgeStatus['chain'], 'height' | 'healthy' | 'behindMs'>
   readonly checks: readonly CheckResult[]
+  readonly countries?: EdgeStatus['countries']
   /** Number of stored versions. */
   readonly sites: number
   readonly certificates: number
@@ -114,6 +115,7 @@ function figuresOf(status: EdgeStatus, isPrivate: boolean): Omit<EdgeFigures, 'd
     startedAt,
     memoryBytes,
     checks: checkRunning(status, isPrivate),
+    countries: status.countries,
     sites: content.holds.length,
     certificates: status.certificates.held,
     deniedSites: content.deniedSites ?? 0,

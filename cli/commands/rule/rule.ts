@@ -1,6 +1,7 @@
 // `inxt rule add`, `inxt rule list` and `inxt rule remove`.
 
 import { counted } from '../../../base/text/counted.ts'
+import { hasCountries } from '../../../client/rules/old-countries.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
 import type { SiteRequest } from '../../../client/site-request.ts'
 import type { AccountOptions } from '../../open-chain.ts'
@@ -9,6 +10,7 @@ import { siteLabel } from '../../project.ts'
 import { requestFor } from '../../request-for.ts'
 import { canAsk, readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
+import { printCountrySource } from '../country-source.ts'
 import { timeText } from '../publication-options.ts'
 import { type RuleOptions, typedRule } from './typed-rule.ts'
 
@@ -49,6 +51,7 @@ export async function ruleAdd(
       `  ${added.summary}\n` +
       `To remove it: inxt rule remove ${request.site} ${added.id}`,
   )
+  if (hasCountries(rule)) await printCountrySource(request.network)
 }
 
 export async function ruleRemove(typed: string, id: string, options: Options): Promise<void> {
@@ -91,4 +94,6 @@ export async function ruleList(
   ]
   if (rows.length === 0) line(`${request.site} has no rules.`)
   else table(['rule', 'action', 'requests', 'until', 'by', 'note'], rows)
+  if ([...rules, ...fileRules].some(({ when }) => /\bcountry [A-Z]{2}/.test(when)))
+    await printCountrySource(request.network)
 }

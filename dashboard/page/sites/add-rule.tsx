@@ -6,6 +6,7 @@ import type { RuleSuggestion } from '../../../client/requests/suggest-rule.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { countText } from '../format-text.ts'
+import { CountrySource } from './country-source.tsx'
 import { ruleCommand, ruleInput } from './rule-form.ts'
 import { skipTrialField } from './skip-trial.ts'
 
@@ -106,6 +107,7 @@ function RuleFields({ given }: { readonly given: FormValues }) {
           {list('Countries', 'country', 'DE')}
           {list('Header fields', 'header', 'Name: value')}
         </div>
+        <CountrySource />
       </details>
       <details>
         <summary>Exceptions</summary>

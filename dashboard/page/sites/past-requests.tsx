@@ -11,6 +11,7 @@ import { Empty, Warnings } from '../controls/states.tsx'
 import { countText, numberText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { AddRule } from './add-rule.tsx'
+import { CountrySource } from './country-source.tsx'
 import { RequestFacts, RequestTable } from './request-table.tsx'
 
 type Found = ResultOf<'site.readRequests'>
@@ -99,6 +100,7 @@ function Top({ site, top }: Found) {
       tools={<Choice label="Ranking" choices={topKinds} value={kind} choose={choose} />}
     >
       <Shares rows={rows} none="None" />
+      {rows.some(({ note }) => note) && <CountrySource />}
     </Card>
   )
 }

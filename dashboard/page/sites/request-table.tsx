@@ -5,6 +5,7 @@ import type { RequestLogLine } from '../../../client/site-logs.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Facts, Table } from '../controls/layout.tsx'
 import { bytesText, clockText, countText, dayText, msText } from '../format-text.ts'
+import { CountrySource } from './country-source.tsx'
 
 const heads = ['Time', 'Status', 'Request', 'Cache:optional', 'Duration:number optional', 'Client:optional']
 
@@ -73,5 +74,10 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     Size: bytes !== null && bytesText(bytes),
     'Request id': line.id,
   }
-  return <Facts rows={Object.entries(facts).filter(([, value]) => value)} />
+  return (
+    <>
+      <Facts rows={Object.entries(facts).filter(([, value]) => value)} />
+      {line.country && <CountrySource />}
+    </>
+  )
 }

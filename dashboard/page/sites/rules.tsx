@@ -11,6 +11,7 @@ import { agoText, countText, timeText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { AddRule } from './add-rule.tsx'
 import { Bans } from './bans.tsx'
+import { CountrySource } from './country-source.tsx'
 import { Expiry } from './expiry.tsx'
 import type { SiteProps } from './site-state.tsx'
 import { skipTrialField, skipTrialInput, skipTrialOption } from './skip-trial.ts'
@@ -47,6 +48,9 @@ export function Rules({ site: { name } }: SiteProps) {
                 <Row key={listed.id} name={name} listed={listed} />
               ))}
             </Table>
+            {[...rules, ...fileRules].some(({ when }) => /\bcountry [A-Z]{2}/.test(when)) && (
+              <CountrySource />
+            )}
           </>
         )}
       </ReadCard>

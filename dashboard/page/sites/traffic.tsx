@@ -9,6 +9,7 @@ import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { bytesText, numberText, shareText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { CountrySource } from './country-source.tsx'
 import type { SiteProps } from './site-state.tsx'
 
 const periods = [
@@ -133,6 +134,7 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
           text: numberText(requests),
         }))}
       />
+      {title === 'Countries' && <CountrySource />}
     </Card>
   )
   const byEdge = edges

@@ -1,0 +1,18 @@
+// Warns the owner of a country rule if an edge decides it with an old database.
+
+import type { SiteRule } from '../../base/api/rules.ts'
+import { oldDatabaseWarning, oldestCountryDatabase } from '../country-database.ts'
+import type { SiteRequest } from '../site-request.ts'
+import { edgeReports } from '../status.ts'
+
+export const hasCountries = ({ when, unless }: Pick<SiteRule, 'when' | 'unless'>): boolean =>
+  (when?.countries ?? unless?.countries) !== undefined
+
+export async function warnOfOldCountries(
+  { network, onWarning }: SiteRequest,
+  rules: readonly Pick<SiteRule, 'when' | 'unless'>[],
+): Promise<void> {
+  if (onWarning === undefined || !rules.some(hasCountries)) return
+  const database = oldestCountryDatabase((await edgeReports(network)).map(({ status }) => status))
+  if (database?.isOld) onWarning(oldDatabaseWarning(database))
+}

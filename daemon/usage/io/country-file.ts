@@ -1,0 +1,72 @@
+// Reads and validates country databases in the MMDB format (MaxMind, DB-IP, IPinfo), plain or compressed with gzip.
+
+import { readFile } from 'node:fs/promises'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
+import type { Reader, Response } from 'mmdb-lib'
+import { Fault, isFault } from '../../../base/fault.ts'
+import type { CheckUpdate } from '../../../base/io/download-lists.ts'
+import { unreadable } from '../../../base/io/file.ts'
+
+export interface CountryFile {
+  readonly reader: Reader<Response>
+  readonly memory: SharedArrayBuffer
+}
+
+const unpackedBytesMax = 256 * 1024 * 1024
+/** Addresses of universities and registries on three continents, which every database of countries places. */
+const samples = ['18.9.22.69', '193.0.6.139', '133.11.0.1']
+
+export async function openMemory(memory: SharedArrayBuffer): Promise<CountryFile> {
+  const { Reader } = await import('mmdb-lib')
+  return { memory, reader: new Reader(Buffer.from(memory)) }
+}
+
+/** Fault config/invalid. */
+async function openBytes(bytes: Uint8Array, name: string): Promise<CountryFile> {
+  try {
+    const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b
+    const content = isPacked ? await promisify(gunzip)(bytes, { maxOutputLength: unpackedBytesMax }) : bytes
+    const memory = new SharedArrayBuffer(content.length)
+    new Uint8Array(memory).set(content)
+    return await openMemory(memory)
+  } catch (cause) {
+    throw new Fault('config/invalid', `${name} is not an MMDB database`, { cause })
+  }
+}
+
+/** Faults: config/unreadable, config/invalid. */
+export async function readCountryFile(file: string): Promise<CountryFile> {
+  const content = await readFile(file).catch(cause => {
+    throw unreadable(file, cause)
+  })
+  return openBytes(content, file)
+}
+
+export const builtAtOf = ({ reader }: CountryFile): number => reader.metadata.buildEpoch.getTime() || 0
+
+export const objectionToUpdate: CheckUpdate = async update => {
+  try {
+    const file = await openBytes(update, 'it')
+    return samples.every(address => countryIn(file, address))
+      ? undefined
+      : 'it lacks the countries of well-known addresses'
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return error.message
+  }
+}
+
+/** Databases name the country in three ways. */
+export function countryIn({ reader }: CountryFile, address: string): string | undefined {
+  try {
+    const found = reader.get(address) as { country?: unknown; country_code?: unknown } | null
+    const { country, country_code } = found ?? {}
+    const code = country_code ?? (country as { iso_code?: unknown } | undefined)?.iso_code ?? country
+    // DB-IP places reserved networks in ZZ.
+    return typeof code === 'string' && /^(?!ZZ)[A-Z]{2}$/.test(code) ? code : undefined
+  } catch {
+    // Not an IP address, or a damaged database.
+    return undefined
+  }
+}
