@@ -145,8 +145,10 @@ export const cacheSettings = {
     min: 0,
     max: 1024 * gib,
     description:
-      'Disk space for cached responses of 256 KiB or more. The edge always leaves a fifth of the disk free.',
-    advice: 'Raise it if origins have large files. With 0, all cached responses are in memory.',
+      'Disk space for cached responses of 256 KiB or more, which leave a fifth of the disk free. Up to a quarter of ' +
+      'it holds copies of the smaller ones, for the next start.',
+    advice:
+      'Raise it if origins have large files. With 0, the cache is only in memory, and a restart empties it.',
   },
   'cache.heuristicPercent': {
     default: 10,

@@ -119,7 +119,7 @@ export const actions: Steps = {
       if (soak.team.sitesOf('proxy').length > 0) return impossible
       const site = soak.team.addSite('proxy')
       const version = soak.unique('v')
-      soak.origin.set(hostOf(site), version)
+      soak.origin.pages.set(hostOf(site), version)
       return goLive(
         soak,
         site,
@@ -132,8 +132,11 @@ export const actions: Steps = {
   purge: forSite(3, ['proxy'], (soak, site) => {
     const version = soak.unique('v')
     return site.live.change(version, async () => {
-      soak.origin.set(hostOf(site), version)
-      const { result } = await soak.as(soak.actorFor(site), `purge ${site.name} --all`)
+      soak.origin.pages.set(hostOf(site), version)
+      const { result } = await soak.as(
+        soak.actorFor(site),
+        `purge ${site.name} ${soak.pick(['--all', '/', '--prefix /'])}`,
+      )
       // The origin has changed in any case.
       return { result: result === 'confirmed' ? result : ('unknown' as const) }
     })

@@ -24,6 +24,8 @@ const patterns = [
   'objects/*.json',
   '{tenures.json,chain/role.json}',
   '{sites.json,versions.json,registry.bin,usage.sqlite}',
+  'inxt-response-cache/*/responses/*',
+  '{inxt-response-cache/*/purges.json,blocks/half/response-cache.json}',
 ]
 /** Files whose damage would force a full restore on a single server. */
 const patternsWithPeers = ['chain/blocks']

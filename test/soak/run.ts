@@ -12,12 +12,13 @@ import { faults } from './faults.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
-import { openOrigin } from './origin.ts'
+import { Origin } from './origin.ts'
 import { ProtectedPage } from './protected-page.ts'
 import { requestLogActions } from './request-log-actions.ts'
 import { useText } from './resources.ts'
 import { restoreActions } from './restore-actions.ts'
 import { ruleActions } from './rule-actions.ts'
+import { cacheFaults } from './saved-cache.ts'
 import { serverEvents, threadEvents } from './server-events.ts'
 import { addServer, found } from './servers.ts'
 import { Soak } from './soak.ts'
@@ -79,7 +80,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
   const targets = options.breaksSites ? new WatchedTargets(stack) : undefined
   const soak = new Soak({
     network,
-    origin: await openOrigin(network.bed.hub, stack),
+    origin: await Origin.open(network.bed.hub, stack),
     messages: await Messages.open(network.bed.hub, stack, writeLog),
     random: seededRandom(seed),
     actions: {
@@ -97,6 +98,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     faults: Object.fromEntries(
       Object.entries({
         ...faults,
+        ...cacheFaults,
         ...serverEvents,
         ...(options.variesThreads && threadEvents),
         ...(options.hasThefts && theftEvents),

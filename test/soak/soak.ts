@@ -11,6 +11,7 @@ import type { Host } from './host.ts'
 import type { Messages } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
 import type { Network } from './network.ts'
+import type { Origin } from './origin.ts'
 import { type Actor, isKey, type Member, mayChange } from './people.ts'
 import { Reader } from './reader.ts'
 import { Resources } from './resources.ts'
@@ -28,8 +29,7 @@ export const impossible = Symbol('impossible')
 
 export interface SoakSetup {
   readonly network: Network
-  /** The pages of the origin, by host. */
-  readonly origin: Map<string, string>
+  readonly origin: Origin
   readonly messages: Messages
   readonly random: Random
   readonly actions: Steps
@@ -50,7 +50,7 @@ const triesMax = 12
 
 export class Soak {
   readonly network: Network
-  readonly origin: Map<string, string>
+  readonly origin: Origin
   readonly messages: Messages
   readonly browser: Browser
   readonly team: Team
