@@ -40,8 +40,7 @@ export function createBodyFiles({
     filesMax,
     open(sizeBytes, number) {
       if (sizeBytes > bytesMax / 2 || !hasSpace(folder, sizeBytes, spareShare)) return undefined
-      const named = savedIn === undefined ? undefined : openNamed(join(savedIn, `${number}`))
-      const descriptor = named ?? openUnnamed(folder)
+      const descriptor = savedIn === undefined ? openUnnamed(folder) : openNamed(join(savedIn, `${number}`))
       return descriptor === undefined ? undefined : { descriptor, number }
     },
     async write(descriptor, chunks, start) {

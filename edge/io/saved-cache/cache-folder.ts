@@ -31,7 +31,7 @@ const modes = { file: 0o600, folder: 0o700 }
 
 export class CacheFolder implements Numbering {
   readonly seeds: Numbering['seeds']
-  readonly firstFileNumber = Date.now() * 1000
+  readonly firstFileNumber = randomInt(2 ** 47) * 32
   readonly records: string
   readonly bodies: string
   /** Parsed content of purges.json at the start. */

@@ -2,7 +2,7 @@
 // gives up all saved responses if that thread fails.
 
 import { Worker } from 'node:worker_threads'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { variable } from '../../cache/store/layout.ts'
@@ -31,6 +31,7 @@ export class SavedCache implements SavedResponses, AsyncDisposable {
   readonly #stopChecking: () => void
   #saver: { readonly worker: Worker; readonly exited: Promise<void> } | undefined
   #isStopped = false
+  #writing: Promise<void> | undefined
 
   constructor(options: SavedCacheOptions) {
     const { folder, state, log } = options
@@ -56,13 +57,15 @@ export class SavedCache implements SavedResponses, AsyncDisposable {
     if (this.#closing.signal.aborted) throw new Fault('net/unreachable', 'this edge is stopping')
     // The first attempt may have failed.
     if (state.parts.saved.phase === 'abandoned') await folder.invalidate()
-    await folder.writePurges(purges)
+    this.#writing = folder.writePurges(purges)
+    await this.#writing
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#startIfNeeded()
     this.#stopChecking()
     this.#closing.abort()
+    await this.#writing?.catch(withoutFault)
     if (this.#saver === undefined) return
     const { worker, exited } = this.#saver
     worker.ref()
@@ -82,6 +85,7 @@ export class SavedCache implements SavedResponses, AsyncDisposable {
 
   #start(): void {
     const { folder, state, recordBytesMax, bodies, log } = this.#options
+    this.#stopChecking()
     const { memory, release } = state.invite()
     const workerData: SaverData = {
       memory,
