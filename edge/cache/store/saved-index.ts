@@ -13,8 +13,8 @@ const verdicts = ['open', 'trusted', 'refused'] as const
 
 /** Subjects of signals, besides the keys of URLs. */
 const [toSaver, flushed] = [0, 1]
-/** Longest wait of a request for its record. */
-const restoreMs = 2000
+/** Longest wait of a request for its record; shorter while the record may still be refused. */
+const restoreMs = { trusted: 5000, open: 2000, refused: 0 }
 /** Time after the start for which requests also wait for the list of records, and for the verdict. */
 const patienceMs = 5000
 /** Longest delay of the response to an unsafe request. The origin has acted, so a stuck disk must not fail it. */
@@ -59,7 +59,7 @@ export class SavedIndex {
     const table = this.#table
     if (!this.#isExpected(url)) return undefined
     table.transact(() => table.set(variable.wanted + (table.add(variable.wantedCount, 1) % wantedMax), url))
-    return this.#until(url, () => !this.#isExpected(url), restoreMs)
+    return this.#until(url, () => !this.#isExpected(url), restoreMs[this.verdict])
   }
 
   /** Call it after an invalidation. Returns undefined if the URL has no record. */

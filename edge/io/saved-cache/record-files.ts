@@ -92,7 +92,7 @@ export class RecordFiles {
 
   remove(file: RecordFile): void {
     if (file.indexRow === noRow) return
-    fs.rmSync(join(this.#folder, nameOf(file)), { force: true })
+    unlessAbsent(() => fs.unlinkSync(join(this.#folder, nameOf(file))))
     this.#index.settle(file.indexRow, file.url)
     this.#unflushed.push(file.indexRow)
     this.#bytes -= file.bytes
@@ -119,19 +119,17 @@ export class RecordFiles {
   }
 
   #syncFolder(): void {
-    try {
-      syncFolder(this.#folder)
-    } catch (error) {
-      unlessMissing(error)
-    }
+    unlessAbsent(() => syncFolder(this.#folder))
   }
 }
 
-export function namesIn(folder: string): string[] {
+export const namesIn = (folder: string): string[] => unlessAbsent(() => fs.readdirSync(folder)) ?? []
+
+function unlessAbsent<T>(action: () => T): T | undefined {
   try {
-    return fs.readdirSync(folder)
+    return action()
   } catch (error) {
-    return unlessMissing(error) ?? []
+    return unlessMissing(error)
   }
 }
 
