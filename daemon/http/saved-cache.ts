@@ -10,6 +10,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { memoryBytesOf, openOriginState, sliceBytesOf } from './origins.ts'
 
 const sweepMs = 10_000
+const stopMs = 2000
 
 /** Reads two small files, and loads the responses in the background. Fault state/unwritten. */
 export async function openSavedCache(
@@ -26,7 +27,7 @@ export async function openSavedCache(
   const recordBytesMax = Math.floor(Math.min(2 * memoryBytes, diskBytes / 4))
   const bodies = { bytesMax: diskBytes - recordBytesMax, folder: context.folder, savedIn: folder.bodies }
   const state = openOriginState(context, allocateOriginMemory(memoryBytes, undefined, folder), bodies)
-  const saved = stack.use(new SavedCache({ folder, state, recordBytesMax, bodies, log }))
+  const saved = stack.use(new SavedCache({ folder, state, recordBytesMax, bodies, stopMs, log }))
   // No request reaches these responses, but they must not stay on the disk.
   const sweep = async (): Promise<void> => {
     for (const tenure of state.sites()) {

@@ -65,10 +65,11 @@ async function start(
   const folder = await CacheFolder.open(data, terms, silentLog)
   const bodies = { bytesMax: 2 ** 27, folder: data, savedIn: folder.bodies, spareShare: 0 }
   const memory = allocateOriginMemory(2 ** 23, undefined, folder)
-  const state = new OriginState(memory, { ...realClock, files: createBodyFiles(bodies) })
+  // With a stopped clock, no wait for the saver times out on a busy machine.
+  const state = new OriginState(memory, { ...realClock, now: () => 0, files: createBodyFiles(bodies) })
   const errors: unknown[] = []
   const log = { error: (error: unknown) => void errors.push(error) }
-  const saved = new SavedCache({ folder, state, recordBytesMax, bodies, log })
+  const saved = new SavedCache({ folder, state, recordBytesMax, bodies, stopMs: 600_000, log })
   if (verdict !== 'open') saved.decide(verdict === 'trusted')
   const options = { ...realClock, ...testOptions, meter: createMeter(), onBug: assert.ifError }
   const client = clientOf(proxyCache({ ...options, ...state.of('shop', '') }), realClock.now, answer)

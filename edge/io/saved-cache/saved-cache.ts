@@ -16,12 +16,12 @@ export interface SavedCacheOptions {
   readonly state: OriginState
   readonly recordBytesMax: number
   readonly bodies: SaverData['bodies']
+  /** Time that a stop spends on responses that are not saved yet. */
+  readonly stopMs: number
   readonly log: Pick<Log, 'error'>
 }
 
 const checkMs = 500
-/** Time that a stop spends on responses that are not saved yet. */
-const stopMs = 2000
 
 export class SavedCache implements SavedResponses, AsyncDisposable {
   readonly hasEarlierResponses: boolean
@@ -73,7 +73,7 @@ export class SavedCache implements SavedResponses, AsyncDisposable {
       this.#isStopped = true
       void worker.terminate()
     })
-    worker.postMessage(stopMs)
+    worker.postMessage(this.#options.stopMs)
     await exited
   }
 
