@@ -84,9 +84,11 @@ export const cacheSettings = {
     min: 0,
     max: 100_000,
     description:
-      'Maximum number of queued origin requests per site. Each waits up to 30 s for the site’s limit, and up to origin.headMs for its turn at a busy origin.',
+      'Maximum number of queued origin requests per site. Each waits up to 30 s for the site’s limit, ' +
+      'and up to origin.headMs for its turn at a busy origin.',
     advice:
-      'With 0, requests beyond origin.requestsPerSiteMax get 503 at once, and clients do not take turns at a busy origin.',
+      'With 0, requests beyond origin.requestsPerSiteMax get 503 at once, ' +
+      'and clients do not take turns at a busy origin.',
   },
   'origin.bufferBytesMax': {
     default: 100 * mib,

@@ -132,3 +132,16 @@ test('a folder that looks like an action is not asked', async () => {
   await probe()
   assert.deepEqual(asked, ['http://a.test HEAD /'])
 })
+
+test('the cache learns that a single server fails, and that it is back', async () => {
+  let status = 200
+  const { probe, notes } = setUp(whole, { healthPath: '/up' }, () => status)
+  const server = new ServerState(notes, 0)
+  const failures: boolean[] = []
+  for (status of [200, 503, 200, 503]) {
+    await probe()
+    failures.push(server.isFailingAt(realClock.now()))
+  }
+  assert.deepEqual(failures, [false, true, false, true])
+  assert.equal(server.isFailingAt(realClock.now() + 600_000), false)
+})

@@ -4,7 +4,7 @@
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
 // A limit that the owner has stated replaces both rules, and counts each request until its response has ended.
 //
-// A request is *held* if it stays unanswered although it can be in no queue. That is a long poll, and leaves the window.
+// A request is *held* if it stays unanswered although it can be in no queue. Such a long poll leaves the window.
 
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
@@ -66,6 +66,8 @@ export class OriginSlot {
   queuedAt = 0
   /** Whether the request passes the client's backlog, and counts as that of a second client. */
   isAside = false
+  /** Whether the client had more unanswered requests than a browser. */
+  isOfBusyClient = false
   isCounted = false
   isHeld = false
   /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
@@ -85,6 +87,7 @@ export class OriginSlots {
   readonly #counts: SharedCounts
   /** Key of the counts of the whole origin. */
   readonly #all: number
+  readonly #allHeld: number
   readonly #queue: SlotQueue<number>
   readonly #window: OriginWindow
   #lastClient = ''
@@ -95,25 +98,26 @@ export class OriginSlots {
     this.#options = options
     this.#counts = counts
     this.#all = counts.keyOf('origin', options.scope)
+    this.#allHeld = this.#all + count.held
     this.#queue = new SlotQueue({ ...options, scope: this.#all })
     this.#window = new OriginWindow(options, this.#queue)
     this.#lastLane = counts.keyOf('', this.#all)
   }
 
   /** Needs a transaction. Rejects with the reason of the request's signal. */
-  acquire(request: OriginRequest): OriginSlot | Refusal | Promise<OriginSlot | Refusal> {
+  acquire(request: OriginRequest, now: number): OriginSlot | Refusal | Promise<OriginSlot | Refusal> {
     if (request.client !== this.#lastClient) {
       this.#lastClient = request.client
       this.#lastLane = this.#counts.keyOf(clientOf(request.client), this.#all)
     }
     const slot = new OriginSlot(this.#lastLane, request.path)
     const reserved = this.#queue.isAwaited ? Infinity : 0
-    if (this.#take(slot, reserved)) return slot
+    if (this.#take(slot, reserved, now)) return slot
     // The pages of an office must not wait behind its long polls.
     if (this.#isUnlikeBacklog(slot)) {
       slot.lane += lanesApart
       slot.isAside = true
-      if (this.#take(slot, reserved)) return slot
+      if (this.#take(slot, reserved, now)) return slot
     }
     const { waiting, concurrency } = this.#options
     if (waiting === undefined) return this.#wait(request, slot)
@@ -121,6 +125,7 @@ export class OriginSlots {
     if (waiting !== 'none' && waiting.acquire(client))
       return this.#wait(request, slot).finally(() => waiting.release(client))
     if (concurrency !== undefined || (waiting !== 'none' && this.#window.isSaturated)) return tooManyWaiting
+    slot.load = this.#counts.get(this.#all) + 1
     this.#count(slot, 1)
     return slot
   }
@@ -131,7 +136,7 @@ export class OriginSlots {
     const isAdaptive = this.#options.concurrency === undefined
     if (isAnswered && load > 0 && !slot.isHeld) {
       this.#window.noteResponse(sentAt, now)
-      const isBusy = this.#counts.get(slot.lane) >= browserRequests || this.#queue.isAwaited || slot.isWatched
+      const isBusy = slot.isWatched || slot.isOfBusyClient || this.#queue.isAwaited
       if (isBusy && isAdaptive)
         this.#window.add({ sentAt, latencyMs: now - sentAt, load, wasAssured: !slot.isWatched }, now)
     }
@@ -169,11 +174,11 @@ export class OriginSlots {
   /** Whether the origin holds several requests that look like this one. */
   looksLikePoll({ path }: OriginSlot): boolean {
     const counts = this.#counts
-    if (counts.get(this.#all + count.held) < browserRequests) return false
+    if (counts.get(this.#allHeld) < browserRequests) return false
     return counts.get(this.#shapeKey(path, this.#all) + count.held) >= browserRequests
   }
 
-  #take(slot: OriginSlot, reserved: number): boolean {
+  #take(slot: OriginSlot, reserved: number, now: number): boolean {
     const { concurrency } = this.#options
     const load = this.#counts.get(this.#all)
     slot.isLikelyPoll = this.looksLikePoll(slot)
@@ -181,20 +186,23 @@ export class OriginSlots {
     const backlog = this.#counts.get(slot.lane + count.backlog)
     const hasRoom =
       concurrency === undefined
-        ? this.#hasRoom(slot, backlog, load + reserved)
+        ? this.#hasRoom(slot, backlog, load + reserved, now)
         : load + reserved < concurrency
     if (!hasRoom) return false
     slot.isWatched = backlog > 0 || concurrency !== undefined
+    slot.load = load + 1
     this.#count(slot, 1)
     return true
   }
 
-  #hasRoom({ lane, isAside }: OriginSlot, backlog: number, load: number): boolean {
+  #hasRoom(slot: OriginSlot, backlog: number, load: number, now: number): boolean {
+    const { lane, isAside } = slot
     const unanswered = this.#counts.get(lane)
+    slot.isOfBusyClient = unanswered >= browserRequests
     if (unanswered === 0 && !(isAside && this.#window.isSaturated)) return true
     const isGreedy = isAside || unanswered + backlog >= greedyFrom
     if (!isGreedy && unanswered === 1) return true
-    const size = this.#window.sizeAt(this.#options.now())
+    const size = this.#window.sizeAt(now)
     if (load < size) return true
     const assured = isGreedy ? 0 : Math.min(browserRequests, this.#window.isSaturated ? size : Infinity)
     // Long polls without a common shape double their number at each step.
@@ -215,7 +223,7 @@ export class OriginSlots {
       })
     addToBacklog(1)
     try {
-      const take = (reserved: number): boolean => this.#take(slot, reserved)
+      const take = (reserved: number): boolean => this.#take(slot, reserved, this.#options.now())
       return (await this.#queue.wait(lane, take, cancellationOf(request), headMs))
         ? slot
         : `the request has waited ${Math.round(headMs / 1000)} s for its turn at the origin`
@@ -242,7 +250,6 @@ export class OriginSlots {
   #count(slot: OriginSlot, amount: 1 | -1): void {
     slot.isCounted = amount > 0
     this.#counts.add(this.#all, amount)
-    if (amount > 0) slot.load = this.#counts.get(this.#all)
     this.#counts.add(slot.lane, amount)
     if (amount < 0) this.#queue.wake(slot.lane)
   }

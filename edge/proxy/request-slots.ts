@@ -66,12 +66,12 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
     slots.release(turn)
     return slot
   }
-  const admit = (request: OriginRequest): Admission | Promise<Admission> => {
-    const turn = slots.acquire(request)
+  const admit = (request: OriginRequest, at: number): Admission | Promise<Admission> => {
+    const turn = slots.acquire(request, at)
     return turn instanceof Promise ? turn.then(later => enterSite(request, later)) : enterSite(request, turn)
   }
-  const send = (request: OriginRequest, admission: Admission): Promise<Outcome> => {
-    if (typeof admission !== 'string') return admission.send(origin, request, now())
+  const send = (request: OriginRequest, admission: Admission, at: number): Promise<Outcome> => {
+    if (typeof admission !== 'string') return admission.send(origin, request, at)
     onFull?.()
     return Promise.resolve({ failure: 'busy', what: admission })
   }
@@ -80,10 +80,11 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
     request(request) {
       // Visitors can fill the slots. Edges limit the rate of checks themselves.
       if (request.check !== undefined) return origin.request(request)
-      const admission = counts.atomically(() => admit(request))
+      const at = now()
+      const admission = counts.atomically(() => admit(request, at))
       return admission instanceof Promise
-        ? admission.then(later => send(request, later))
-        : send(request, admission)
+        ? admission.then(later => send(request, later, now()))
+        : send(request, admission, at)
     },
   }
 }

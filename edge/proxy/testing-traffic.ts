@@ -1,4 +1,4 @@
-// Test fixture: clients, the slots of one or more edges, and an origin with a queue for its workers, on a virtual clock.
+// Test fixture: clients, the slots of one or more edges, and an origin with workers and a queue, on a virtual clock.
 
 import { Heap } from '../../base/heap.ts'
 import { allocateSharedCache, SharedCache } from '../../base/io/threads/byte-cache.ts'

@@ -225,8 +225,15 @@ describe('a site that is nothing but its origin', () => {
   })
 
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {
-    const { code, stderr } = await run('proxy', 'secure-front', origin.replace('http:', 'https:'))
+    const { code, stderr } = await run(
+      'proxy',
+      'secure-front',
+      origin.replace('http:', 'https:'),
+      '--concurrency',
+      '5',
+    )
     assert.equal(code, 0, stderr)
+    assert.match((await json('proxy', 'secure-front')).rules, /"concurrency": 5/)
     assert.match(stderr, /The start page answers 502/)
   })
 

@@ -260,7 +260,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'small-origin': {
     summary: 'crowds, a scraper, a hang and a restart before two workers of gunicorn',
     command: 'test/small-origin/main.ts',
-    usualS: 106,
+    usualS: 200,
     covers: ['edge'],
     debian: django,
   },

@@ -35,7 +35,7 @@ let visitors = 0
 
 type Begin = (path: string, headers?: object, method?: string) => ClientRequest
 
-/** Sends each request from its own address by default, with a timeout below the 30 s after which gunicorn kills a worker. */
+/** Sends each request from a new address by default, and gives up before gunicorn kills its worker after 30 s. */
 const through =
   (proxy: keyof typeof addresses, site: keyof typeof origins, from?: string): Begin =>
   (path, headers, method = 'GET') =>

@@ -8,6 +8,9 @@ export class SharedFairShare {
   readonly #totalKey: number
   readonly #usersKey: number
   readonly #max: number
+  /** A user's requests arrive together, and then need one hash. */
+  #lastUser: string | undefined
+  #lastKey = 0
 
   constructor(counts: SharedCounts, name: string, max: number) {
     this.#counts = counts
@@ -24,7 +27,7 @@ export class SharedFairShare {
   acquire(user: string, amount = 1): boolean {
     if (amount === 0) return true
     const [counts, max] = [this.#counts, this.#max]
-    const key = counts.keyOf(user, this.#usersKey)
+    const key = this.#keyOf(user)
     return counts.atomically(() => {
       const total = counts.get(this.#totalKey) + amount
       if (isScarce(max, total) && !isFair(max, total, counts.get(key) + amount, counts.get(this.#usersKey)))
@@ -39,7 +42,7 @@ export class SharedFairShare {
   release(user: string, amount = 1): void {
     if (amount === 0) return
     const counts = this.#counts
-    const key = counts.keyOf(user, this.#usersKey)
+    const key = this.#keyOf(user)
     counts.atomically(() => {
       counts.add(key, -amount)
       counts.add(this.#totalKey, -amount)
@@ -48,5 +51,13 @@ export class SharedFairShare {
 
   shareOf(user: string): Share {
     return { acquire: amount => this.acquire(user, amount), release: amount => this.release(user, amount) }
+  }
+
+  #keyOf(user: string): number {
+    if (user !== this.#lastUser) {
+      this.#lastUser = user
+      this.#lastKey = this.#counts.keyOf(user, this.#usersKey)
+    }
+    return this.#lastKey
   }
 }
