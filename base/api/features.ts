@@ -37,7 +37,6 @@ export const features = {
   'conditional-notes': { release: '0.6.0', phrase: 'conditional changes of the kept versions' },
   'query-rules': { release: '0.6.0', phrase: 'conditions on the query' },
   bans: { release: '0.6.0', phrase: 'bans' },
-  'password-forms': { release: '0.6.0', phrase: 'password forms' },
   'origin-concurrency': { release: '0.6.0', phrase: '"concurrency" in _proxy.json' },
 } as const satisfies Record<string, FeatureRow>
 

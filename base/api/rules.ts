@@ -14,6 +14,9 @@ export const ruleLimits = {
   rulesMax: 500,
   /** Hosts, paths, query parameters, user agents and header fields in all rules of a site. */
   patternsMax: 2000,
+  /** Paths in one list. */
+  pathsMax: 20,
+  pathLengthMax: 500,
   /** Addresses and networks in one list. */
   addressesMax: 20_000,
   /** Size of one signed rule as JSON. */
@@ -61,7 +64,7 @@ const conditions = fields({
     50,
     'Host names. `*.example.com` matches every host below example.com.',
   ),
-  paths: anyOf(line(500), 20, 'Path patterns, such as `/admin/*`.'),
+  paths: anyOf(line(ruleLimits.pathLengthMax), ruleLimits.pathsMax, 'Path patterns, such as `/admin/*`.'),
   queries: anyOf(
     fields({ name: line(200), value: v.optional(line(200)) }),
     20,
@@ -148,7 +151,11 @@ export const ruleChange = v.object({
   id: text(/^[0-9a-f]{8}$/, '8 hex digits'),
   at: date,
   summary: about(line(ruleLimits.summaryLengthMax), 'The rule in words, for wallets and the history.'),
-  rule: about(v.optional(siteRule), 'The added rule. A change without it removes the rule `id` permanently.'),
+  rule: about(
+    v.optional(siteRule),
+    'The added rule. A change without it removes the rule `id` permanently. A rule that keeps visitors out has its ' +
+      '`form`, `sessionS` and `queries` encoded in paths below `/.inxt/rule/`.',
+  ),
   added: about(v.optional(v.object({ at: date, by: hex(20) })), 'Date and signer of the removed rule.'),
   by: about(hex(20), 'The signer.'),
   signature: hex(65),
@@ -239,12 +246,14 @@ export type RuleChange = Infer<typeof ruleChange>
 export const isInForce = ({ rule }: Pick<RuleChange, 'rule'>, now: number): boolean =>
   rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
 
-/** Returns what an edge needs for a rule. An edge without it drops the whole rule. */
+export const hasQueries = ({ when, unless }: SiteRule): boolean =>
+  (when?.queries ?? unless?.queries) !== undefined
+
+/** Returns what an edge needs to apply a rule to the right requests. */
 export function featuresOf(rule: SiteRule): Feature[] {
   const features: Feature[] = ['rules']
-  if (rule.when?.queries ?? rule.unless?.queries) features.push('query-rules')
+  if (hasQueries(rule)) features.push('query-rules')
   if (rule.action === 'limit' && rule.banS !== undefined) features.push('bans')
-  if (rule.action === 'password' && rule.form) features.push('password-forms')
   return features
 }
 

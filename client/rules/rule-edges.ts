@@ -1,11 +1,19 @@
 // Reads the rules and bans of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
 import { hasFeature } from '../../base/api/features.ts'
-import { featuresOf, type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import {
+  featuresOf,
+  keepsOut,
+  type RuleChange,
+  ruleApi,
+  ruleLimits,
+  type SiteRule,
+} from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
 import { listed } from '../../base/text/counted.ts'
+import { fromStoredRule, toStoredRule } from '../../edge/rules/stored-rule.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
@@ -47,6 +55,11 @@ const timeoutMs = 15_000
 const signInTestersMax = 5
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
+/** Only this file handles rules in their stored form. */
+const withRule = <Change extends Pick<RuleChange, 'rule'>>(
+  change: Change,
+  convert: typeof toStoredRule,
+): Change => (change.rule === undefined ? change : { ...change, rule: convert(change.rule) })
 const faultLines = (faults: ReadonlyMap<string, Fault>): string =>
   [...faults].map(([address, { message }]) => `\n${address}: ${message}`).join('')
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
@@ -94,7 +107,7 @@ export class RuleEdges implements AsyncDisposable {
     return new RuleEdges(site, rights, reports, await PrivateEdges.open(site.chain))
   }
 
-  /** Returns the edges whose release would ignore this rule. */
+  /** Returns the edges whose release would ignore this rule, or its query. */
   unableFor(rule: SiteRule): MissingFeature | undefined {
     // An edge that lacks an older feature lacks the newer ones too.
     return featuresOf(rule)
@@ -120,7 +133,9 @@ export class RuleEdges implements AsyncDisposable {
       (this.rights.refusal(change.by, 'manage') === undefined &&
         signerOfText(ruleChangeText(holder.network, name, change), change.signature) === change.by)
     return {
-      changes: mergeChanges([...this.#stored.values()], isAuthentic),
+      changes: mergeChanges([...this.#stored.values()], isAuthentic).map(one =>
+        withRule(one, fromStoredRule),
+      ),
       unanswered: addressesOf(this.#reports.filter(({ edge }) => !this.#stored.has(edge))),
     }
   }
@@ -197,9 +212,10 @@ export class RuleEdges implements AsyncDisposable {
   /** Faults: input/invalid, wallet/*. */
   async sign(terms: Omit<RuleChange, 'by' | 'signature'>): Promise<RuleChange> {
     const { wallet, name } = this.#site
-    const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, terms))
+    const stored = withRule(terms, toStoredRule)
+    const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, stored))
     const change = { ...terms, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
-    if (Buffer.byteLength(JSON.stringify(change)) <= ruleLimits.ruleBytesMax) return change
+    if (Buffer.byteLength(JSON.stringify({ ...change, ...stored })) <= ruleLimits.ruleBytesMax) return change
     throw new Fault('input/invalid', `the rule has more than ${ruleLimits.ruleBytesMax} bytes`, {
       hint: 'Split its addresses into several rules.',
     })
@@ -207,7 +223,7 @@ export class RuleEdges implements AsyncDisposable {
 
   /** Returns the addresses of the edges that confirmed. Faults: rule/unconfirmed, or the refusal of all edges. */
   async send(change: RuleChange, warn: (text: string) => void = () => {}): Promise<string[]> {
-    const call = { params: { name: this.#site.name }, body: change, timeoutMs }
+    const call = { params: { name: this.#site.name }, body: withRule(change, toStoredRule), timeoutMs }
     const faults = new Map<string, Fault>()
     const sendTo = async ({ edge }: EdgeReport): Promise<void> => {
       const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, call).catch(asFault)
@@ -215,8 +231,8 @@ export class RuleEdges implements AsyncDisposable {
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
       if (isFault(answer) && !isStored) faults.set(edge.address, answer)
     }
-    const unable = (change.rule && this.unableFor(change.rule)?.addresses) ?? []
-    const reports = this.#reports.filter(({ edge }) => !unable.includes(edge.address))
+    const unable = change.rule && !keepsOut(change.rule) ? this.unableFor(change.rule) : undefined
+    const reports = this.#reports.filter(({ edge }) => !unable?.addresses.includes(edge.address))
     await Promise.all(reports.map(sendTo))
     const confirmed = addressesOf(reports).filter(address => !faults.has(address))
     const [first] = faults.values()

@@ -1,10 +1,11 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
 import { randomBytes } from 'node:crypto'
-import { isInForce, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
+import { isInForce, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { toStoredRule } from '../../edge/rules/stored-rule.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
@@ -53,7 +54,7 @@ export interface AddRuleRequest extends RuleRequest {
   readonly password?: string | undefined
   /** Number of edges that must store the password. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
-  /** Adds the rule although edges of an earlier release ignore it. */
+  /** Adds the rule although edges of an earlier release ignore it, or its query. */
   readonly allowEarlierEdges?: boolean | undefined
 }
 
@@ -83,7 +84,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
     for (const { id, rule } of inForce(changes)) {
       const lacking = edges.unableFor(rule)
       if (lacking && lacking.what !== edges.outdated?.what)
-        request.onWarning?.(`Rule ${id} does not apply at all edges: ${lacking.what}. ${lacking.hint}`)
+        request.onWarning?.(`Rule ${id}: ${lacking.what}. ${effectAtEarlierEdges(rule)} ${lacking.hint}`)
     }
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
@@ -113,10 +114,12 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     const unable = edges.unableFor(rule)
     if (unable) {
       const { addresses, what, hint } = unable
+      // Release 0.4.0 ignores every rule, which the default text of the Fault says.
+      const details = edges.outdated ? {} : { meaning: `${effectAtEarlierEdges(rule)} So it was not added.` }
       if (addresses.length === request.network.edges.length)
-        throw new Fault('rule/unsupported', what, { hint })
-      if (!request.allowEarlierEdges) throw new Fault('rule/unsupported', what)
-      onWarning?.(what)
+        throw new Fault('rule/unsupported', what, { ...details, hint })
+      if (!request.allowEarlierEdges) throw new Fault('rule/unsupported', what, details)
+      onWarning?.(edges.outdated ? what : `${what}. ${effectAtEarlierEdges(rule)}`)
     }
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))
@@ -202,6 +205,9 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
   })
 }
 
+const effectAtEarlierEdges = (rule: SiteRule): string =>
+  `Release 0.5.0 ${keepsOut(rule) ? 'applies the rule whatever the query is' : 'ignores the rule'}.`
+
 const newRuleId = (): string => randomBytes(4).toString('hex')
 
 const signRemoval = (edges: RuleEdges, { id, summary, at, by }: RuleChange): Promise<RuleChange> =>
@@ -250,6 +256,8 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
     throw new Fault('input/invalid', 'a block rule without a condition would block every visitor', {
       hint: 'Specify addresses, countries, user agents or a query. To block everybody, use the path /*.',
     })
+  // A rule that cannot be stored must fail before its password replaces another one.
+  toStoredRule(rule)
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }
 

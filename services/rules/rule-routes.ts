@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { parseJson } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { toStoredRule } from '../../edge/rules/stored-rule.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
@@ -59,6 +60,10 @@ function requireAcceptable(
   if (!isJustSigned('change of a rule', change.at, now))
     throw invalid('the change was not signed recently: is one of the two clocks wrong?')
   if (rule !== undefined && !isInForce(change, now)) throw invalid('the rule has expired already')
+  if (rule !== undefined && toStoredRule(rule) !== rule)
+    throw invalid(
+      'the form or the query of the rule is not encoded, so edges of release 0.5.0 would drop the rule',
+    )
   if (known === undefined) requireRoom(label, [...stored, change], now)
   else if (rule !== undefined)
     throw invalid(known.rule ? `the id ${id} is taken` : `the rule ${id} has been removed`)

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { isInForce, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { fromStoredRule } from '../../edge/rules/stored-rule.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
@@ -82,15 +83,19 @@ function replaces(change: RuleChange, known: RuleChange): boolean {
 /** Fault input/invalid if the changes exceed `factor` times a limit. */
 export function requireRoom(label: string, changes: readonly RuleChange[], now: number, factor = 1): void {
   const rules = changes.filter(change => isInForce(change, now)).map(({ rule }) => rule!)
-  const entries = rules
-    .flatMap(({ when = {}, unless = {} }) => [when, unless])
-    .flatMap(({ hosts = [], paths = [], queries = [], agents = [], headers = [] }) => [
-      ...hosts,
-      ...paths,
-      ...queries,
-      ...agents,
-      ...headers,
-    ])
+  const entries = rules.flatMap(stored => {
+    const { when, unless } = fromStoredRule(stored)
+    // Edges of release 0.5.0 count the paths as they are stored.
+    return [{ ...when, paths: stored.when?.paths }, { ...unless }].flatMap(
+      ({ hosts = [], paths = [], queries = [], agents = [], headers = [] }) => [
+        ...hosts,
+        ...paths,
+        ...queries,
+        ...agents,
+        ...headers,
+      ],
+    )
+  })
   const uses = [
     [rules.length, ruleLimits.rulesMax, 'rules'],
     [

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
+import { toStoredRule } from '../../edge/rules/stored-rule.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
@@ -171,6 +172,22 @@ test("a comparison that never ends is awaited only at a team's own edge", async 
     await first.attempt()
     assert.equal(first.isDone, !isPrivate)
   }
+})
+
+test('a form and a query are accepted only in the form that release 0.5.0 enforces', async () => {
+  const { sign, start } = setUp()
+  const { send, store } = await start(1)
+  const queries = [{ name: 'do' }]
+  const rule = { ...password, form: true, when: { queries } } as const
+  await assert.rejects(send(sign('a', { rule })), /not encoded/)
+  const change = sign('a', { rule: toStoredRule(rule) })
+  await send(change)
+  const packed = store.of('shop')
+  assert.ok(typeof packed === 'object')
+  const [{ effect, when }] = packed.rules as [(typeof packed.rules)[0]]
+  assert.deepEqual([effect, when.queries, when.paths], [{ ...password, form: true }, queries, undefined])
+  const many = toStoredRule({ action: 'block', when: { queries: Array(20).fill(queries[0]) } })
+  assert.throws(() => requireRoom('shop', Array(101).fill({ ...change, rule: many }), 0), /parameters/)
 })
 
 test('an edge without room for a password closes that site until the rule ends', async () => {

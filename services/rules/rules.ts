@@ -5,6 +5,7 @@ import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
+import { fromStoredRule } from '../../edge/rules/stored-rule.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { FirstComparison } from './first-comparison.ts'
@@ -162,7 +163,8 @@ export class RuleStore {
     const now = this.now()
     const changes = this.changesOf(label).filter(change => isInForce(change, now))
     for (const change of changes)
-      if (!this.#packed.has(change)) this.#packed.set(change, packSiteRule(change.id, change.rule!))
+      if (!this.#packed.has(change))
+        this.#packed.set(change, packSiteRule(change.id, fromStoredRule(change.rule!)))
     const snapshot = {
       changes,
       packed: changes.length === 0 ? undefined : packRules(changes.map(one => this.#packed.get(one)!)),

@@ -44,7 +44,7 @@ test('a word that would be ignored, or would widen the rule, is refused', async 
     await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
 })
 
-test('queries, bans and forms need a feature, and other exceptions do not', async () => {
+test('queries and bans need a feature, and forms and other exceptions do not', async () => {
   const rows: [Parameters<typeof typedRule>, string, string][] = [
     [
       ['block', undefined, { exceptHeader: ['A: b'], exceptMethod: ['get'] }],
@@ -57,11 +57,7 @@ test('queries, bans and forms need a feature, and other exceptions do not', asyn
       'status 4xx in 1 s, then ban for 90 minutes',
       'rules,bans',
     ],
-    [
-      ['password', undefined, { secret: 'A', form: true }],
-      'form (secret A, session 7 days)',
-      'rules,password-forms',
-    ],
+    [['password', undefined, { secret: 'A', form: true }], 'form (secret A, session 7 days)', 'rules'],
   ]
   for (const [args, words, features] of rows) {
     const rule = checkRule(await typedRule(...args))

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { SiteRule } from '../../base/api/rules.ts'
+import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
+import { checkRule } from './check-rule.ts'
+import { RulePaths } from './rule-paths.ts'
+import { fromStoredRule, toStoredRule } from './stored-rule.ts'
+
+const queries = [{ name: 'do', value: 'lög*' }, { name: 'id' }]
+const form = { action: 'password', secret: 'USERS', form: true, sessionS: 60 } as const
+const long = Array.from({ length: 20 }, (_, i) => ({ name: `${i}`, value: 'v'.repeat(200) }))
+const rules: SiteRule[] = [
+  { ...form, when: {} },
+  { ...form, when: { paths: ['/*'] }, unless: { paths: ['/open'] }, note: 'a note' },
+  { action: 'password', secret: 'USERS', when: { paths: ['/staff/*'], queries } },
+  { action: 'auth', url: 'http://auth.example/', when: {}, unless: { queries } },
+  { action: 'block', when: { hosts: ['a.example'], queries: long }, unless: { addresses: ['192.0.2.7'] } },
+  { action: 'maintenance', when: { queries }, unless: { queries: [{ name: 'key' }] } },
+]
+
+test('a stored rule that keeps visitors out has only the fields of release 0.5.0, and covers its pages', () => {
+  for (const rule of rules) {
+    const stored = checkRule(toStoredRule(rule))
+    assert.doesNotMatch(JSON.stringify(stored), /"(form|sessionS|queries)"/)
+    assert.ok(new RulePaths(stored.when!.paths, stored.unless?.paths).coversAny([['staff', 'a']]))
+    assert.deepEqual(fromStoredRule(stored), rule)
+  }
+})
+
+test('a rule that is read and stored again keeps its signature', () => {
+  const textOf = (rule: SiteRule) => ruleChangeText('net', 'shop', { id: 'a', at: 1, summary: '', rule })
+  for (const rule of [...rules, form, { ...form, unless: {} }]) {
+    const stored = toStoredRule(checkRule(rule))
+    assert.equal(textOf(toStoredRule(fromStoredRule(JSON.parse(JSON.stringify(stored))))), textOf(stored))
+  }
+})
+
+test('other rules are stored as they are, so release 0.5.0 drops an allow rule with a query', () => {
+  for (const rule of [{ action: 'allow', when: { queries } }, { action: 'block' }] satisfies SiteRule[])
+    assert.equal(toStoredRule(rule), rule)
+})
+
+test('additions that are unknown or invalid leave the wider rule in force', () => {
+  for (const json of [
+    '',
+    'null',
+    '{"form":true}',
+    '{"queries":[]}',
+    '{"queries":[{"name":"a"}],"later":1}',
+  ]) {
+    const paths = ['/*', `/.inxt/rule/${Buffer.from(json).toString('base64url')}`]
+    const stored: SiteRule = { action: 'block', when: { paths } }
+    assert.equal(fromStoredRule(stored), stored)
+  }
+})
+
+test('a rule without room for its form is refused', () => {
+  const withPaths = (length: number) => ({
+    ...form,
+    when: { paths: Array.from({ length }, (_, i) => `/${i}`) },
+  })
+  checkRule(toStoredRule(withPaths(19)))
+  assert.throws(() => toStoredRule(withPaths(20)), { code: 'input/invalid' })
+})

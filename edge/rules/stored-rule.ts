@@ -1,0 +1,62 @@
+// The form in which a rule is signed and stored, so that edges of release 0.5.0 fail closed (docs/decisions/0101).
+//
+// That release drops a rule with an unknown field. So a rule that keeps visitors out carries its queries and its form
+// in additional paths, which can only widen it. Release 0.5.0 applies it to every query, and uses Basic authentication.
+
+import * as v from 'valibot'
+import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+
+const pathStart = '/.inxt/rule/'
+const partPattern = new RegExp(`.{1,${ruleLimits.pathLengthMax - pathStart.length}}`, 'g')
+
+function encode(rule: SiteRule): SiteRule {
+  const { form, sessionS, ...rest } = rule as Extract<SiteRule, { action: 'password' }>
+  if (!keepsOut(rule) || !(form || hasQueries(rule))) return rule
+  const { queries, paths, ...when } = rule.when ?? {}
+  const { queries: exceptQueries, ...unless } = rule.unless ?? {}
+  const json = JSON.stringify({ form, sessionS, queries, exceptQueries, hasPaths: paths && true })
+  const parts = Buffer.from(json).toString('base64url').match(partPattern)!
+  return {
+    ...rest,
+    when: { ...when, paths: [...(paths ?? ['/*']), ...parts.map(part => pathStart + part)] },
+    ...(rule.unless && { unless }),
+  }
+}
+
+/** Returns `rule` itself if it is stored as it is. Fault input/invalid. */
+export function toStoredRule(rule: SiteRule): SiteRule {
+  const stored = encode(rule)
+  if ((stored.when?.paths?.length ?? 0) <= ruleLimits.pathsMax) return stored
+  throw new Fault('input/invalid', 'the rule has too many paths and query parameters', {
+    meaning: `A rule has room for ${ruleLimits.pathsMax} paths, and a form or a query takes at least one.`,
+    hint: 'Split it into several rules.',
+  })
+}
+
+/** A rule whose additions are unknown or invalid applies as it is stored, as it does in release 0.5.0. */
+export function fromStoredRule(stored: SiteRule): SiteRule {
+  const paths = stored.when?.paths ?? []
+  const first = paths.findIndex(path => path.startsWith(pathStart))
+  if (first < 0) return stored
+  const parts = paths.slice(first).map(path => path.slice(pathStart.length))
+  const { queries, exceptQueries, hasPaths, form, sessionS } = decode(parts.join(''))
+  const { success, output } = v.safeParse(siteRule, {
+    ...stored,
+    ...defined({ form, sessionS }),
+    when: defined({ ...stored.when, queries, paths: hasPaths && paths.slice(0, first) }),
+    ...(stored.unless && { unless: defined({ ...stored.unless, queries: exceptQueries }) }),
+  })
+  return success && `${encode(output).when?.paths}` === `${paths}` ? output : stored
+}
+
+function decode(text: string): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(Buffer.from(text, 'base64url').toString()) }
+  } catch {
+    return {}
+  }
+}
+
+const defined = (fields: object): object =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
