@@ -169,6 +169,7 @@ const bans = v.object({
         rule: ruleChange.entries.id,
         at: date,
         untilAt: date,
+        isPartial: about(v.boolean(), 'Whether the ban refuses only cross-site requests and plain HTTP.'),
       }),
     ),
     `The newest ${ruleLimits.listedBansMax} bans.`,

@@ -49,16 +49,16 @@ export function addRules(program: Command): void {
     .option('--keep-path', 'redirect: append the path and query of the request')
     .option(
       '--ban <duration>',
-      'limit: ban a client above the rate from the site, such as for 1h',
+      'limit: ban a client that exceeds the rate for this time, such as 1h',
       durationMs,
     )
     .option(
       '--count-status <status>',
-      'limit: count only such responses, as 404 or 4xx (repeatable)',
+      'limit: count only responses with this status, such as 404 or 4xx (repeatable)',
       collect,
     )
     .option('--form', 'password: ask with a form and set a cookie (default: Basic authentication)')
-    .option('--session <duration>', 'password: lifetime of that cookie (default: 7d)', durationMs)
+    .option('--session <duration>', 'password: lifetime of the cookie of --form (default: 7d)', durationMs)
     .option('--secret <name>', 'password: existing secret to use (default: a prompt, or standard input)')
     .option(
       '--copies <count>',

@@ -14,6 +14,8 @@ export interface ListedBan {
   readonly at: number
   /** End of the last ban, in ms since the epoch. */
   readonly untilAt: number
+  /** Whether the ban refuses only cross-site requests and plain HTTP. */
+  readonly isPartial: boolean
   /** Addresses of the edges with this ban. */
   readonly edges: readonly string[]
 }
@@ -61,11 +63,13 @@ export async function liftBans(request: LiftBansRequest): Promise<Omit<SiteBans,
 
 function mergeBans(answers: readonly EdgeBans[]): Omit<SiteBans, 'unanswered'> {
   const all = answers.flatMap(({ edge, bans }) => bans.map(ban => ({ ...ban, edge })))
-  const bans = [...Map.groupBy(all, ({ client, rule }) => `${client} ${rule}`).values()].map(copies => ({
+  const same = Map.groupBy(all, ({ client, rule, isPartial }) => `${client} ${rule} ${isPartial}`)
+  const bans = [...same.values()].map(copies => ({
     client: copies[0]!.client,
     rule: copies[0]!.rule,
     at: copies.reduce((first, { at }) => Math.min(first, at), Infinity),
     untilAt: copies.reduce((last, { untilAt }) => Math.max(last, untilAt), 0),
+    isPartial: copies[0]!.isPartial,
     edges: copies.map(({ edge }) => edge),
   }))
   const unlisted = answers.reduce((sum, one) => sum + Math.max(0, one.count - one.bans.length), 0)

@@ -22,7 +22,7 @@ async function start(t: Parameters<typeof startEdge>[0], rules: [LimitRule, ...S
         method: 'HEAD',
         target,
         version: '1.1',
-        secure: false,
+        secure: true,
         body: noBody,
         client: pest,
         receivedAt: began,
@@ -49,9 +49,11 @@ test('too many requests ban a client from the whole site, until the ban ends or 
   const late = await send('/a.txt', { receivedAt: began + 599_000, trace })
   assert.deepEqual([late.status, fieldValue(late.fields, 'retry-after'), trace.rule], [429, '1', '0'])
   assert.equal(await statuses('b', { receivedAt: began + 600_000 }), '200')
-  assert.deepEqual(limits.bans.list('shop', ['0'], began + 600_000), [])
+  assert.deepEqual(limits.list('shop', ['0'], began + 600_000), [])
   assert.deepEqual(lift('192.0.2.8'), [])
-  assert.deepEqual(lift('192.0.2.0/24'), [{ client: pest, rule: '0', at: began, untilAt: began + 600_000 }])
+  assert.deepEqual(lift('192.0.2.0/24'), [
+    { client: pest, rule: '0', at: began, untilAt: began + 600_000, isPartial: false },
+  ])
   assert.equal(await statuses('a a a b'), '200 200 429 429')
 })
 
@@ -62,7 +64,37 @@ test('only the named statuses count, and a ban does not renew itself', async t =
   assert.equal(await statuses('x x a', { receivedAt: began + 600_000 }), '404 404 200')
 })
 
-test('a ban covers an IPv6 network, but for its exempt and allowed addresses', async t => {
+test('a page of another site cannot get a visitor banned, and a scraper that imitates one is banned too', async t => {
+  const sending = (...field: [string, string]): Partial<IngressRequest> => ({
+    fields: [['Host', 'shop.example'], field],
+  })
+  const foreign = [
+    sending('Sec-Fetch-Site', 'cross-site'),
+    sending('Sec-Fetch-Site', 'same-site'),
+    sending('Origin', 'https://other.example'),
+    { secure: false },
+  ]
+  for (const [rule, third] of [
+    [limit, 429],
+    [{ ...limit, statuses: ['404'] }, 404],
+  ] satisfies [LimitRule, number][]) {
+    const { statuses, lift } = await start(t, [rule])
+    for (const more of foreign) {
+      assert.equal(await statuses('x x x a', more), `404 404 ${third} 429`)
+      assert.deepEqual(
+        lift().map(ban => [ban.rule, ban.isPartial]),
+        [['0', true]],
+      )
+    }
+    await statuses('x x x x', foreign[0])
+    assert.equal(await statuses('x x x a', sending('Sec-Fetch-Site', 'same-origin')), `404 404 ${third} 429`)
+    assert.equal(lift().length, 2)
+    await statuses('x x x')
+    assert.equal(await statuses('a', foreign[0]), '429')
+  }
+})
+
+test('a ban covers an IPv6 network, except for its exempt and allowed addresses', async t => {
   const { statuses, lift } = await start(t, [
     { ...limit, unless: { addresses: ['2001:db8:1:200::8'] } },
     { action: 'allow', skips: ['limit'], when: { addresses: ['2001:db8:1:200::9'] } },

@@ -31,7 +31,7 @@ export function* problemsOf(rule: SiteRule): Generator<string> {
   if (rule.action === 'limit' && rule.statuses && rule.banS === undefined)
     yield 'a limit that counts responses needs the duration of a ban (--ban)'
   if (rule.action === 'password' && rule.sessionS !== undefined && !rule.form)
-    yield 'only a password with a form (--form) has a session'
+    yield 'a session (--session) needs a password form (--form)'
   if (rule.action === 'auth') yield* serviceProblems(rule)
   if (rule.action !== 'redirect') return
   if (!URL.canParse(rule.to, 'http://site')) yield `${rule.to} is not a valid URL`

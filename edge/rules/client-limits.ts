@@ -1,4 +1,7 @@
 // What the rules of sites remember about clients at one edge: rates, wrong passwords, and bans.
+//
+// A page of another site can make a browser exceed a limit. So a limit with a ban counts such requests separately, and
+// their ban is partial: it refuses only such requests. A scraper that imitates them gains one more budget.
 
 import type { SiteRule } from '../../base/api/rules.ts'
 import type { TableMemory } from '../../base/io/threads/row-table.ts'
@@ -8,9 +11,15 @@ import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/key
 import { type RequestContext, required } from '../request-context.ts'
 import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { allocateBans, type Ban, BanTable } from './ban-table.ts'
+import { mayBeCrossSite } from './cross-site.ts'
 import { banned, tooMany } from './rule-responses.ts'
 
 export type LimitRule = Extract<SiteRule, { action: 'limit' }>
+
+export interface SiteBan extends Ban {
+  /** Whether the ban refuses only cross-site requests and plain HTTP. */
+  readonly isPartial: boolean
+}
 
 /** Shared by all workers. */
 export interface LimitMemory {
@@ -39,19 +48,27 @@ export class ClientLimits {
 
   /** Returns the refusal if the request exceeds the rate. */
   countRequest(context: RequestContext, id: string, rule: LimitRule): IngressResponse | undefined {
-    if (rule.statuses !== undefined || this.#take(context, id, rule)) return undefined
-    return this.#ban(context, id, rule) ?? tooMany(rule)
+    if (rule.statuses !== undefined) return undefined
+    const counter = counterOf(id, rule.banS !== undefined && mayBeCrossSite(context.request))
+    if (this.#take(context, counter, rule)) return undefined
+    return this.#ban(context, counter, rule) ?? tooMany(rule)
   }
 
   countResponse(context: RequestContext, id: string, rule: LimitRule, status: number): void {
-    const counts = rule.statuses?.some(one => one === `${status}` || one === `${Math.floor(status / 100)}xx`)
-    if (counts && !this.#take(context, id, rule)) this.#ban(context, id, rule)
+    if (!rule.statuses?.some(one => one === `${status}` || one === `${Math.floor(status / 100)}xx`)) return
+    const counter = counterOf(id, mayBeCrossSite(context.request))
+    if (!this.#take(context, counter, rule)) this.#ban(context, counter, rule)
   }
 
   /** Returns the refusal if the rule has banned the client. */
   findBan(context: RequestContext, id: string): IngressResponse | undefined {
     const { request } = context
-    const endsAt = this.bans.endOf(required(context, 'site').label, id, networkOf(request.client, 32))
+    const { label } = required(context, 'site')
+    const client = networkOf(request.client, 32)
+    const endsAt = Math.max(
+      this.bans.endOf(label, id, client),
+      mayBeCrossSite(request) ? this.bans.endOf(label, counterOf(id, true), client) : 0,
+    )
     if (endsAt <= request.receivedAt || this.#isSpared(request)) return undefined
     return banned(endsAt - request.receivedAt)
   }
@@ -64,13 +81,26 @@ export class ClientLimits {
     return true
   }
 
+  /** Returns the bans in force that the rules with these ids have imposed. */
+  list(site: string, ids: readonly string[], now: number): SiteBan[] {
+    const counters = new Map(
+      ids.flatMap(rule =>
+        [false, true].map(isPartial => [counterOf(rule, isPartial), { rule, isPartial }] as const),
+      ),
+    )
+    return this.bans
+      .list(site, [...counters.keys()], now)
+      .map(ban => ({ ...ban, ...counters.get(ban.rule)! }))
+  }
+
   /** Ends the bans that overlap an address or a network, and returns them. Their clients are counted afresh. */
-  lift(site: string, rules: ReadonlyMap<string, LimitRule>, now: number, address?: string): Ban[] {
-    const bans = this.bans.list(site, [...rules.keys()], now)
+  lift(site: string, rules: ReadonlyMap<string, LimitRule>, now: number, address?: string): SiteBan[] {
+    const bans = this.list(site, [...rules.keys()], now)
     const lifted = address === undefined ? bans : bans.filter(overlapping(address))
     for (const ban of lifted) {
-      this.#rates.reset(keyOf(site, ban.rule, rules.get(ban.rule)!, ban.client))
-      this.bans.delete(site, ban)
+      const counter = counterOf(ban.rule, ban.isPartial)
+      this.#rates.reset(keyOf(site, counter, rules.get(ban.rule)!, ban.client))
+      this.bans.delete(site, { ...ban, rule: counter })
     }
     return lifted
   }
@@ -91,6 +121,8 @@ export class ClientLimits {
     return check !== undefined || isFromFunction === true || this.bans.spares(client)
   }
 }
+
+const counterOf = (id: string, isPartial: boolean): string => (isPartial ? `${id}/cross-site` : id)
 
 const keyOf = (site: string, purpose: string, { count, periodS }: Rate, client: string): string =>
   `${site} ${purpose} ${count}/${periodS} ${client}`

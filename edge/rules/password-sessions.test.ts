@@ -107,6 +107,14 @@ test('the form has the limit on guesses, a limit on its size, and leads to no ot
   )
 })
 
+test('a page of another site neither signs a visitor in nor uses up the guesses', async t => {
+  const { signIn } = await start(t)
+  const from = (site: string) => ({ headers: { 'sec-fetch-site': site } })
+  for (let i = 0; i < 21; i++) await signIn({ password: `${i}` }, from('cross-site'))
+  assert.equal((await signIn({}, from('same-site'))).headers['set-cookie'], undefined)
+  assert.equal((await signIn({}, from('same-origin'))).headers['set-cookie']?.length, 1)
+})
+
 test('blocks of visitors apply to the form, and blocks of pages do not', async t => {
   const { signIn } = await start(t, {
     rules: [

@@ -17,6 +17,7 @@ import {
 } from '../semantics/message.ts'
 import { targetLengthMax } from '../semantics/request-target.ts'
 import { type AccessGuard, note } from './access-guard.ts'
+import { isCrossSite } from './cross-site.ts'
 import { deletedCookie, hasValidCookie, isPasswordCookie, newCookie } from './password-cookie.ts'
 import { passwordForm, signInPath, signOutPath } from './password-form.ts'
 import { hasUserNames, isAccepted } from './passwords.ts'
@@ -57,7 +58,8 @@ export function changeSession(guard: AccessGuard, { formRules }: RuleSet, contex
     const cookies = [...bySecret.values()].map(rule => deletedCookie(context, rule))
     return seeOther('/', cookies)
   }
-  if (context.request.method !== 'POST') return seeOther('/')
+  // A page of another site could use up the visitor's guesses, or sign the visitor in as another user.
+  if (context.request.method !== 'POST' || isCrossSite(context.request)) return seeOther('/')
   return guard.upgrade(context) ?? signIn(guard, formRules, context)
 }
 

@@ -95,7 +95,7 @@ export function tooMany({ count, periodS }: Rate): IngressResponse {
   return errorPage(text, [['Retry-After', `${waitS}`]])
 }
 
-const banTitle = 'Your address is banned for a while'
+const banTitle = 'Your address is temporarily banned'
 
 export const isBanPage = ({ failure }: IngressResponse): boolean => failure?.startsWith(banTitle) === true
 

@@ -2,8 +2,7 @@
 
 import { isInForce, ruleApi, ruleLimits } from '../../base/api/rules.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import type { Ban } from '../../edge/rules/ban-table.ts'
-import type { LimitRule } from '../../edge/rules/client-limits.ts'
+import type { LimitRule, SiteBan } from '../../edge/rules/client-limits.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Peer } from '../host.ts'
 import type { RuleStore } from './rules.ts'
@@ -34,7 +33,7 @@ export function banRoutes(host: Host, store: RuleStore, ownAddresses: readonly s
   spareEdges()
   return {
     ...serve(ruleApi.listBans, host.publishers, ({ params: { name } }) =>
-      newestOf(limits.bans.list(name, [...banningRules(name).keys()], host.date())),
+      newestOf(limits.list(name, [...banningRules(name).keys()], host.date())),
     ),
     ...serve(ruleApi.liftBans, host.publishers, ({ params: { name }, body: { address } }) =>
       newestOf(limits.lift(name, banningRules(name), host.date(), address)),
@@ -42,7 +41,7 @@ export function banRoutes(host: Host, store: RuleStore, ownAddresses: readonly s
   }
 }
 
-const newestOf = (bans: Ban[]) => ({
+const newestOf = (bans: SiteBan[]) => ({
   bans: bans.sort((a, b) => b.at - a.at).slice(0, ruleLimits.listedBansMax),
   count: bans.length,
 })

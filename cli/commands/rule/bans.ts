@@ -16,10 +16,11 @@ export async function ruleBans(typed: string | undefined, options: Options): Pro
   const { line, table } = createTerminal()
   if (bans.length === 0) return line(`${request.site} has no banned clients.`)
   table(
-    ['client', 'rule', 'since', 'until', 'edges'],
-    bans.map(({ client, rule, at, untilAt, edges }) => [
+    ['client', 'rule', 'refuses', 'since', 'until', 'edges'],
+    bans.map(({ client, rule, at, untilAt, isPartial, edges }) => [
       client,
       rule,
+      isPartial ? 'cross-site, plain HTTP' : 'all requests',
       timeText(at),
       timeText(untilAt),
       listed(edges),

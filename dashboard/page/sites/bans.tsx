@@ -41,14 +41,15 @@ export function Bans({ name }: { readonly name: string }) {
             heads={['Client', 'Banned', 'Ends', 'Actions']}
             empty="No client is banned"
           >
-            {bans.slice(start, end).map(({ client, rule, at, untilAt, edges }) => (
-              <tr key={`${client} ${rule}`}>
+            {bans.slice(start, end).map(({ client, rule, at, untilAt, isPartial, edges }) => (
+              <tr key={`${client} ${rule} ${isPartial}`}>
                 <td>
                   <div class="source">
                     <b>{client}</b>
                   </div>
                   <small class="source" title={edges.join(', ')}>
                     Rule <code>{rule}</code>, at {countText(edges.length, 'edge')}
+                    {isPartial && ', only for cross-site requests and plain HTTP'}
                   </small>
                 </td>
                 <td title={timeText(at)}>{agoText(at)}</td>
