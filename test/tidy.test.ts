@@ -48,6 +48,7 @@ const mayImport: Record<string, readonly string[]> = {
     'content',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
+    'edge/rules/stored-rule.ts',
     'edge/sites',
     'overlay',
     'registry-contract',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SiteRule } from '../../base/api/rules.ts'
-import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { checkRule } from './check-rule.ts'
 import { RulePaths } from './rule-paths.ts'
 import { fromStoredRule, toStoredRule } from './stored-rule.ts'
@@ -27,11 +26,10 @@ test('a stored rule that keeps visitors out has only the fields of release 0.5.0
   }
 })
 
-test('a rule that is read and stored again keeps its signature', () => {
-  const textOf = (rule: SiteRule) => ruleChangeText('net', 'shop', { id: 'a', at: 1, summary: '', rule })
+test('a rule that is read and stored again is the same, so its signature stays valid', () => {
   for (const rule of [...rules, form, { ...form, unless: {} }]) {
     const stored = toStoredRule(checkRule(rule))
-    assert.equal(textOf(toStoredRule(fromStoredRule(JSON.parse(JSON.stringify(stored))))), textOf(stored))
+    assert.deepEqual(toStoredRule(fromStoredRule(JSON.parse(JSON.stringify(stored)))), stored)
   }
 })
 
