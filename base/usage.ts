@@ -14,10 +14,14 @@ export const usageUnits = {
   traffic: {
     requests: 'responses of the site, errors included',
     bytes: 'bytes of bodies that were sent to visitors',
-    'cache-hits': 'responses that needed no other edge and no origin',
+    'cache-hits': 'responses that needed no other edge and no origin, except blocked ones',
     functions: 'responses that functions of the site made',
-    errors: 'responses with status 400 to 599',
+    blocked: 'requests that a rule or a limit refused',
+    errors: 'responses with status 400 to 599, except blocked ones',
     'server-errors': 'responses with status 500 to 599',
+    'page-views': 'HTML pages sent to browsers',
+    'bot-views': 'HTML pages sent to other programs',
+    classified: 'requests examined for blocks and page views; release 0.5.0 examined none',
     'requests-<country>': 'requests from a country, by its two-letter code; for several visitors a day only',
   },
   storage: { 'byte-hours': 'bytes stored, times hours' },
@@ -39,8 +43,9 @@ export const usageUnits = {
 
 /**
  * Retention of traffic details, which are stored separately. Their units are `hour 13`, `hour-errors 13`, `status 404`,
- * `result hit`, `path /about`, and `missing /old` for a path with status 404. For smoke tests, `worked HOST/about`
- * counts successful GETs without a query, and `shared HOST/about` marks a page with several visitors.
+ * `result hit`, `referrer example.org`, `path /about`, and `missing /old` for a path with status 404. For smoke tests,
+ * `worked HOST/about` counts successful GETs without a query, and `shared HOST/about` marks a page with several
+ * visitors.
  */
 export const detailDaysMax = 31
 

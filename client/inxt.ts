@@ -144,7 +144,7 @@ export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './requests/read-requests.ts'
 export type { FollowRequest, RequestLogLine } from './site-logs.ts'
-export type { SiteStatistics, TrafficRequest } from './site-statistics.ts'
+export type { DayStatistics, Referrer, SiteStatistics, TrafficRequest } from './site-statistics.ts'
 
 // ## Rules
 

@@ -106,6 +106,7 @@ import { healthRoutes } from './targets/health-routes.ts'
 import { Targets } from './targets/targets.ts'
 import { type Countries, openCountries } from './usage/io/country-database.ts'
 import { openUsageStore, queriesFile, trafficDetailsFile } from './usage/io/usage-store.ts'
+import { openVisitorKey } from './usage/io/visitor-key.ts'
 import { queryRoutes } from './usage/query-routes.ts'
 import { openZones } from './zones/open-owner-zones.ts'
 
@@ -611,6 +612,8 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     tenures: sites.tenures,
     logs: sites.logs,
     countryOfClient: sites.countryOfClient,
+    hashVisitor: await openVisitorKey(sites.host),
+    siteOfHost: sites.host.sites.labelOf,
     routes: {
       selection: selectionRoutes(
         context,

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { missingMigrations } from '../databases/missing-migrations.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
+import { sketchBytesMax } from '../visitor-sketch.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
 import { pageHost, pagePath } from './smoke-test.ts'
 
@@ -234,6 +235,17 @@ export const publisherApi = defineRoutes({
           unit: v.string(),
           amount: nonNegative,
         }),
+      ),
+      visitors: about(
+        v.optional(
+          v.array(
+            v.object({
+              day: v.string(),
+              sketch: v.pipe(v.string(), v.maxLength(2 * sketchBytesMax), v.base64()),
+            }),
+          ),
+        ),
+        'The HyperLogLog sketch of the visitors of each day, in base64. Edges of 0.5.0 lack it.',
       ),
     }),
   },

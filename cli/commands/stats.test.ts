@@ -7,11 +7,11 @@ import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import type { Usage, UsageReader } from '../../base/usage.ts'
+import type { Usage } from '../../base/usage.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
 import { accessFor } from '../../daemon/chain/testing-access.ts'
 import { createGrantCheck } from '../../daemon/http/check-grant.ts'
-import { createUsageRoute } from '../../daemon/http/usage-route.ts'
+import { createUsageRoute, type UsageRouteOptions } from '../../daemon/http/usage-route.ts'
 import type { Content, Routes } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
@@ -24,7 +24,8 @@ const signing = (wallet: typeof owner) => ({ sign: (text: string) => wallet.sign
 
 const sum = (unit: string, amount: number): Usage => ({ service: 'traffic', site: 'mysite', unit, amount })
 
-const usage: UsageReader = {
+const usage: UsageRouteOptions['usage'] = {
+  readVisitors: () => undefined,
   days: () => ['2026-11-01', '2026-12-21', '2026-12-23'],
   read(day, site) {
     assert.equal(site, 'mysite')
@@ -41,7 +42,7 @@ const usage: UsageReader = {
 }
 
 const honest: Routes = createUsageRoute(
-  { usage, trafficDetails: { days: () => [], read: () => [] } },
+  { usage, trafficDetails: { days: () => [], read: () => [], *readInSteps() {} } },
   createGrantCheck(
     {
       access: accessFor(label => (label === 'mysite' ? [owner] : undefined)),
@@ -90,18 +91,40 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   await gone.close(0)
   edges.push({ ...edges[0]!, httpPort: gone.port })
   const request = { wallet: signing(owner), edges, name: 'mysite', days: 3, now }
-  const { days, services, missingEdges, edges: counted } = await siteStatistics(request)
-  const none = { requests: 0, bytes: 0, cacheHits: 0, functions: 0, errors: 0, serverErrors: 0 }
+  const { days, services, missingEdges, notes, edges: counted } = await siteStatistics(request)
+  const none = {
+    requests: 0,
+    bytes: 0,
+    cacheHits: 0,
+    functions: 0,
+    blocked: 0,
+    errors: 0,
+    serverErrors: 0,
+    visitors: 0,
+    pageViews: 0,
+    botViews: 0,
+    referrers: [],
+    unclassified: 0,
+  }
   assert.deepEqual(days, [
-    { day: '2026-12-21', ...none, requests: 10, bytes: 200, cacheHits: 2, countries: { DE: 6, AT: 2 } },
+    {
+      day: '2026-12-21',
+      ...none,
+      requests: 10,
+      unclassified: 10,
+      bytes: 200,
+      cacheHits: 2,
+      countries: { DE: 6, AT: 2 },
+    },
     { day: '2026-12-22', ...none, countries: {} },
-    { day: '2026-12-23', ...none, requests: 4, bytes: 200, cacheHits: 2, countries: {} },
+    { day: '2026-12-23', ...none, requests: 4, unclassified: 4, bytes: 200, cacheHits: 2, countries: {} },
   ])
   assert.deepEqual(
     counted.map(({ requests }) => requests),
     [7, 7],
   )
   assert.deepEqual(services, [{ service: 'functions', unit: 'cpu-ms', amount: 6 }])
+  assert.match(notes[0]!, /^Until 2026-12-23, 127.0.0.1 served 7 requests with release 0.5.0 or earlier/)
   assert.equal(missingEdges.length, liars.length + 1)
   for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })

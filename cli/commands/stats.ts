@@ -1,9 +1,11 @@
-// `inxt stats`: how many requests a site had, as its edges counted them.
+// `inxt stats`: how many visitors and requests a site had, as its edges counted them.
 
 import { sizeText } from '../../base/bytes.ts'
 import { counted } from '../../base/text/counted.ts'
 import { requireDays } from '../../client/edge-figures.ts'
 import {
+  type DayStatistics,
+  type Referrer,
   readStatistics,
   type SiteStatistics,
   statisticsDaysMax,
@@ -35,13 +37,13 @@ export async function stats(
   for (const found of all) {
     if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
     print(terminal, found)
-    if (found.details !== undefined) printDetails(terminal, found.details)
+    if (found.details !== undefined) printDetails(terminal, found.details, found.referrers)
   }
   const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
   if (counts.length > 0) await printCountrySource(request.network)
 }
 
-function printDetails(terminal: Terminal, details: TrafficDetails): void {
+function printDetails(terminal: Terminal, details: TrafficDetails, referrers: readonly Referrer[]): void {
   const hours = details.hours.slice(-24).map(({ at, requests }) => ({ value: timeText(at), requests }))
   const lists = {
     hour: hours,
@@ -58,15 +60,41 @@ function printDetails(terminal: Terminal, details: TrafficDetails): void {
     )
     terminal.line()
   }
+  if (referrers.length === 0) return
+  terminal.table(
+    ['referrer', 'page views'],
+    referrers.slice(0, rowsShown).map(({ host, pageViews }) => [host, numberText(pageViews)]),
+  )
+  terminal.line()
 }
 
-function print(terminal: Terminal, { name, days, edges, missingEdges, services }: SiteStatistics): void {
+function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void {
+  if (days.every(({ pageViews, botViews }) => pageViews + botViews === 0)) return
+  terminal.table(
+    ['day (UTC)', 'visitors', 'page views', 'bots', 'referrers'],
+    days.map(({ day, visitors, pageViews, botViews, referrers, unclassified }) => [
+      day,
+      ...[visitors, pageViews].map(count => `${unclassified > 0 ? '≥ ' : ''}${numberText(count)}`),
+      shareText(botViews, pageViews + botViews),
+      referrers
+        .slice(0, 3)
+        .map(({ host, pageViews }) => `${host} ${numberText(pageViews)}`)
+        .join(', '),
+    ]),
+  )
+  const method = 'Visitors are estimated from address and browser. Bots are known by their User-Agent.'
+  terminal.line(`  ${terminal.paint('dim', method)}\n`)
+}
+
+function print(terminal: Terminal, statistics: SiteStatistics): void {
+  const { name, days, edges, missingEdges, notes, services } = statistics
   const busiest = Math.max(...days.map(({ requests }) => requests))
   terminal.line()
   if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
   else {
     // Days before the first request say nothing.
     const shown = days.slice(days.findIndex(({ requests }) => requests > 0))
+    printVisitors(terminal, shown)
     const hasCountries = shown.some(({ countries }) => Object.keys(countries).length > 0)
     terminal.table(
       ['day (UTC)', ...columns, ...(hasCountries ? ['countries'] : []), ''],
@@ -94,22 +122,31 @@ function print(terminal: Terminal, { name, days, edges, missingEdges, services }
     )
   }
   for (const { address, why } of missingEdges) printNote(terminal, `without edge ${address}: ${why}`)
+  for (const note of notes) printNote(terminal, note)
   terminal.line()
 }
 
-const columns = ['requests', 'sent', 'from cache', 'functions', 'errors', '5xx']
+const columns = ['requests', 'sent', 'from cache', 'functions', 'blocked', 'errors', '5xx']
 
-function cells({ requests, bytes, cacheHits, functions, errors, serverErrors }: Traffic): string[] {
-  const share = (part: number): string => (requests === 0 ? '' : `${Math.round((100 * part) / requests)} %`)
-  const shares = [share(cacheHits), share(functions)]
-  return [numberText(requests), sizeText(bytes), ...shares, numberText(errors), numberText(serverErrors)]
+function cells({ requests, bytes, cacheHits, functions, blocked, errors, serverErrors }: Traffic): string[] {
+  const shares = [cacheHits, functions].map(part => shareText(part, requests - blocked))
+  return [
+    numberText(requests),
+    sizeText(bytes),
+    ...shares,
+    ...[blocked, errors, serverErrors].map(numberText),
+  ]
+}
+
+function shareText(part: number, whole: number): string {
+  return whole === 0 ? '' : `${Math.round((100 * part) / whole)} %`
 }
 
 /** The three countries with most requests. Those with few visitors are not reported, so the rest has no name. */
-function countriesText({ requests, countries }: SiteStatistics['days'][number]): string {
+function countriesText({ requests, countries }: DayStatistics): string {
   return Object.entries(countries)
     .slice(0, 3)
-    .map(([country, count]) => `${country} ${Math.round((100 * count) / requests)} %`)
+    .map(([country, count]) => `${country} ${shareText(count, requests)}`)
     .join(', ')
 }
 

@@ -134,6 +134,7 @@ const leftOut = [
   'edge.log',
   'countries',
   'requests.sqlite',
+  'visitor-key.json',
   'lost+found',
   'scrubbed',
   'cut-off-work.json',

@@ -106,8 +106,8 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
       edge.at += statusMs
       return { names: ++edge.statusReads } as EdgeStatus
     },
-    usage: { read: () => assert.fail('nobody asks'), days: () => [] },
-    trafficDetails: { read: () => assert.fail('nobody asks'), days: () => [] },
+    usage: { read: () => assert.fail('nobody asks'), days: () => [], readVisitors: () => undefined },
+    trafficDetails: { read: () => assert.fail('nobody asks'), days: () => [], *readInSteps() {} },
     functionLog: () => assert.fail('nobody asks'),
     isPublic: async () => true,
     holders: lookUp,

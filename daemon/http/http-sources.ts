@@ -26,6 +26,7 @@ import type { Network } from '../live-network.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
 import type { Reachability } from '../reachability/io/check-other-edges.ts'
 import type { Countries } from '../usage/io/country-database.ts'
+import type { HashVisitor } from '../usage/io/visitor-key.ts'
 import type { CidSubdomains } from './roots-with-subdomain.ts'
 import type { UploadsOptions } from './upload-routes.ts'
 
@@ -48,6 +49,8 @@ export interface HttpSources {
   readonly preview: UploadsOptions['preview']
   readonly otherVersions: VersionsPart
   readonly countryOfClient: Countries
+  readonly hashVisitor: HashVisitor
+  readonly siteOfHost: (host: string) => string | undefined
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
   /** The gateway for ENS and IPFS sites, at hosts outside the network. */

@@ -7,6 +7,7 @@ import { createUsageRoute } from './usage-route.ts'
 test('the statistics leave out the rows for smoke tests', async () => {
   const reader = (units: string[]) => ({
     days: () => ['2026-01-01'],
+    readVisitors: () => undefined,
     read: () => units.map(unit => ({ service: 'traffic', site: 'shop', unit, amount: 2 })),
   })
   const trafficDetails = reader(['path /a', 'worked shop.inxt/a', 'shared shop.inxt/a'])

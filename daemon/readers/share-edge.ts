@@ -96,20 +96,23 @@ export function receiveTraffic(
   const { countryOfClient, watch, reachability, services, tenures, readers } = sources
   const { suspects, quiet } = reachability.connect(ingress)
   receiveFailures(readers.group, failure => suspects.add(failure))
+  const isOwnHost = (site: string, host: string): boolean =>
+    host.endsWith(`.${site}.${settings['edge.suffix']}`) || sources.siteOfHost(host) === site
   const store = storeTraffic({
     usage,
+    hashVisitor: sources.hashVisitor,
     tenureOf: site => tenures.keyOf(site),
     isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,
     countries: countCountries(usage, countryOfClient, Date.now, realRandom),
-    details: new TrafficDetails(trafficDetails, Date.now),
+    details: new TrafficDetails(trafficDetails, Date.now, isOwnHost),
     onAnswers(site, requests, errors, host) {
       watch.onAnswers(site, requests, errors, host)
       if (isForReaders(host, settings['edge.suffix'])) quiet.add(site, requests)
     },
   })
   const collect = shareTraffic(readers.group, report => {
-    const { requests, hits, serverErrors } = report.sums
-    if (requests > hits + serverErrors) suspects.addSuccess(report.site)
+    const { requests, hits, blocked, serverErrors } = report.sums
+    if (requests > hits + blocked + serverErrors) suspects.addSuccess(report.site)
     store(report)
   })
   return () => Promise.all([collect(), readers.meters.collect()])

@@ -5,7 +5,13 @@ import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
-import { fieldValue, hasField, type IngressResponse } from '../../edge/semantics/message.ts'
+import {
+  fieldValue,
+  hasField,
+  type IngressResponse,
+  type RequestTrace,
+} from '../../edge/semantics/message.ts'
+import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
 
 export interface Payer {
   readonly site: string
@@ -18,6 +24,8 @@ const noSums = () => ({
   bytes: 0,
   hits: 0,
   functions: 0,
+  /** Refused requests, which are neither hits nor errors. */
+  blocked: 0,
   errors: 0,
   serverErrors: 0,
   /** Server errors that no client can choose to get. */
@@ -36,6 +44,8 @@ export interface RequestDetails
   readonly statuses: Map<number, number>
   /** Successful GETs without a query or Authorization. */
   readonly worked: Map<string, PageVisits>
+  readonly pages: PageViews
+  errors: number
 }
 
 export interface TrafficReport extends Payer {
@@ -73,22 +83,36 @@ export class TrafficCounter {
     this.#options = options
   }
 
-  readonly count: OnResponse = (host, response, bytes, client, path, request) => {
+  readonly count: OnResponse = (host, response, bytes, client, path, request, trace) => {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
-    const { status, fields, source } = response
+    const { status, fields } = response
     const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
-    if (status >= 400) sums.errors++
-    const isComputed = source?.()?.from === 'function'
-    if (isComputed) sums.functions++
-    if (status >= 500 && failsVisitor(response, request)) sums.failures++
-    if (status >= 500) sums.serverErrors++
-    // RFC 9211: a cache that forwarded a request says `fwd`.
-    else if (!isComputed && fieldValue(fields, 'cache-status')?.includes('fwd=') !== true) sums.hits++
+    let result = cacheResultOf(response)
+    if (result === 'edge' && isRefusal(response, trace)) {
+      result = 'blocked'
+      sums.blocked++
+    } else {
+      if (status >= 400) {
+        sums.errors++
+        details.errors++
+      }
+      if (result === 'function') sums.functions++
+      if (status >= 500 && failsVisitor(response, request)) sums.failures++
+      if (status >= 500) sums.serverErrors++
+      // RFC 9211: a cache that forwarded a request says `fwd`.
+      else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
+    }
+    if (request?.method === 'GET' && mayBePage(response)) {
+      const { pages } = details
+      this.#detailCount -= pages.size
+      countPageView(pages, host, client, request.fields, response)
+      this.#detailCount += pages.size
+    }
     details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
-    this.#add(details.results, cacheResultOf(response))
+    this.#add(details.results, result)
     this.#add(details.clients, client)
     const hasWorked = isPage(response) && isRepeatable(path, request)
     if (hasWorked) this.#addVisit(details.worked, path, client)
@@ -146,6 +170,8 @@ export class TrafficCounter {
       worked: new Map(),
       missing: new Map(),
       clients: new Map(),
+      pages: noPageViews(),
+      errors: 0,
     }
     const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
     this.#hosts.set(counts.host, counts)
@@ -157,6 +183,14 @@ export class TrafficCounter {
     this.#detailCount -= sizeOf(details)
     this.#options.send({ ...payer, host, sums, details })
   }
+}
+
+/** Takes a response that came from no file, function or origin of the site. */
+function isRefusal({ status, failure }: IngressResponse, trace: RequestTrace | undefined): boolean {
+  const hasRule = trace?.rule !== undefined
+  if (status === 401 || status === 403 || status === 429) return hasRule || failure !== undefined
+  // The sign-in service of a rule sends the client to its form.
+  return hasRule && trace.origin !== undefined && status >= 302 && status <= 307 && status !== 304
 }
 
 /** A stream of events never ends, so a smoke test would wait for it in vain. */
@@ -178,5 +212,5 @@ function failsVisitor({ status, fields }: IngressResponse, request: Parameters<O
   return fieldValue(request?.fields ?? [], 'user-agent') !== smokeTestAgent
 }
 
-const sizeOf = ({ results, path, worked, missing, clients }: RequestDetails): number =>
-  results.size + path.size + worked.size + missing.size + clients.size
+const sizeOf = ({ results, path, worked, missing, clients, pages }: RequestDetails): number =>
+  results.size + path.size + worked.size + missing.size + clients.size + pages.size

@@ -16,7 +16,11 @@ function counting() {
     },
     onCollectInSteps: (report: () => Work<void>) => void (collect = report),
   }
-  const details = new TrafficDetails(usage, () => clock.now)
+  const details = new TrafficDetails(
+    usage,
+    () => clock.now,
+    (site, host) => host === `www.${site}`,
+  )
   const counter = new TrafficCounter({
     payerOf: site => ({ site, tenure: site }),
     epoch: () => 0,
@@ -34,6 +38,15 @@ function counting() {
       const response = emptyResponse(status, [])
       for (let i = 0; i < 2; i++)
         counter.count('mysite', response, 0, client, target.split('?')[0]!, { method, target, fields })
+      counter.report()
+    },
+    refer(host: string) {
+      const fields: Field[] = [
+        ['User-Agent', 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0'],
+        ['Referer', `https://${host}/`],
+      ]
+      const page = emptyResponse(200, [['Content-Type', 'text/html']])
+      counter.count('mysite', page, 0, '192.0.2.1', '/', { method: 'GET', target: '/', fields })
       counter.report()
     },
     collected(betweenSteps = (): void => {}) {
@@ -99,6 +112,15 @@ test('a scan adds few rows, and does not hide a page that becomes popular after 
   assert.equal(paths.size, 20)
   visit('/news', 50)
   assert.equal(collected()['path /news'], 50)
+})
+
+test("referrers are bounded, and the site's own hosts are none", () => {
+  const { refer, collected } = counting()
+  const referrers = () => Object.entries(collected()).filter(([unit]) => unit.startsWith('referrer '))
+  for (const host of ['www.mysite', 'www.news.example', 'news.example']) refer(host)
+  assert.deepEqual(referrers(), [['referrer news.example', 2]])
+  for (let i = 0; i < 5000; i++) refer(`spam${i}.example`)
+  assert.equal(referrers().length, 19)
 })
 
 test('a report pauses after each site, and loses no request that arrives meanwhile, also at midnight', () => {

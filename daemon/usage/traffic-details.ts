@@ -1,4 +1,4 @@
-// Counts the requests of each site by hour, status, cache result and path. The units are those of base/usage.ts.
+// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of base/usage.ts.
 //
 // Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
 // as one with a token, never reaches the disk.
@@ -11,7 +11,9 @@ import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 import type { RequestDetails } from './traffic-counter.ts'
 
 const rules: KeyRules = { requestsMin: 2, namesPerDoubling: 20, unnamedMax: 500, sharedMax: 100_000 }
-const pathKinds = ['path', 'missing', 'worked'] as const
+/** A host is no secret, and most referrers of a small site send one visitor. */
+const referrerRules: KeyRules = { ...rules, requestsMin: 1 }
+const listKinds = ['path', 'missing', 'worked', 'referrer'] as const
 const hourMs = 3_600_000
 
 /** `visitor` is a short hash of the first visitor's address. Pages with several visitors are preferred. */
@@ -24,16 +26,23 @@ interface SiteCounts {
   readonly missing: FrequentKeys
   /** The keys begin with the host. */
   readonly worked: Pages
+  readonly referrer: FrequentKeys
+  errors: number
 }
+
+type IsOwnHost = (site: string, host: string) => boolean
 
 export class TrafficDetails {
   readonly #usage: Pick<UsageLog, 'add'>
   readonly #now: () => number
+  readonly #isOwnHost: IsOwnHost
   readonly #sites = new Map<string, SiteCounts>()
   readonly #space: KeySpace = { rules, keys: 0 }
+  readonly #referrerSpace: KeySpace = { rules: referrerRules, keys: 0 }
   #day = 0
 
-  constructor(usage: Pick<UsageLog, 'add' | 'onCollectInSteps'>, now: () => number) {
+  constructor(usage: Pick<UsageLog, 'add' | 'onCollectInSteps'>, now: () => number, isOwnHost: IsOwnHost) {
+    this.#isOwnHost = isOwnHost
     this.#usage = usage
     this.#now = now
     usage.onCollectInSteps(() => this.#report())
@@ -46,6 +55,9 @@ export class TrafficDetails {
     if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
     for (const [status, count] of details.statuses) statuses.set(status, (statuses.get(status) ?? 0) + count)
     for (const [result, count] of details.results) results.set(result, (results.get(result) ?? 0) + count)
+    counts.errors += details.errors
+    for (const [referrer, count] of details.pages.referrers)
+      if (!this.#isOwnHost(site, referrer)) counts.referrer.add(referrer.replace(/^www\./, ''), count)
     for (const kind of ['path', 'missing'] as const)
       for (const [path, count] of details[kind]) counts[kind].add(path, count)
     for (const [path, { requests, onlyClient }] of details.worked) {
@@ -61,7 +73,15 @@ export class TrafficDetails {
     let counts = this.#sites.get(site)
     if (counts === undefined) {
       const paths = (): Pages => new FrequentKeys(this.#space)
-      counts = { statuses: new Map(), results: new Map(), path: paths(), missing: paths(), worked: paths() }
+      counts = {
+        statuses: new Map(),
+        results: new Map(),
+        path: paths(),
+        missing: paths(),
+        worked: paths(),
+        referrer: new FrequentKeys(this.#referrerSpace),
+        errors: 0,
+      }
       this.#sites.set(site, counts)
     }
     return counts
@@ -77,7 +97,7 @@ export class TrafficDetails {
       if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
       if (isNewDay) {
         this.#sites.delete(site)
-        for (const kind of pathKinds) counts[kind].clear()
+        for (const kind of listKinds) counts[kind].clear()
       }
       yield
     }
@@ -90,12 +110,13 @@ export class TrafficDetails {
     for (const [status, requests] of counts.statuses) {
       add(`status ${status}`, requests)
       add(`hour ${hour}`, requests)
-      if (status >= 400) add(`hour-errors ${hour}`, requests)
     }
+    if (counts.errors > 0) add(`hour-errors ${hour}`, counts.errors)
+    counts.errors = 0
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)
     counts.statuses.clear()
     counts.results.clear()
-    for (const kind of pathKinds)
+    for (const kind of listKinds)
       counts[kind].report((path, { requests, isPreferred }) => {
         add(`${kind} ${path}`, requests)
         if (isPreferred) add(`shared ${path}`, 1)

@@ -5,7 +5,13 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Usage } from '../../base/usage.ts'
 import { serveHttp } from '../../edge/io/server.ts'
-import { bytesResponse, type IngressResponse } from '../../edge/semantics/message.ts'
+import { forbidden, tooMany } from '../../edge/rules/rule-responses.ts'
+import {
+  bytesResponse,
+  emptyResponse,
+  emptyTrace,
+  type IngressResponse,
+} from '../../edge/semantics/message.ts'
 import { testHosts } from '../readers/testing-hosts.ts'
 import { openTraffic, shareTraffic } from '../readers/traffic.ts'
 import { storeTraffic } from './traffic-usage.ts'
@@ -39,8 +45,15 @@ async function counting(t: TestContext) {
   const reports: (Usage & { formerTenure: string | undefined })[] = []
   const visits: string[] = []
   const paths = new Set<string>()
+  const answers: number[] = []
+  let reportAnswers = (): void => {}
   const store = storeTraffic({
-    usage: { add: (report, formerTenure) => void reports.push({ ...report, formerTenure }), onCollect() {} },
+    usage: {
+      add: (report, formerTenure) => void reports.push({ ...report, formerTenure }),
+      addVisitor() {},
+      onCollect: report => void (reportAnswers = report),
+    },
+    hashVisitor: () => 0,
     tenureOf: site => network.names.get(site)!.tenure,
     isServed: site => network.names.has(site),
     countries: { add: (site, client) => void visits.push(`${site} ${client}`) },
@@ -49,12 +62,14 @@ async function counting(t: TestContext) {
         for (const one of [...path.keys(), ...missing.keys(), ...worked.keys()]) paths.add(one)
       },
     },
-    onAnswers() {},
+    onAnswers: (_, requests) => void answers.push(requests),
   })
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())
   const onResponse = openTraffic({ link, stack }, 'inxt', table)
-  return { network, table, reports, visits, paths, onResponse, collect: shareTraffic(network.group, store) }
+  const share = shareTraffic(network.group, store)
+  const collect = () => share().then(() => reportAnswers())
+  return { network, table, reports, visits, paths, answers, onResponse, collect }
 }
 
 test('requests before a sale count for the seller, although they are reported after it', async t => {
@@ -71,6 +86,27 @@ test('requests before a sale count for the seller, although they are reported af
     [undefined, 9],
   ])
   assert.deepEqual([...paths], ['/of-the-buyer'])
+})
+
+test('blocked requests are neither hits nor errors, and do not hide a failing site', async t => {
+  const { reports, answers, onResponse, collect } = await counting(t)
+  const respond = (response: IngressResponse, trace = {}) =>
+    onResponse('mysite.inxt', response, 0, '192.0.2.1', '/', undefined, { ...emptyTrace(), ...trace })
+  const bySignIn = { rule: 'auth', origin: 'http://sign-in.example' }
+  respond(forbidden(), { rule: 'block' })
+  respond(tooMany({ count: 1, periodS: 1 }))
+  respond({ ...emptyResponse(401, []), isRelayed: true }, bySignIn)
+  respond(emptyResponse(302, []), bySignIn)
+  // The origin refuses a visitor whom a rule has admitted.
+  respond(emptyResponse(403, [['Cache-Status', 'inxt; fwd=uri-miss']]), bySignIn)
+  await collect()
+  assert.deepEqual(Object.fromEntries(reports.map(({ unit, amount }) => [unit, amount])), {
+    requests: 5,
+    classified: 5,
+    blocked: 4,
+    errors: 1,
+  })
+  assert.deepEqual(answers, [1])
 })
 
 test('sums stay exact with more hosts and paths than a thread keeps', async t => {
@@ -118,5 +154,11 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
   assert.equal(bytes, 1500 + (requests - 4) * 10)
   assert.deepEqual(new Set(visits), new Set(['mysite 127.0.0.1']))
   assert.deepEqual(paths, new Set(Object.keys(pages)))
-  assert.deepEqual(others, { 'cache-hits': requests - 3, functions: 1, errors: 2, 'server-errors': 1 })
+  assert.deepEqual(others, {
+    classified: requests,
+    'cache-hits': requests - 3,
+    functions: 1,
+    errors: 2,
+    'server-errors': 1,
+  })
 })

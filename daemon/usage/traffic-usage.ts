@@ -1,22 +1,24 @@
 // Stores what visitors of each site requested and received, for `inxt stats` and payments.
 //
 // No address of a visitor is kept. visitor-countries.ts counts roughly where visitors are, and traffic-details.ts what
-// they requested.
+// they requested. Distinct visitors are counted in a sketch (base/visitor-sketch.ts).
 
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import type { UsageStore } from './io/usage-store.ts'
+import type { HashVisitor } from './io/visitor-key.ts'
 import type { TrafficReport } from './traffic-counter.ts'
 import type { TrafficDetails } from './traffic-details.ts'
 import type { CountryCount } from './visitor-countries.ts'
 
 export interface TrafficSinks {
-  readonly usage: Pick<UsageStore, 'add' | 'onCollect'>
+  readonly usage: Pick<UsageStore, 'add' | 'addVisitor' | 'onCollect'>
+  readonly hashVisitor: HashVisitor
   readonly tenureOf: (site: string) => string
   /** Decides for a thread that had no record of the site. */
   readonly isServed: (site: string, host: string) => boolean
   readonly countries: CountryCount
   readonly details: Pick<TrafficDetails, 'add'>
-  /** Called with the sums of all threads, before usage is written or read. */
+  /** Called with the sums of all threads, without blocked requests, before usage is written or read. */
   readonly onAnswers: (site: string, requests: number, failures: number, host: string) => void
 }
 
@@ -35,20 +37,37 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
   const addAnswers = ({ host, site, sums }: TrafficReport): void => {
     if (answers.size >= hostsMax || (answers.get(host)?.site ?? site) !== site) reportAnswers()
     const { requests = 0, failures = 0 } = answers.get(host) ?? {}
-    answers.set(host, { site, requests: requests + sums.requests, failures: failures + sums.failures })
+    answers.set(host, {
+      site,
+      requests: requests + sums.requests - sums.blocked,
+      failures: failures + sums.failures,
+    })
   }
   return report => {
     const { host, site, tenure, sums, details } = report
     if (tenure === undefined && !sinks.isServed(site, parseAuthority(host).host)) return
     const formerTenure = tenure === sinks.tenureOf(site) ? undefined : tenure
-    const { requests, bytes, hits, functions, errors, serverErrors } = sums
-    const amounts = { requests, bytes, 'cache-hits': hits, functions, errors, 'server-errors': serverErrors }
+    const { requests, bytes, hits, functions, blocked, errors, serverErrors } = sums
+    const amounts = {
+      requests,
+      classified: requests,
+      bytes,
+      'cache-hits': hits,
+      functions,
+      blocked,
+      errors,
+      'server-errors': serverErrors,
+      'page-views': details?.pages.views ?? 0,
+      'bot-views': details?.pages.botViews ?? 0,
+    }
     for (const [unit, amount] of Object.entries(amounts))
       if (amount > 0) usage.add({ service: 'traffic', site, unit, amount }, formerTenure)
-    if (requests > 0) addAnswers(report)
+    if (requests > blocked) addAnswers(report)
     // The buyer of a name must not see the last paths of the seller. Nothing is billed by these.
     if (details === undefined || formerTenure !== undefined) return
     sinks.details.add(site, details, parseAuthority(host).host)
     for (const [client, count] of details.clients) sinks.countries.add(site, client, count)
+    for (const [client, agents] of details.pages.visitors)
+      for (const agent of agents) usage.addVisitor(site, sinks.hashVisitor(`${site} ${client} ${agent}`))
   }
 }

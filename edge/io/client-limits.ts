@@ -14,6 +14,7 @@ import {
   type Handler,
   type IngressRequest,
   type IngressResponse,
+  type RequestTrace,
 } from '../semantics/message.ts'
 import { FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
@@ -28,6 +29,7 @@ export type OnResponse = (
   client: string,
   path: string,
   request?: Pick<IngressRequest, 'method' | 'target' | 'fields'>,
+  trace?: RequestTrace,
 ) => void
 
 /** `origin` is the origin that was tried: '' if one may have been, and undefined if none was. */

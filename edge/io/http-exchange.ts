@@ -126,6 +126,7 @@ export class Exchange {
       this.#client.network,
       path,
       this.#request,
+      this.#trace,
     )
     if (path !== probePath && this.#isLogged()) this.#log(this.#final)
   }

@@ -11,7 +11,7 @@ import { type Publication, publishFolder } from '../../client/publish/publish.ts
 import type { SiteVersion } from '../../client/publish/version-history.ts'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite, loadPage } from '../harness/reader.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
 import { shareDevnet } from './suite-devnet.ts'
@@ -83,6 +83,33 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
       return (after.missingEdges.length === 0 && served.every(bytes => bytes === 3)) || undefined
     })
     assert.match(await succeed('inxt stats mysite --days 1'), /day \(UTC\) +requests/)
+  })
+
+  test("a visitor at every edge counts once, and the edges' own checks do not count", async () => {
+    await succeed('inxt publish mysite visited')
+    const browser = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0'
+    for (const { address, httpPort: port } of edges)
+      for (const [agent, referer] of [
+        [browser, 'https://www.news.example/item?id=1'],
+        [browser, 'https://www.visited.inxt/'],
+        ['curl/8.5.0', 'https://spam.example/'],
+      ])
+        await loadPage({
+          address,
+          port,
+          host: 'visited.inxt',
+          path: '/',
+          headers: { 'user-agent': agent!, referer: referer! },
+        })
+    const { days, referrers, notes } = await json<SiteStatistics>('inxt stats visited --days 2')
+    const sum = (key: 'visitors' | 'pageViews' | 'botViews'): number => days[0]![key] + days[1]![key]
+    assert.deepEqual([sum('pageViews'), sum('botViews')], [2 * edges.length, edges.length])
+    assert.equal(sum('visitors'), days.filter(({ pageViews }) => pageViews > 0).length)
+    assert.deepEqual([referrers, notes], [[{ host: 'news.example', pageViews: edges.length }], []])
+    assert.match(
+      await succeed('inxt stats visited'),
+      /visitors +page views +bots +referrers\n.* news\.example \d/,
+    )
   })
 
   test('the commands of the manual for earlier versions', async () => {

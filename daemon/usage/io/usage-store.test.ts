@@ -8,6 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import type { Usage } from '../../../base/usage.ts'
+import { VisitorSketch } from '../../../base/visitor-sketch.ts'
 import { ann, bob, TestNetwork } from '../../../services/testing-host.ts'
 import { openUsageStore, type UsageStoreOptions } from './usage-store.ts'
 
@@ -25,6 +26,27 @@ const optionsIn = (folder: string): UsageStoreOptions => ({ folder, log: silentL
 const requests = (site: string, amount: number): Usage => {
   return { service: 'traffic', site, unit: 'requests', amount }
 }
+
+test('a visitor counts once a day, also over a restart, and leaves with the day', async t => {
+  const folder = await folderOf(t)
+  const visit = async (day: number, ...visitors: number[]) => {
+    const store = await openUsageStore({
+      ...optionsIn(folder),
+      daysMax: 2,
+      now: () => firstDay + day * dayMs,
+    })
+    store.add(requests('shop', 1))
+    for (const visitor of visitors) store.addVisitor('shop', visitor << 24)
+    store.days()
+    const sketches = [1, 2, 3].map(date => store.readVisitors(`2026-01-0${date}`, 'shop'))
+    store.close()
+    return sketches.map(bytes => bytes && new VisitorSketch().merge(bytes).estimate())
+  }
+  await visit(0, 1, 2, 1)
+  assert.deepEqual(await visit(0, 2, 3), [3, undefined, undefined])
+  await visit(1, 1)
+  assert.deepEqual(await visit(2, 1, 2), [undefined, 1, 2])
+})
 
 test('sums usage by day, site and unit, also over a restart', async t => {
   const folder = await folderOf(t)

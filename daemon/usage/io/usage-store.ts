@@ -1,4 +1,4 @@
-// Sums of usage by day, site and unit (base/usage.ts), in one database file.
+// Sums of usage by day, site and unit (base/usage.ts), and the sketch of each site's visitors, in one database file.
 //
 // Reports are summed in memory and written every ten seconds, so a process that is killed loses up to ten seconds of
 // them, and a report within ten seconds of midnight may count for the next day. The file is bounded: the oldest days
@@ -14,6 +14,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
 import { dayOf, detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
+import { VisitorSketch } from '../../../base/visitor-sketch.ts'
 import { runToEnd, type Work } from '../../../base/work-in-steps.ts'
 import { labelOfTenure, type Tenures } from '../../../services/tenures.ts'
 
@@ -44,6 +45,9 @@ export interface UsageStore extends UsageLog {
   ): Work<void>
   /** `formerTenure` is for a report that arrives after its name was sold. */
   add(usage: Usage, formerTenure?: string): void
+  addVisitor(site: string, hash: number): void
+  /** Returns the sketch of the present owner's visitors, as of the last write. */
+  readVisitors(day: string, site: string): Uint8Array | undefined
   /** Keeps the sums of each owner of a name apart from now on. */
   separateBy(tenures: Pick<Tenures, 'keyOf' | 'adopt'>): void
   /** Writes what was counted for former owners, so that nothing more is added to it. */
@@ -68,6 +72,8 @@ const bytesMaxDefault = 256 * 1024 * 1024
 const unwrittenMax = 100_000
 /** A transaction takes no further site once it has this many rows, so it blocks only for a few milliseconds. */
 const batchRows = 500
+/** Merging a full sketch takes about as long as writing this many rows. */
+const rowsPerSketch = 50
 
 interface SiteSums {
   /** The first report fixes this key. It is stored in the column `site`. */
@@ -75,6 +81,7 @@ interface SiteSums {
   readonly services: Map<UsageService, Map<string, number>>
   /** Number of writes begun at the last announcement. An amount of 0 announces a report. */
   announcedAt?: number
+  visitors?: VisitorSketch
 }
 
 /** Throws `state/locked` if another process uses the folder, `config/unreadable` if it cannot be used. */
@@ -86,7 +93,8 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
     schema: `
       CREATE TABLE IF NOT EXISTS usage1 (
         day TEXT, site TEXT, service TEXT, unit TEXT, amount REAL, PRIMARY KEY (day, site, service, unit)
-      ) STRICT, WITHOUT ROWID`,
+      ) STRICT, WITHOUT ROWID;
+      CREATE TABLE IF NOT EXISTS visitors1 (day TEXT, site TEXT, sketch BLOB, PRIMARY KEY (day, site)) STRICT`,
     mayLoseLatest: true,
     damage: options.damage ?? DamagedFiles.ofCaches(log),
   })
@@ -127,18 +135,24 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
     () => runInSlices(write()),
     error => log.warn({ err: error }, 'usage cannot be written'),
   )
+  const sumsOf = (site: string, formerTenure?: string): SiteSums | undefined => {
+    const key = formerTenure === undefined ? site : `former ${formerTenure}`
+    if (unwritten.has(key)) return unwritten.get(key)
+    if (unwritten.size >= unwrittenMax) return void meter.count('usage.dropped')
+    return unwritten.set(key, { tenure: formerTenure ?? tenureOf(site), services: new Map() }).get(key)
+  }
   return {
     add(usage, formerTenure) {
-      const key = formerTenure === undefined ? usage.site : `former ${formerTenure}`
-      if (!unwritten.has(key) && unwritten.size >= unwrittenMax) return meter.count('usage.dropped')
-      const sums: SiteSums = unwritten.get(key) ?? {
-        tenure: formerTenure ?? tenureOf(usage.site),
-        services: new Map(),
-      }
+      const sums = sumsOf(usage.site, formerTenure)
+      if (sums === undefined) return
       addTo(sums, usage)
       if (usage.amount === 0) sums.announcedAt = writeCount
-      unwritten.set(key, sums)
     },
+    addVisitor(site, hash) {
+      const sums = sumsOf(site)
+      if (sums !== undefined) (sums.visitors ??= new VisitorSketch()).add(hash)
+    },
+    readVisitors: (day, site) => table.readVisitors(day, tenureOf(site)),
     separateBy(tenures) {
       tenures.adopt(table.sites)
       tenureOf = site => tenures.keyOf(site)
@@ -180,6 +194,7 @@ function firstBatch(unwritten: ReadonlyMap<string, SiteSums>): [string, SiteSums
   for (const site of unwritten) {
     sites.push(site)
     for (const units of site[1].services.values()) rows += units.size
+    if (site[1].visitors !== undefined) rows += rowsPerSketch
     if (rows >= batchRows) break
   }
   return sites
@@ -204,7 +219,15 @@ function createTable(database: DatabaseSync, daysMax: number) {
     SELECT unit, amount FROM usage1 WHERE day = ? AND site = ? AND service = 'traffic' AND unit >= ? AND unit < ?`)
   // DISTINCT would read every row.
   const nextDay = database.prepare('SELECT day FROM usage1 WHERE day > ? ORDER BY day LIMIT 1')
-  const drop = database.prepare('DELETE FROM usage1 WHERE day = ?')
+  const putVisitors = database.prepare('INSERT OR REPLACE INTO visitors1 VALUES (?, ?, ?)')
+  const ofVisitors = database.prepare('SELECT sketch FROM visitors1 WHERE day = ? AND site = ?')
+  const readVisitors = (day: string, site: string) =>
+    ofVisitors.get(day, site)?.['sketch'] as Uint8Array | undefined
+  // Release 0.5.0 deletes a day without its sketches, so earlier days are included.
+  const drops = ['usage1', 'visitors1'].map(name => database.prepare(`DELETE FROM ${name} WHERE day <= ?`))
+  const drop = (oldestDay: string): void => {
+    for (const statement of drops) statement.run(oldestDay)
+  }
   const days = (): string[] => {
     const found: string[] = []
     for (let row = nextDay.get(''); row !== undefined; row = nextDay.get(found.at(-1)!))
@@ -215,19 +238,24 @@ function createTable(database: DatabaseSync, daysMax: number) {
   /** Days are removed by count and not by age, so that a clock that was wrong for a moment deletes none. */
   const removeOldDays = (day: string): void => {
     if (newestDay === day) return
-    for (const old of days().slice(0, -daysMax)) drop.run(old)
+    for (const old of days().slice(0, -daysMax)) drop(old)
     newestDay = day
   }
   const add = (day: string, sites: readonly [string, SiteSums][]): void => {
     inOneStep(database, () => {
-      for (const [, { tenure, services }] of sites)
+      for (const [, { tenure, services, visitors }] of sites) {
         for (const [service, units] of services)
           for (const [unit, amount] of units) put.run(day, tenure, service, unit, amount)
+        if (visitors === undefined) continue
+        const stored = readVisitors(day, tenure) ?? new Uint8Array()
+        putVisitors.run(day, tenure, new VisitorSketch().merge(stored).merge(visitors.toBytes()).toBytes())
+      }
       removeOldDays(day)
     })
   }
   return {
     days,
+    readVisitors,
     sites: () =>
       database
         .prepare('SELECT DISTINCT site FROM usage1')
@@ -241,7 +269,7 @@ function createTable(database: DatabaseSync, daysMax: number) {
         } catch (error) {
           const [oldest] = days()
           if (!isFull(error) || oldest === undefined || oldest === day) throw error
-          drop.run(oldest)
+          drop(oldest)
         }
       }
     },

@@ -1,4 +1,4 @@
-// What the edges counted for a site: by time, path, status, cache result, country and edge.
+// What the edges counted for a site: visitors, and requests by time, path, status, cache result, country and edge.
 
 import { useState } from 'preact/hooks'
 import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/site-statistics.ts'
@@ -11,6 +11,7 @@ import { bytesText, numberText, shareText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { CountrySource } from './country-source.tsx'
 import type { SiteProps } from './site-state.tsx'
+import { Visitors } from './visitors.tsx'
 
 const periods = [
   [1, 'Today'],
@@ -27,6 +28,7 @@ const cacheResults = new Map([
   ['revalidated', 'confirmed by the origin'],
   ['stale', 'kept while the origin failed'],
   ['bypass', 'never cached'],
+  ['blocked', 'refused by a rule or a limit'],
   ['edge', 'a redirect or an error of the edge'],
 ])
 const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
@@ -55,12 +57,17 @@ export function Traffic({ site: { name } }: SiteProps) {
           {statistics => <TrafficSummary statistics={statistics} />}
         </Read>
       </Card>
-      {traffic.result && sumOf(traffic.result, 'requests') > 0 && <Breakdowns statistics={traffic.result} />}
+      {traffic.result && sumOf(traffic.result, 'requests') > 0 && (
+        <>
+          <Visitors statistics={traffic.result} />
+          <Breakdowns statistics={traffic.result} />
+        </>
+      )}
     </>
   )
 }
 
-const sumOf = ({ days }: SiteStatistics, key: keyof Sums): number =>
+const sumOf = ({ days }: SiteStatistics, key: keyof Sums | 'visitors'): number =>
   days.reduce((sum, day) => sum + day[key], 0)
 
 /** Returns hours for a week or less, unless an edge has counted requests without them. */
@@ -77,13 +84,14 @@ function pointsOf(statistics: SiteStatistics) {
 
 export function TrafficSummary({ statistics }: { readonly statistics: SiteStatistics }) {
   const sum = (key: keyof Sums): number => sumOf(statistics, key)
+  const admitted = sum('requests') - sum('blocked')
   const { step, points } = pointsOf(statistics)
   const missing = statistics.missingEdges.map(
     ({ address, why }) => `The figures of ${address} are missing: ${why}`,
   )
   return (
     <>
-      <Warnings texts={missing} />
+      <Warnings texts={[...missing, ...statistics.notes]} />
       {sum('requests') === 0 ? (
         <Empty title="No requests in this period">
           <p>Open the site, and its first figures appear here.</p>
@@ -92,12 +100,14 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
         <>
           <Figures
             rows={[
+              ['Visitors', numberText(sumOf(statistics, 'visitors')), 'estimated for each day'],
               ['Requests', numberText(sum('requests'))],
               ['Sent', bytesText(sum('bytes'))],
-              ['From the edge', shareText(sum('cacheHits'), sum('requests')), 'stored or cached there'],
+              ['From the edge', shareText(sum('cacheHits'), admitted), 'stored or cached there'],
+              ['Blocked', numberText(sum('blocked')), 'by a rule or a limit'],
               [
                 'Errors',
-                shareText(sum('errors'), sum('requests')),
+                shareText(sum('errors'), admitted),
                 `${numberText(sum('serverErrors'))} with status 5xx`,
               ],
             ]}
