@@ -20,6 +20,17 @@ export interface LogRequest {
 const grantMs = 10 * 60_000
 const timeoutMs = 5000
 
+/** Returns a function that gives a valid grant for the logs. Concurrent calls share one signature. */
+export function renewedGrant({ wallet, holder, name, now }: LogRequest): () => Promise<string> {
+  let grant: Promise<string> | undefined
+  let untilAt = 0
+  return () => {
+    if (grant !== undefined && untilAt >= now() + grantMs / 2) return grant
+    untilAt = now() + grantMs
+    return (grant = signedGrant(wallet, { name, root: logsRoot, untilAt, holder }))
+  }
+}
+
 /** Fetches one edge's lines after `after`. `last` becomes `after` of the next call. */
 type ReadLog<Line> = (
   edge: EdgeEndpoint,
@@ -32,21 +43,17 @@ export function openEdgeLogs<Line extends { readonly at: number }>(
   request: LogRequest,
   read: ReadLog<Line>,
 ): () => Promise<(Line & { edge: string })[]> {
-  const { wallet, edges, holder, name, now, onMissing } = request
+  const { edges, onMissing } = request
   const missing = new Set<EdgeEndpoint>()
   const lastIds = new Map<string, number | undefined>()
-  let grant = { authorization: '', untilAt: 0 }
-  const renew = async (): Promise<void> => {
-    const untilAt = now() + grantMs
-    grant = { authorization: await signedGrant(wallet, { name, root: logsRoot, untilAt, holder }), untilAt }
-  }
-  const ask = async (edge: EdgeEndpoint): Promise<(Line & { edge: string })[] | Fault> => {
+  const grant = renewedGrant(request)
+  const ask = async (
+    edge: EdgeEndpoint,
+    authorization: string,
+  ): Promise<(Line & { edge: string })[] | Fault> => {
     const { address } = edge
     try {
-      const { last, lines } = await read(edge, lastIds.get(address), {
-        authorization: grant.authorization,
-        timeoutMs,
-      })
+      const { last, lines } = await read(edge, lastIds.get(address), { authorization, timeoutMs })
       lastIds.set(address, last)
       return lines.map(line => ({ edge: address, ...line }))
     } catch (error) {
@@ -55,8 +62,8 @@ export function openEdgeLogs<Line extends { readonly at: number }>(
     }
   }
   return async () => {
-    if (grant.untilAt < now() + grantMs / 2) await renew()
-    const answers = await Promise.all(edges.map(ask))
+    const authorization = await grant()
+    const answers = await Promise.all(edges.map(edge => ask(edge, authorization)))
     const received = answers.filter(answer => Array.isArray(answer))
     if (received.length === 0 && answers.length > 0) throw answers[0]
     for (const [i, answer] of answers.entries()) {

@@ -132,6 +132,7 @@ export const readLogs = lazy(logs, 'readLogs')
 export const followLogs = lazy(logs, 'followLogs')
 export const followRequests = lazy(logs, 'followRequests')
 export const readRequests = lazy(() => import('./requests/read-requests.ts'), 'readRequests')
+export const exportRequests = lazy(() => import('./requests/export-requests.ts'), 'exportRequests')
 export const proxySite = lazy(origins, 'proxySite')
 export const readOrigin = lazy(origins, 'readOrigin')
 export const changeOrigin = lazy(origins, 'changeOrigin')
@@ -142,6 +143,7 @@ export type { FunctionLogLine } from './function-log.ts'
 export type { OriginSettings } from './proxy/origin-settings.ts'
 export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
+export type { ExportedRequests, ExportRequest } from './requests/export-requests.ts'
 export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './requests/read-requests.ts'
 export type { FollowRequest, RequestLogLine } from './site-logs.ts'
 export type { DayStatistics, Referrer, SiteStatistics, TrafficRequest } from './site-statistics.ts'

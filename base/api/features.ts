@@ -34,6 +34,7 @@ export const features = {
   'single-family-aliases': { release: '0.6.0', phrase: 'ALIAS records for IPv4 or IPv6 alone' },
   'partial-zone-reads': { release: '0.6.0', phrase: 'reads of a part of a zone' },
   'query-statistics': { release: '0.6.0', phrase: 'statistics of DNS queries' },
+  'request-export': { release: '0.6.0', phrase: 'the export of the request log' },
   'conditional-notes': { release: '0.6.0', phrase: 'conditional changes of the kept versions' },
   'query-rules': { release: '0.6.0', phrase: 'conditions on the query' },
   bans: { release: '0.6.0', phrase: 'bans' },

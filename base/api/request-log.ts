@@ -1,4 +1,4 @@
-// The route that follows and searches the requests of a site.
+// The routes that follow, search and export the requests of a site.
 
 import * as v from 'valibot'
 import { parseIpNetwork } from '../ip-address.ts'
@@ -20,6 +20,7 @@ const loggedRequest = v.object({
   id: optionalText('The request id on the error page.'),
   country: v.optional(v.string()),
   agent: optionalText('The beginning of User-Agent.'),
+  referrer: optionalText('Referer, without its query.'),
   rule: optionalText('The rule that decided.'),
   origin: optionalText('The origin server or shield that was tried last.'),
   originMs: about(v.optional(nonNegative), 'The time until the response of the origin began.'),
@@ -54,6 +55,11 @@ const summary = v.object({
   top: v.object({ clients: ranking, agents: ranking, paths: ranking }),
 })
 
+const addresses = about(
+  v.optional(v.picklist(['short', 'full']), 'short'),
+  'Short addresses have 24 bits of IPv4, and 48 bits of IPv6. Top clients are never shortened.',
+)
+
 export const requestLogApi = defineRoutes({
   requests: {
     method: 'GET',
@@ -68,10 +74,7 @@ export const requestLogApi = defineRoutes({
         optionalNumber,
         'The value of `last` in the previous response. Without it, no earlier request is returned.',
       ),
-      addresses: about(
-        v.optional(v.picklist(['short', 'full']), 'short'),
-        'Short addresses have 24 bits of IPv4, and 48 bits of IPv6. Top clients are never shortened.',
-      ),
+      addresses,
       sinceMs: about(optionalNumber, 'The age of the oldest request. The parameters below need it.'),
       untilMs: about(optionalNumber, 'The age of the newest request.'),
       limit: about(v.optional(numberParameter(0, searchLimits.linesMax)), 'The number of newest lines.'),
@@ -84,9 +87,33 @@ export const requestLogApi = defineRoutes({
       summary: about(v.optional(summary), 'Only with `sinceMs`, which edges of 0.4.0 ignore.'),
     }),
   },
+  exportRequests: {
+    method: 'GET',
+    path: '/inxt/request-export/<name>',
+    summary: 'Returns a page of all stored requests for a site at this edge, beginning with the oldest.',
+    caller: 'publisher',
+    action: 'logs',
+    query: v.object({
+      cursor: about(
+        v.optional(v.pipe(v.string(), v.regex(/^\d{1,15}(-\d{1,15}){4}$/, 'must be a value of `next`'))),
+        'The value of `next` in the previous page. It fixes the period; repeat the other parameters.',
+      ),
+      addresses,
+      sinceMs: about(optionalNumber, 'The age of the oldest request. Without it, there is no limit.'),
+      untilMs: about(optionalNumber, 'The age of the newest request.'),
+      ...requestFilter.entries,
+    }),
+    response: v.object({
+      ...v.pick(summary, ['isOn', 'beginsAt', 'isSampled']).entries,
+      hasGap: about(v.boolean(), 'Whether lines were lost after the first exported one.'),
+      requests: v.array(loggedRequest),
+      next: about(v.optional(v.pipe(v.string(), v.maxLength(200))), 'Missing on the last page.'),
+    }),
+  },
 })
 
 export type RequestLogResponse = ResponseOf<typeof requestLogApi.requests>
+export type ExportedPage = ResponseOf<typeof requestLogApi.exportRequests>
 export type LoggedRequest = Infer<typeof loggedRequest>
 export type RequestFilter = Infer<typeof requestFilter>
 export type RequestSummary = Infer<typeof summary>

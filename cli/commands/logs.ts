@@ -1,9 +1,13 @@
 // `inxt logs`: what the functions of a site printed, or the requests of its visitors, at all its edges.
 
+import { once } from 'node:events'
 import { Fault } from '../../base/fault.ts'
 import { typedLine } from '../../base/io/shell.ts'
+import { counted } from '../../base/text/counted.ts'
 import { printableJson, printableLines, printableText } from '../../base/text/printable-text.ts'
 import type { FunctionLogLine } from '../../client/function-log.ts'
+import type { ExportFormat } from '../../client/requests/export-formats.ts'
+import { exportRequests } from '../../client/requests/export-requests.ts'
 import { type RequestQuery, readRequests } from '../../client/requests/read-requests.ts'
 import { followLogs, followRequests, type RequestLogLine, readLogs } from '../../client/site-logs.ts'
 import type { SiteRequest } from '../../client/site-request.ts'
@@ -21,6 +25,7 @@ interface LogOptions
   /** Ages in ms. */
   readonly since?: number
   readonly until?: number
+  readonly export?: ExportFormat
   readonly json: boolean
   readonly follow: boolean
   readonly requests: boolean
@@ -28,7 +33,7 @@ interface LogOptions
   readonly isApplication?: boolean
 }
 
-const searchFlags = ['since', 'until', 'id', 'client', 'status', 'path', 'limit'] as const
+const searchFlags = ['export', 'since', 'until', 'id', 'client', 'status', 'path', 'limit'] as const
 
 /** Runs until a signal arrives with `follow`, or with `requests` and no search. */
 export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
@@ -39,8 +44,13 @@ export async function logs(typed: string | undefined, options: LogOptions): Prom
     throw new Fault('input/invalid', `--${search} searches past requests`, {
       hint: 'Use it with --requests, and without --follow.',
     })
+  if (options.export !== undefined && (options.limit !== undefined || options.json))
+    throw new Fault('input/invalid', `--export cannot be used with ${options.json ? '--json' : '--limit'}`, {
+      hint: 'An export has every line that matches. For JSON, use --export jsonl.',
+    })
   const site = await siteLabel(typed)
   const request = { ...(await requestFor(options)), site }
+  if (options.export !== undefined) return writeExport(request, options, options.export)
   await (search ? showPastRequests : options.requests ? showRequests : showOutput)(request, options)
 }
 
@@ -83,6 +93,22 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
   }
   if (past.requests.some(({ country }) => country !== undefined)) await printCountrySource(request.network)
   for (const note of past.notes) printWarning(printableText(note))
+}
+
+/** Standard output has only the file. Exits with 1 if the lines of an edge could not be read. */
+async function writeExport(request: SiteRequest, options: LogOptions, format: ExportFormat): Promise<void> {
+  const { since, until, id, client, status, path, fullAddresses } = options
+  const query = { sinceMs: since, untilMs: until, id, client, status, path, fullAddresses }
+  const write = (text: string) => process.stdout.write(text) || once(process.stdout, 'drain')
+  const { lines, isComplete, notes, edges } = await exportRequests({ ...request, ...query, format, write })
+  const beginsAt = Math.max(0, ...edges.map(edge => edge.beginsAt ?? 0))
+  const start =
+    beginsAt === 0 ? '' : ` The logs of all edges reach back to ${new Date(beginsAt).toISOString()}.`
+  createTerminal(process.stderr).line(
+    `Exported ${counted(lines, 'line')}.${isComplete ? start : ' The export is incomplete.'}`,
+  )
+  for (const note of notes) printWarning(printableText(note))
+  if (edges.some(({ state }) => state !== 'ok')) process.exitCode = 1
 }
 
 /** `describe` returns the end of the dimmed head of a line, and its text. */

@@ -11,7 +11,7 @@ const topShown = 5
 /** Details follow the columns as `name=value`, quoted as in logfmt. */
 export function requestText(line: LoggedRequest): string {
   const { client, status, cache, ms, bytes, method, url } = line
-  const { count, country, rule, origin, originMs, id, reason, agent } = line
+  const { count, country, rule, origin, originMs, id, reason, referrer, agent } = line
   const totalMs = line.totalMs === ms ? undefined : line.totalMs
   const size = bytes === null ? '-' : sizeText(bytes)
   const columns = [
@@ -21,7 +21,18 @@ export function requestText(line: LoggedRequest): string {
     `${ms.toFixed(1)} ms`.padStart(9),
     size.padStart(8),
   ]
-  const details = Object.entries({ count, country, rule, origin, originMs, totalMs, id, reason, agent })
+  const details = Object.entries({
+    count,
+    country,
+    rule,
+    origin,
+    originMs,
+    totalMs,
+    id,
+    reason,
+    referrer,
+    agent,
+  })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${/[\s"=]/.test(`${value}`) ? JSON.stringify(value) : value}`)
   return printableText([...columns, `${method} ${url}`, ...details].join('  '))

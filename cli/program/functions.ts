@@ -36,6 +36,7 @@ export function addFunctions(program: Command): void {
     .option('--status <status>', 'with --requests: search for a status, such as 404 or 5xx')
     .option('--path <prefix>', 'with --requests: search for paths that begin with this')
     .option('--limit <count>', 'with --requests: number of past requests to list (default: 100)', wholeNumber)
+    .option('--export <format>', 'with --requests: print all stored requests that match, as jsonl or csv')
     .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)
     .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
 

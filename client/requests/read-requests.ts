@@ -11,9 +11,8 @@ import {
 import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
-import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { missingFeature, readFeatures } from '../edge-features.ts'
-import { signedGrant } from '../signed-grant.ts'
+import { renewedGrant } from '../edge-logs.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { suggestRule, type TopKind } from './suggest-rule.ts'
@@ -77,20 +76,15 @@ const querySchema = v.pipe(
 
 const topLength = 10
 const timeoutMs = 30_000
-const grantMs = 10 * 60_000
 
 /** Returns past requests with their top clients, user agents and paths. Faults: input/invalid, and as `readLogs`. */
 export async function readRequests(request: SiteRequest & RequestQuery): Promise<PastRequests> {
   const sinceMs = request.sinceMs ?? (request.id || request.untilMs ? Number.MAX_SAFE_INTEGER : 3_600_000)
   const terms = parse(querySchema, { ...request, sinceMs }, 'input/invalid', 'the search')
   const query = { ...terms, addresses: request.fullAddresses ? 'full' : 'short' } as const
-  return withLog(request, async ({ wallet, edges, holder, name, now }) => {
-    const authorization = await signedGrant(wallet, {
-      name,
-      root: logsRoot,
-      untilAt: now() + grantMs,
-      holder,
-    })
+  return withLog(request, async log => {
+    const { edges, name } = log
+    const authorization = await renewedGrant(log)()
     const call = { authorization, timeoutMs, params: { name }, query }
     const answers = edges.map(async edge => {
       const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
@@ -152,7 +146,7 @@ function stateOf({ address, answer, why }: EdgeAnswer): EdgeLogState {
   return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
 }
 
-function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
+export function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
   if (state === 'failed') return `The requests at ${address} are missing: ${why}`
   if (state === 'outdated') return `${why ?? `${address} runs an earlier release, which stores no requests`}.`
   if (state === 'off') return `${address} stores no requests, because its requestLog.retentionMs is 0.`

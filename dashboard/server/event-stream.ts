@@ -15,6 +15,8 @@ export interface Page {
   /** Aborted when the page disconnects or its visitor signs out. */
   readonly signal: AbortSignal
   readonly emit: (event: ActionEvent) => void
+  /** Resolves when the page has read all events, or has disconnected. */
+  readonly drained: () => Promise<void>
   readonly onProgress: (event: ProgressEvent) => void
   /** Asks the wallet in the browser. Rejects with a WalletError. */
   readonly askWallet: (method: string, params: readonly unknown[]) => Promise<unknown>
@@ -59,10 +61,16 @@ export class PageRequests {
     const cancelled = new AbortController()
     const signal = AbortSignal.any([left, cancelled.signal])
     let isOpen = true
+    let onRead = (): void => {}
+    signal.addEventListener('abort', () => onRead())
     const start = (controller: ReadableStreamDefaultController<Uint8Array>): void => {
       const emit = (event: ActionEvent): void => {
         if (controller.desiredSize! < -unreadMax) cancelled.abort()
         if (!signal.aborted) controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
+      }
+      const drained = async (): Promise<void> => {
+        while (!signal.aborted && controller.desiredSize! <= 0)
+          await new Promise<void>(resolve => (onRead = resolve))
       }
       const askWallet = async (method: string, params: readonly unknown[]): Promise<unknown> => {
         if (signal.aborted) throw closed()
@@ -81,13 +89,13 @@ export class PageRequests {
       }
       // The action may take long to notice.
       signal.addEventListener('abort', () => end(errorEvent(isFault(left.reason) ? left.reason : stopped())))
-      void resultOf(run({ signal, emit, onProgress: progress => emit({ progress }), askWallet })).then(
-        event => {
-          this.#running.release(address)
-          end(event)
-          cancelled.abort()
-        },
-      )
+      void resultOf(
+        run({ signal, emit, drained, onProgress: progress => emit({ progress }), askWallet }),
+      ).then(event => {
+        this.#running.release(address)
+        end(event)
+        cancelled.abort()
+      })
     }
     const rejectAll = (): void => {
       for (const id of own) {
@@ -104,7 +112,12 @@ export class PageRequests {
       ['Content-Type', 'application/x-ndjson'],
       ['Cache-Control', 'no-store'],
     ] as const
-    return { status: 200, fields, body: new ReadableStream({ start, cancel }), sizeBytes: undefined }
+    return {
+      status: 200,
+      fields,
+      body: new ReadableStream({ start, pull: () => onRead(), cancel }),
+      sizeBytes: undefined,
+    }
   }
 }
 

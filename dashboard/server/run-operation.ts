@@ -47,6 +47,7 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
       openWallet: walletOf(context),
     },
     onLines: (lines: readonly object[]) => page.emit({ lines }),
+    drained: page.drained,
     request: requestOf(context),
     signal: page.signal,
     ...(row.needs === 'operator' && { server: await requireServer(context, input.server) }),

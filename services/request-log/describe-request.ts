@@ -24,6 +24,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
   const host = fieldValue(fields, 'host')?.toLowerCase()
   const url = target.startsWith('/') ? `${client.isSecure ? 'https' : 'http'}://${host}${target}` : target
   const agent = fieldValue(fields, 'user-agent')
+  const referrer = fieldValue(fields, 'referer')
   const cache = cacheResultOf(response)
   const reason = trace.failure ?? response.failure ?? reasonOf(status, cache)
   return {
@@ -37,6 +38,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     bytes: response.sizeBytes ?? null,
     id,
     agent: agent && shortened(agent),
+    referrer: referrer && shortened(withoutCredentials(referrer.slice(0, 4 * charactersMax))),
     rule: trace.rule,
     origin: trace.origin && shortened(originText(trace.origin)),
     originMs: trace.originMs && rounded(trace.originMs),

@@ -3,7 +3,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { type RequestLogResponse, requestLogApi } from '../../base/api/request-log.ts'
+import { type ExportedPage, type RequestLogResponse, requestLogApi } from '../../base/api/request-log.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
@@ -48,6 +48,11 @@ async function bench(t: TestContext) {
       link,
       log,
       read,
+      page: (query: string) =>
+        callRoute(routes!, requestLogApi.exportRequests, {
+          params: { name: 'shop' },
+          query,
+        }) as Promise<ExportedPage>,
       stop: () => stack.disposeAsync(),
       paths: async (query = hour) => (await read(query)).requests.map(({ url }) => new URL(url).pathname),
       visit: (target: string, more = {}) =>
@@ -74,13 +79,23 @@ test('visitors who share an error page get their own ids, and each finds its lin
   const page = originFailed({ failure: 'down', what: 'it refused the connection' })
   const port = await serve(() => page)
   for (const agent of ['one', 'two']) {
-    const text = await raw(port, get('/a?secret', `User-Agent: ${agent}`, 'Cookie: secret', last))
+    const text = await raw(
+      port,
+      get(
+        '/a?secret',
+        `User-Agent: ${agent}`,
+        'Cookie: secret',
+        'Referer: https://u:secret@news.example/a?secret',
+        last,
+      ),
+    )
     const [, id] = /X-Inxt-Request-Id: (\w+).*Request id: \1<\/footer>/s.exec(text)!
     const { requests } = await read(`${hour}&id=${id}`)
     assert.equal(requests.length, 1)
     assert.partialDeepStrictEqual(requests[0], {
       id,
       agent,
+      referrer: 'https://news.example/a',
       status: 502,
       client: '127.0.0.0/24',
       country: 'NL',
@@ -153,6 +168,42 @@ test('a full log drops the oldest lines of the largest site, and says so', async
   assert((await stat(file)).size <= 4 * mib)
 })
 
+test('an export has each line once, ends in spite of new ones, and reports what is lost meanwhile', async t => {
+  const { network, world, start } = await bench(t)
+  const { host, link, visit, page } = start()
+  await network.pass(1000, 1000)
+  visit('/first')
+  const [line] = (await page('')).requests
+  let count = 0
+  const store = (batches: number): void => {
+    for (let i = 0; i < batches; i++) {
+      const lines = Array.from({ length: 250 }, () => [1, { ...line, at: Date.now(), url: `/${count++}` }])
+      link.send(batchTopic, {
+        tenure: host.tenures.keyOf('shop'),
+        lastAt: Date.now(),
+        text: JSON.stringify(lines),
+      })
+    }
+  }
+  store(24)
+  const pages = [await page('')]
+  while (pages.at(-1)!.next !== undefined) {
+    await network.pass(1000, 1000)
+    store(1)
+    pages.push(await page(`cursor=${pages.at(-1)!.next}`))
+  }
+  const urls = pages.flatMap(({ requests }) => requests.map(({ url }) => url))
+  assert.deepEqual([urls.length, new Set(urls).size], [6001, 6001])
+  assert.ok(pages.length > 2 && pages.every(({ hasGap, isSampled }) => !hasGap && !isSampled))
+  assert.equal((await page('path=/first')).requests.length, 1)
+  store(120)
+  await page('')
+  assert.equal((await page(`cursor=${pages[0]!.next}`)).hasGap, true)
+  await assert.rejects(page('cursor=1'), { code: 'input/invalid' })
+  world.hasRight = false
+  await assert.rejects(page(''), { code: 'access/denied' })
+})
+
 test('expired lines leave the disk, and turning the log off deletes it', async t => {
   const { network, start, folder, file } = await bench(t)
   const on = start(60_000)
@@ -160,6 +211,7 @@ test('expired lines leave the disk, and turning the log off deletes it', async t
   assert.deepEqual(await on.paths(), ['/private'])
   await network.pass(700_000, 100_000)
   assert.deepEqual(await on.paths(), [])
+  assert.equal((await on.page(hour)).beginsAt, Date.now() - 60_000)
   for (const path of [file, `${file}-wal`]) assert(!(await readFile(path)).includes('/private'))
   await on.stop()
   const off = start(0)

@@ -1,12 +1,10 @@
-// Filters the stored lines of a site, and counts its top clients, user agents and paths in bounded memory.
+// Finds the newest matching lines of a site, and counts its top clients, user agents and paths in bounded memory.
 
-import type { LoggedRequest, RequestFilter, RequestSummary } from '../../base/api/request-log.ts'
-import { type IpNetwork, isInNetworks, networkOf, parseIpNetwork } from '../../base/ip-address.ts'
-import type { CountedLine } from './request-sampler.ts'
+import type { LoggedRequest, RequestSummary } from '../../base/api/request-log.ts'
+import { networkOf } from '../../base/ip-address.ts'
+import { type FilterTerms, LineFilter, pathOf } from './line-filter.ts'
 
-interface SearchTerms extends RequestFilter {
-  readonly sinceAt: number
-  readonly untilAt: number
+interface SearchTerms extends FilterTerms {
   readonly limit: number
 }
 
@@ -33,40 +31,29 @@ class Ranking {
 
 export class RequestSearch {
   readonly #terms: SearchTerms
-  readonly #networks: readonly IpNetwork[] | undefined
+  readonly #filter: LineFilter
   readonly #clients = new Ranking()
   readonly #agents = new Ranking()
   readonly #paths = new Ranking()
   #lines: LoggedRequest[] = []
   #total = 0
-  #isSampled = false
 
   constructor(terms: SearchTerms) {
     this.#terms = terms
-    this.#networks = terms.client === undefined ? undefined : [parseIpNetwork(terms.client)!]
+    this.#filter = new LineFilter(terms)
   }
 
   /** Takes the text of a batch. */
   add(text: string): void {
-    const { sinceAt, untilAt, limit, id, status, path: prefix = '' } = this.#terms
-    const digits = status?.replace('xx', '') ?? ''
-    for (const [count, line] of JSON.parse(text) as CountedLine[]) {
-      if (line.at < sinceAt || line.at > untilAt) continue
-      // A skipped request may have matched although its line does not. Errors are sampled apart from successes.
-      const isOtherStratum =
-        line.status < 400 ? id !== undefined || digits >= '4' : digits >= '5' && line.status < 500
-      if (count > 1 && !isOtherStratum) this.#isSampled = true
-      if ((id !== undefined && line.id !== id) || !`${line.status}`.startsWith(digits)) continue
-      const path = line.url.replace(/^\w+:\/\/[^/]*/, '')
-      if (!path.startsWith(prefix) || (this.#networks && !isInNetworks(line.client, this.#networks))) continue
-      const weight = id === undefined ? count : 1
+    for (const line of this.#filter.select(text)) {
+      const weight = line.count ?? 1
       this.#total += weight
       this.#clients.add(networkOf(line.client, 32), weight)
       this.#agents.add(line.agent ?? '', weight)
-      this.#paths.add(path, weight)
-      this.#lines.push(weight > 1 ? { ...line, count } : line)
+      this.#paths.add(pathOf(line), weight)
+      this.#lines.push(line)
     }
-    if (this.#lines.length > 2 * limit) this.#lines = this.lines()
+    if (this.#lines.length > 2 * this.#terms.limit) this.#lines = this.lines()
   }
 
   /** Returns the newest matching lines, the oldest of them first. */
@@ -76,6 +63,6 @@ export class RequestSearch {
 
   summary(): Pick<RequestSummary, 'total' | 'isSampled' | 'top'> {
     const top = { clients: this.#clients.top(), agents: this.#agents.top(), paths: this.#paths.top() }
-    return { total: this.#total, isSampled: this.#isSampled, top }
+    return { total: this.#total, isSampled: this.#filter.isSampled, top }
   }
 }

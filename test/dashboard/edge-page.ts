@@ -134,7 +134,13 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByText('Waiting for requests').waitFor()
     for (let i = 0; i < 2; i++) await textAt('shop', '/<b>gone')
     await owner.getByRole('cell', { name: 'GET /<b>gone' }).nth(1).waitFor()
+    await fetchSite(edge, 'shop.cdn.test', '/', {
+      'user-agent': 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0',
+      referer: 'https://news.example/',
+    })
     await visit(owner, 'sites/shop/traffic')
+    await owner.getByRole('cell', { name: 'news.example' }).waitFor()
+    await inspectWithPhone(owner, 'visitors')
     await owner
       .getByRole('listitem')
       .filter({ hasText: /\/<b>gone\s*2/ })
@@ -340,6 +346,9 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.deepEqual([refused.status, await statusAt('/')], [403, 200])
     await click('Search')
     await rowOf(owner, '/prices').waitFor()
+    const saving = owner.waitForEvent('download')
+    await click('Export CSV')
+    assert.match(await readFile(await (await saving).path(), 'utf8'), /^time,edge,.*\/prices",403,/s)
     await inspectWithPhone(owner, 'requests')
     await owner.getByLabel('Status').fill('403')
     await click('Search')

@@ -112,6 +112,19 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     )
   })
 
+  test('the log of all edges is exported', async () => {
+    const lines = (await succeed('inxt logs visited --requests --export jsonl')).match(/^\{.*/gm)!
+    const referred = lines
+      .map(line => JSON.parse(line))
+      .filter(line => line.referrer === 'https://www.news.example/item')
+    assert.deepEqual(
+      referred.map(({ edge }) => edge),
+      edges.map(({ address }) => address),
+    )
+    const csv = await succeed('inxt logs visited --requests --export csv')
+    assert.equal(csv.match(/\r\n/g)!.length, lines.length + 1)
+  })
+
   test('the commands of the manual for earlier versions', async () => {
     await write('three')
     await succeed('inxt publish mysite mysite')

@@ -12,17 +12,26 @@ import { countText, numberText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { AddRule } from './add-rule.tsx'
 import { CountrySource } from './country-source.tsx'
+import { ExportRequests } from './export-requests.tsx'
 import { RequestFacts, RequestTable } from './request-table.tsx'
 
 type Found = ResultOf<'site.readRequests'>
 
 /** By minutes. */
-const periods = { 10: 'Last 10 minutes', 60: 'Last hour', 1440: 'Last day', 10080: 'Last week' }
+const periods = {
+  10: 'Last 10 minutes',
+  60: 'Last hour',
+  1440: 'Last day',
+  10080: 'Last week',
+  all: 'Whole log',
+}
 const topKinds = [
   ['clients', 'Clients'],
   ['agents', 'User agents'],
   ['paths', 'Paths'],
 ] as const
+/** A search without an age covers only an hour. */
+const wholeLogMs = 1e12
 const linesMax = 1000
 const linesStep = 50
 
@@ -32,8 +41,10 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
     field => values[field]?.trim() || undefined,
   )
   // An id names one request, which a forgotten filter would hide.
-  const terms = id ? { id } : { client, status, path, sinceMs: Number(values['minutes']) * 60_000 }
-  const input = { site: name, ...terms, limit: linesMax, fullAddresses: 'full' in values }
+  const sinceMs = Number(values['minutes']) * 60_000 || undefined
+  const terms = id ? { id } : { client, status, path, sinceMs }
+  const searched = { site: name, ...terms, fullAddresses: 'full' in values }
+  const input = { ...searched, sinceMs: id ? undefined : (sinceMs ?? wholeLogMs), limit: linesMax }
   const reading = useOperation('site.readRequests', input, { signs: true, isKept: false })
   const found = reading.result
   const search = submitting(given => {
@@ -77,7 +88,9 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
       {!id && found && found.requests.length > 0 && (
         <>
           <Top {...found} />
-          <Lines {...found} />
+          <Lines {...found}>
+            <ExportRequests key={JSON.stringify(searched)} search={searched} />
+          </Lines>
         </>
       )}
     </>
@@ -105,7 +118,7 @@ function Top({ site, top }: Found) {
   )
 }
 
-function Lines({ requests, total, isSampled }: Found) {
+function Lines({ requests, total, isSampled, children }: Found & { readonly children: ComponentChildren }) {
   const [count, setCount] = useState(linesStep)
   return (
     <Card
@@ -113,9 +126,10 @@ function Lines({ requests, total, isSampled }: Found) {
       title={`${isSampled ? 'About ' : ''}${countText(total, 'request')}`}
       note={
         requests.length === linesMax &&
-        `Only the newest ${numberText(linesMax)} lines are listed. Narrow the search to see others.`
+        `Only the newest ${numberText(linesMax)} lines are listed. An export has all of them.`
       }
     >
+      {children}
       <RequestTable lines={requests.slice(-count).reverse()} />
       {count < requests.length && (
         <button type="button" onClick={() => setCount(2 * count)}>

@@ -65,6 +65,7 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     Client: line.client,
     Country: line.country,
     'User agent': line.agent,
+    Referrer: line.referrer,
     Edge: line.edge,
     Cache: line.cache,
     Origin: line.origin,

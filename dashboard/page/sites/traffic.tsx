@@ -100,7 +100,7 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
         <>
           <Figures
             rows={[
-              ['Visitors', numberText(sumOf(statistics, 'visitors')), 'estimated for each day'],
+              ['Visitors', numberText(sumOf(statistics, 'visitors')), 'sum of the days'],
               ['Requests', numberText(sum('requests'))],
               ['Sent', bytesText(sum('bytes'))],
               ['From the edge', shareText(sum('cacheHits'), admitted), 'stored or cached there'],

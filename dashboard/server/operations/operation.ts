@@ -13,6 +13,8 @@ export interface OperationContext {
   readonly commandOptions: AccountOptions
   /** Sends lines of a log to the page. */
   readonly onLines: (lines: readonly object[]) => void
+  /** Resolves when the page has read all lines. */
+  readonly drained: () => Promise<void>
   /** Aborted when the page disconnects. */
   readonly signal: AbortSignal
 }

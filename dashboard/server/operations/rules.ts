@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { searchLimits } from '../../../base/api/request-log.ts'
 import { ruleLimits } from '../../../base/api/rules.ts'
 import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
+import { exportRequests } from '../../../client/requests/export-requests.ts'
 import { readRequests } from '../../../client/requests/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
@@ -14,6 +15,13 @@ import { flag, listOf, operation, site, text, whole } from './operation.ts'
 const word = v.optional(text(65_535))
 const words = v.optional(v.pipe(listOf(text(65_535), ruleLimits.addressesMax), v.minLength(1)))
 const number = v.optional(whole(1, 1e12))
+
+const search = {
+  site,
+  ...v.entriesFromList(['id', 'client', 'status', 'path'], word),
+  sinceMs: number,
+  fullAddresses: flag,
+}
 
 /** The options of `inxt rule add`, without those that name files. */
 const options = v.strictObject({
@@ -56,14 +64,18 @@ export const ruleOperations = {
     input: { site, client: text(100) },
     run: (input, { request }) => liftBans({ ...input, ...request }),
   }),
-  'site.readRequests': operation({
-    input: {
-      site,
-      ...v.entriesFromList(['id', 'client', 'status', 'path'], word),
-      sinceMs: number,
-      limit: whole(1, searchLimits.linesMax),
-      fullAddresses: flag,
+  'site.exportRequests': operation({
+    input: { ...search, format: v.picklist(['jsonl', 'csv']) },
+    run(input, { request, signal, onLines, drained }) {
+      const write = (text: string): Promise<void> => {
+        onLines([{ text }])
+        return drained()
+      }
+      return exportRequests({ ...input, ...request, signal, write })
     },
+  }),
+  'site.readRequests': operation({
+    input: { ...search, limit: whole(1, searchLimits.linesMax) },
     async run(input, { request }) {
       const past = await readRequests({ ...input, ...request })
       const top = (kind: TopKind) =>

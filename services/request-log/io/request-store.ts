@@ -68,16 +68,26 @@ export class RequestStore {
 
   /** Passes on the batches from a time on, and returns since when none is missing. Fault edge/failed. */
   async scan(tenure: string, sinceAt: number, take: (text: string) => void): Promise<number> {
-    const read = <T>(query: (table: BatchTable) => T) => this.#inTurn('', () => this.#use(query))
-    for (let position = { lastAt: sinceAt, id: 0 }; ; ) {
-      const rows = await read(table => table.after(tenure, position))
-      if (rows.length === 0) return Math.max(this.#expiredAt, await read(table => table.beginsAt(tenure)!))
+    for await (const { text } of this.batches(tenure, { lastAt: sinceAt, id: 0 })) take(text)
+    return Math.max(this.#expiredAt, await this.lostUntil(tenure))
+  }
+
+  /** Yields the batches after a position, in the order of their newest lines. Fault edge/failed. */
+  async *batches(tenure: string, position: { readonly lastAt: number; readonly id: number }) {
+    for (;;) {
+      const rows = await this.#read(table => table.after(tenure, position))
+      if (rows.length === 0) return
       for (const row of rows) {
         await inSlice()
-        take(row.text)
+        yield row
         position = row
       }
     }
+  }
+
+  /** Returns the time up to which lines were deleted or never stored. Fault edge/failed. */
+  lostUntil(tenure: string): Promise<number> {
+    return this.#read(table => table.beginsAt(tenure)!)
   }
 
   /** Deletes expired lines, or the whole file if the log is off. */
@@ -98,6 +108,10 @@ export class RequestStore {
       this.#isClosed = true
       this.#release()
     })
+  }
+
+  #read<T>(query: (table: BatchTable) => T): Promise<T> {
+    return this.#inTurn('', () => this.#use(query))
   }
 
   /** Logs a failure, and throws it as Fault edge/failed. */
