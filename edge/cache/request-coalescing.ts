@@ -103,9 +103,10 @@ export class RequestCoalescer {
   fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin, seen?: Stored): Promise<Outcome> {
     if (seen === undefined || !this.fallback.replacesDelay(seen, request))
       return this.#fetch(key, request, fetchOrigin, seen)
-    if (!this.fallback.isDue(seen, request)) return this.#fetchOrStale(key, request, fetchOrigin, seen)
+    const stale = this.fallback.atOnce(key, request)
+    if (stale === undefined) return this.#fetchOrStale(key, request, fetchOrigin, seen)
     this.refresh(key, request, fetchOrigin, seen).catch(this.#options.onBug)
-    return Promise.resolve(standIn(seen))
+    return Promise.resolve(standIn(stale))
   }
 
   /** If a stale response stands in, a request that was forwarded goes on in the background. */

@@ -4,11 +4,17 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { eventually } from '../../base/io/eventually.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
+import { fileBytesMin } from './store/body-files.ts'
 import { createTestCache, readResponse, respond } from './testing-cache.ts'
 
 /** Creates a cache with expired copies of `/a` and `/b`, whose origin then answers only on request. */
-async function hangingOrigin(control = 'max-age=60', options: Parameters<typeof createTestCache>[1] = {}) {
-  const version = (text: string) => respond(text, ['Cache-Control', control], ['ETag', `"${text}"`])
+async function hangingOrigin(
+  control = 'max-age=60',
+  options: Parameters<typeof createTestCache>[1] = {},
+  sizeBytes = 0,
+) {
+  const version = (text: string) =>
+    respond(text.padEnd(sizeBytes), ['Cache-Control', control], ['ETag', `"${text}"`])
   const pending: ((response: IngressResponse) => void)[] = []
   let isHanging = false
   const cache = createTestCache(request => {
@@ -72,6 +78,16 @@ test('a copy that is purged during the wait replaces neither the delay nor the e
   assert.equal(await textAfter(2000, visit), 'waits')
   pending[0]!({ ...respond('failed'), status: 503 })
   assert.equal((await visit).status, 503)
+})
+
+test('a copy that is purged while a range is forwarded does not replace its error', async () => {
+  const options = { isUnhealthy: () => true, bodyBytesMax: fileBytesMin, bytesMax: 32 * fileBytesMin }
+  const { get, state, pending, textAfter } = await hangingOrigin('max-age=60', options, fileBytesMin)
+  const visit = get('/a', ['Range', 'bytes=1-2'])
+  await eventually('the range is forwarded', () => pending.length === 1)
+  state.storeOf('shop').purge('all')
+  pending[0]!({ ...respond('failed'), status: 503 })
+  assert.equal(await textAfter(0, visit), 'waits')
 })
 
 test('while the origin fails its health check, nobody waits', async () => {

@@ -1,7 +1,7 @@
 // Lets a stale response stand in for an origin that hangs or is unhealthy, like Varnish's grace.
 //
-// A visitor waits briefly for the origin. Once that wait has been in vain, or while the origin fails its health check,
-// nobody waits: stale responses are served at once, and refreshed in the background.
+// A visitor waits briefly for the origin. After one such wait has timed out, or while the origin fails its health
+// check, nobody waits: stale responses are served at once, and refreshed in the background.
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -25,7 +25,7 @@ export interface FallbackOptions {
   readonly isUnhealthy?: () => boolean
 }
 
-/** Leaves half a second of two for the visitor's connection. */
+/** A visitor should have a response within 2 s, including the time to connect. */
 const patienceMs = 1500
 /** An origin counts as hanging for this long, unless it answers a revalidation earlier. */
 const hangingMs = 60_000
@@ -47,13 +47,10 @@ export class StaleFallback {
     return mayReplaceDelay(head.freshness, request.fields) && this.replacesError(head, request)
   }
 
-  /** Whether `stale` should be served without a wait for the origin. */
-  isDue(stale: Head, request: IngressRequest): boolean {
-    const { hints, now, isUnhealthy, meter } = this.#options
-    if (!this.replacesDelay(stale, request) || !(hints.get(hangingNote) > now() || isUnhealthy?.()))
-      return false
-    meter.count('cache.staleOnError')
-    return true
+  /** Returns the response that stands in without a wait, if the origin is known to hang or fail. */
+  atOnce(key: string, request: IngressRequest): Stored | undefined {
+    const { hints, now, isUnhealthy } = this.#options
+    return hints.get(hangingNote) > now() || isUnhealthy?.() ? this.#find(key, request) : undefined
   }
 
   /** Returns the response that stands in if `pending` takes too long, and undefined as soon as that settles. */
@@ -62,21 +59,27 @@ export class StaleFallback {
     key: string,
     request: IngressRequest,
   ): Promise<Stored | undefined> {
-    const { store, hints, meter, now } = this.#options
+    const { hints, now } = this.#options
     const settled = pending.then(
       () => true,
       () => true,
     )
     if (await within(this.#options, patienceMs, settled)) return undefined
-    // The response that the caller has seen may have been purged meanwhile.
-    const stored = store.find(key, request.fields)
-    if (stored === undefined || !this.replacesDelay(stored, request)) return undefined
-    hints.set(hangingNote, now() + hangingMs)
-    meter.count('cache.staleOnError')
+    const stored = this.#find(key, request)
+    if (stored !== undefined) hints.set(hangingNote, now() + hangingMs)
     return stored
   }
 
   originAnswered(): void {
     this.#options.hints.set(hangingNote, 0)
+  }
+
+  /** Looks the response up again, because the one that the caller has seen may have been purged since. */
+  #find(key: string, request: IngressRequest): Stored | undefined {
+    const { store, meter } = this.#options
+    const stored = store.find(key, request.fields)
+    if (stored === undefined || !this.replacesDelay(stored, request)) return undefined
+    meter.count('cache.staleOnError')
+    return stored
   }
 }
