@@ -80,12 +80,14 @@ function versionOf(text: string): Head['version'] {
   throw new InvalidRequest(505, 'This version of HTTP is not supported.')
 }
 
+export const tooManyFields = (fieldsMax: number): InvalidRequest =>
+  new InvalidRequest(431, `The request has more than ${fieldsMax} header fields.`)
+
 /** Header fields in the order of the text. Throws InvalidRequest. */
 export function parseFields(text: string, fieldsMax: number): Field[] {
   if (text === '') return []
   const lines = text.split('\r\n')
-  if (lines.length > fieldsMax)
-    throw new InvalidRequest(431, `The request has more than ${fieldsMax} header fields.`)
+  if (lines.length > fieldsMax) throw tooManyFields(fieldsMax)
   return lines.map(line => {
     const parts = fieldLine.exec(line)
     if (parts === null) throw new InvalidRequest(400, 'The request has an invalid header field.')

@@ -74,6 +74,12 @@ test('fuzz: the events do not depend on how the bytes are split', () => {
   )
 })
 
+test('a head with too many fields is refused before it ends', () => {
+  const eventsWith = (fields: number) =>
+    eventsOf(Buffer.from(`GET / HTTP/1.1\r\n${'A: b\r\n'.repeat(fields)}`), [])
+  assert.deepEqual([eventsWith(options.fieldsMax), eventsWith(options.fieldsMax + 1)], [[], ['refused 431']])
+})
+
 test('fuzz: the parser keeps a limited number of bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 5000 }), bytes => {

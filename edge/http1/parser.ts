@@ -7,7 +7,7 @@
 import { discardedCookieBytesMax } from '../../base/limits/head-sizes.ts'
 import { type CookielessHost, needsNoCookies } from '../semantics/cookieless-host.ts'
 import type { Field } from '../semantics/message.ts'
-import { type Head, InvalidRequest, parseFields, parseHead } from './parse-head.ts'
+import { type Head, InvalidRequest, parseFields, parseHead, tooManyFields } from './parse-head.ts'
 
 export type ParserEvent =
   | { readonly kind: 'head'; readonly head: Head }
@@ -299,10 +299,14 @@ export class Http1Parser {
 
   /** Rejects early what cannot become a valid header, because its sender would wait for a response. */
   #checkPartial(): void {
-    const bytes = this.#rest.subarray(0, this.#options.headBytesMax)
-    for (let at = bytes.indexOf(lf); at !== -1; at = bytes.indexOf(lf, at + 1))
+    const { headBytesMax, fieldsMax } = this.#options
+    const bytes = this.#rest.subarray(0, headBytesMax)
+    // This loop runs for each packet, and would take milliseconds for thousands of short lines.
+    for (let at = bytes.indexOf(lf), fields = 0; at !== -1; at = bytes.indexOf(lf, at + 1), fields++) {
       if (at === 0 || bytes[at - 1] !== cr) throw new InvalidRequest(400, bareLine)
-    if (this.#rest.length >= this.#options.headBytesMax) {
+      if (fields > fieldsMax) throw tooManyFields(fieldsMax)
+    }
+    if (this.#rest.length >= headBytesMax) {
       if (this.#findCookie(bytes)) return
       const line = bytes.indexOf('\r\n') === -1 && this.#state === 'head'
       throw new InvalidRequest(line ? 414 : 431, tooLong)
