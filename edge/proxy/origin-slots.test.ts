@@ -79,6 +79,17 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
     assertAtMost(await longestWait(three, 500), 3)
   })
 
+  test('an origin that has hung for so long that all pages passed as long polls', async () => {
+    let pageMs = 500
+    const traffic = scraped({ workers: 5, pageMs: () => pageMs, threads: 2 }, () => ({ path: '/search' }))
+    await traffic.run(traffic.pass(15_000))
+    pageMs = 40_000
+    await traffic.run(traffic.pass(30_000))
+    pageMs = 500
+    await traffic.run(traffic.pass(70_000))
+    assertAtMost(await longestWait(traffic, 500), 3)
+  })
+
   test('an origin that becomes slower', async () => {
     let pageMs = 50
     const traffic = scraped({ workers: 5, pageMs: () => pageMs })

@@ -4,7 +4,7 @@
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
 // A limit that the owner has stated replaces both rules, and counts each request until its response has ended.
 //
-// A request is *held* if it stays unanswered although it can be in no queue. Such a long poll leaves the window.
+// A request is *held* if it stays unanswered although it cannot be in a queue. Such a long poll leaves the window.
 
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
@@ -26,7 +26,7 @@ export interface OriginSlotOptions extends WindowOptions, Clock {
 
 /** A browser sends this many requests at once over HTTP/1.1. */
 const browserRequests = 6
-/** A client with this many open requests is sure of only one slot. */
+/** A client with this many open requests is guaranteed only one slot. */
 const greedyFrom = 32
 /** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
 const abort = { weight: 4, countsMs: 3000 }
@@ -38,7 +38,7 @@ const alikeFrom = 8
 
 /** The counts of a client or a shape. Each has the key of its owner plus one of these numbers. */
 const count = { unanswered: 0, backlog: 1, held: 2, shapes: 3 } as const
-/** Distance between the key of a client and that of its requests aside. */
+/** Distance between the key of a client and that of its second lane, for requests that pass its backlog. */
 const lanesApart = 4
 
 /** Returns the path without what differs between the requests of one kind: numbers, ids and values of the query. */
@@ -55,7 +55,7 @@ export function isInBacklog(scope: SlotScope, path: string): boolean {
   return scope.counts.get(backlogKeyOf(scope, path)) > 0
 }
 
-/** The place of one request at the origin. */
+/** The slot of one request at the origin. */
 export class OriginSlot {
   /** Key of the client's counts. */
   lane: number
@@ -134,8 +134,10 @@ export class OriginSlots {
   headArrived(slot: OriginSlot, isAnswered: boolean, now: number): void {
     const { sentAt, load } = slot
     const isAdaptive = this.#options.concurrency === undefined
-    if (isAnswered && load > 0 && !slot.isHeld) {
-      this.#window.noteResponse(sentAt, now)
+    const isPage = load > 0 && !slot.isHeld
+    // While an origin hangs, pages look like long polls. Their late responses show that it is working off a queue.
+    if (isAnswered && (isPage || this.#window.wasSaturated(now))) this.#window.noteResponse(sentAt, now)
+    if (isAnswered && isPage) {
       const isBusy = slot.isWatched || slot.isOfBusyClient || this.#queue.isAwaited
       if (isBusy && isAdaptive)
         this.#window.add({ sentAt, latencyMs: now - sentAt, load, wasAssured: !slot.isWatched }, now)

@@ -17,11 +17,13 @@ const recordBytes = new Uint8Array(record.buffer)
 const syncMs = 5
 /** The next busy client may ask for slower pages, so the window starts small again. */
 const forgottenAfterMs = 30_000
+/** Long enough for an origin to hang, and then to work off its queue. */
+const queueRememberedMs = 600_000
 
 export class OriginWindow {
   /** Time of the latest response. */
   answeredAt = 0
-  /** A request that was sent before this time is in no queue, because a later one has been answered. */
+  /** A request that was sent before this time is not queued, because a later one has been answered. */
   overtakenBefore = 0
   readonly #options: WindowOptions
   readonly #queue: SlotQueue<number>
@@ -29,6 +31,7 @@ export class OriginWindow {
   readonly #state = { ...initial }
   readonly #samples: Sample[] = []
   #syncedAt = Number.NEGATIVE_INFINITY
+  #saturatedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: WindowOptions, queue: SlotQueue<number>) {
     this.#options = options
@@ -39,6 +42,11 @@ export class OriginWindow {
   /** Whether the origin has lately had a queue. */
   get isSaturated(): boolean {
     return this.#state.queuedAtSize > 0 || this.#state.sizeBeforeCut > 0
+  }
+
+  /** Whether the origin was saturated in the last minutes, even if the window has been forgotten since. */
+  wasSaturated(now: number): boolean {
+    return now - this.#saturatedAt < queueRememberedMs
   }
 
   get latencyMs(): number {
@@ -67,14 +75,16 @@ export class OriginWindow {
     counts.atomically(() => {
       if (windows.usedBytes > 0 && windows.readInto(this.#key, recordBytes))
         for (const [i, name] of names.entries()) state[name] = record[i]!
-      if (now - state.sampledAt > forgottenAfterMs) Object.assign(state, initial)
+      if (this.isSaturated) this.#saturatedAt = state.sampledAt
+      if (now - state.sampledAt > forgottenAfterMs) Object.assign(state, initialWindow)
+      const hasNews = this.#samples.length > 0 || this.answeredAt > state.answeredAt
       state.answeredAt = this.answeredAt = Math.max(state.answeredAt, this.answeredAt)
       state.overtakenBefore = this.overtakenBefore = Math.max(state.overtakenBefore, this.overtakenBefore)
-      if (this.#samples.length === 0) return
+      if (!hasNews) return
       const { size } = state
       const isLimiting = this.#queue.isAwaited
+      if (this.#samples.length > 0) state.sampledAt = now
       for (const sample of this.#samples.splice(0)) addSample(state, sample, isLimiting, now)
-      state.sampledAt = now
       for (const [i, name] of names.entries()) record[i] = state[name]
       windows.set(this.#key, recordBytes)
       if (state.size > size) this.#queue.wake()
