@@ -1,4 +1,4 @@
-// Recognises small blocks whose hash has been verified by a CRC-32, which takes a tenth of the time of SHA-256.
+// Uses a CRC-32 to recognise small blocks whose hash has been verified. It takes a tenth of the time of SHA-256.
 //
 // The checksum covers the bytes, the CID and the version of the file. So it notices both a rewritten file and damage
 // that changes no time. All threads share the table without a lock: a lost entry only costs another hash.
@@ -11,7 +11,7 @@ export type ChecksumMemory = Int32Array<SharedArrayBuffer>
 
 /** Covers about 5 GB of blocks of 10 kB, in 2 MiB. */
 const entriesMax = 2 ** 19
-/** Adjacent entries among which a block can be. */
+/** Number of adjacent entries that can hold a block's checksum. */
 const ways = 4
 const empty = 0
 

@@ -394,7 +394,7 @@ export class Http2Connection implements HttpConnection {
     else if (this.#session.isDrained) this.#end()
   }
 
-  /** Counts an incomplete head, and a backlog: the heads of responses are written without flow control. */
+  /** Counts an incomplete request head, and unsent response heads, which flow control does not limit. */
   #hasRoom(): boolean {
     const bytes = this.#session.blockBytes + Math.max(0, this.#socket.writableLength - unsentBytesMax)
     if (this.#held === undefined && bytes <= ordinaryHeadBytesMax) return true

@@ -213,7 +213,7 @@ class CacheRequest {
     return stored ? this.#fromStored(stored, { fwd: 'stale', fwdStatus: 504, stored: true }) : this.#head()
   }
 
-  /** Forwards a request that fills no cache. Gives it up, and returns undefined, if `stale` should stand in. */
+  /** Forwards a request whose response is not stored. Cancels it, and returns undefined, if `stale` should stand in. */
   async #unlessLate(stale: Stored | undefined, forward: Next): Promise<IngressResponse | undefined> {
     const { fallback } = this.#cache.coalescer
     const request = this.#request

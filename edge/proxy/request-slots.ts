@@ -23,7 +23,10 @@ import { type OriginSlot, type OriginSlotOptions, OriginSlots } from './origin-s
 import type { AcquireSlot, Refusal, Slot } from './site-slots.ts'
 
 export interface SlotOptions extends OriginSlotOptions {
-  /** Unanswered requests from which a quarter as many more with the same first path segment are a burst of polls. */
+  /**
+   * Number of unanswered requests above which further ones are counted by their first path segment. A segment that
+   * reaches a quarter of this number is treated as a burst of long polls.
+   */
   readonly crowdedAt?: number
   /** Called for each refusal. */
   readonly onFull?: () => void

@@ -3,7 +3,7 @@
 import type { Notes } from '../../base/io/threads/number-notes.ts'
 import type { OriginCheck } from './check-origin.ts'
 
-/** An edge may have stopped checking a server, so an older result says nothing. */
+/** An edge may have stopped checking a server, so older results are ignored. */
 const resultLastsMs = 300_000
 
 export class ServerState {

@@ -10,7 +10,7 @@ import type { OriginRequest } from './origin-messages.ts'
 import { type QueueOptions, SlotQueue, type SlotScope } from './slot-queue.ts'
 
 export interface Slot {
-  /** The response takes long: it no longer counts as a request. */
+  /** Counts a long response as a stream instead of a request. */
   becomeStream(): void
   release(): void
 }

@@ -17,7 +17,7 @@ export interface QueueOptions extends SlotScope {
   readonly after: Clock['after']
 }
 
-/** Takes a slot, unless that would use one of the `reserved` free ones. It runs inside a transaction. */
+/** Takes a slot, unless that would use one of the `reserved` free ones. Runs inside a transaction. */
 export type TakeSlot = (reserved: number) => boolean
 
 interface Waiter {

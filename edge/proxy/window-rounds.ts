@@ -35,7 +35,7 @@ export interface Sample {
   readonly latencyMs: number
   /** Unanswered requests when this one was sent, including it. */
   readonly load: number
-  /** Whether it had one of the few slots that a client gets whatever the window. */
+  /** Whether it had one of the few slots that a client gets regardless of the window. */
   readonly wasAssured: boolean
 }
 
@@ -45,7 +45,7 @@ const [growsBelow, cutAbove] = [1.25, 1.75]
 const baseMsMin = 10
 const samplesMin = { even: 4, uneven: 8, mixed: 16 }
 const skippedMax = 32
-/** Standard deviations of latency, relative to its mean. A queue before equal pages causes up to 0.35. */
+/** Standard deviations of latency, relative to its mean. With equal pages, a queue causes up to 0.35. */
 const [evenBelow, mixedAbove] = [0.15, 0.4]
 
 interface Round {
