@@ -1,7 +1,7 @@
 // What an edge remembers of purges across a restart, and whether that is enough to use its saved responses.
 //
-// Other edges accept purges while this one is down. Their counts reveal those only if they have forgotten none. So each
-// edge names its run, and its history of counts, which lasts as long as the file that has them (decision 0100).
+// Other edges accept purges while this one is down. Their counts reveal those purges only if no count was lost. So each
+// edge reports the id of its run, and the id of its history, which changes if its saved counts are lost (decision 0100).
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
@@ -18,7 +18,7 @@ const file = v.object({
 
 export type Witness = Infer<typeof witness>
 
-/** A larger network always has an edge that kept running. */
+/** Among this many edges, one has almost always kept running. */
 export const witnessesMax = 32
 
 export class PurgeHistory {

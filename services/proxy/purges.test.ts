@@ -13,8 +13,10 @@ function bench() {
   const started = new Set<number>()
   /** The history of purges that each edge has saved. */
   const files = new Map<number, unknown>()
-  const start = (number: number) => {
+  const disk = { isStuck: false }
+  const start = (number: number, owners = network.owners) => {
     const host = network.start(number, {
+      owners,
       peers: { nearest: (edges, count) => edges.slice(0, count), registered: () => registered },
     })
     if (!registered.some(({ peer }) => peer === host.peers.self))
@@ -27,7 +29,7 @@ function bench() {
       hasEarlierResponses: started.has(number),
       purges: files.get(number),
       decide: verdict.resolve,
-      save: async json => void files.set(number, JSON.parse(json)),
+      save: async json => (disk.isStuck ? new Promise(() => {}) : void files.set(number, JSON.parse(json))),
     })
     started.add(number)
     return { purges, applied, verdict: verdict.promise, peer: host.peers.self }
@@ -38,7 +40,7 @@ function bench() {
     await network.pass(ms)
     return await promise
   }
-  return { network, exchange, registered, files, edges, start, awaited }
+  return { network, exchange, registered, files, disk, edges, start, awaited }
 }
 
 test('every edge removes exactly what is named, once', async () => {
@@ -102,6 +104,14 @@ test('a gap between two purges empties the cache of the site', async () => {
   assert.deepEqual(edges[1].applied, ['shop all'])
 })
 
+test('a purge fails, and does not hang, while the disk is stuck', async () => {
+  const { disk, edges, awaited } = bench()
+  disk.isStuck = true
+  const purging = edges[0].purges.start('shop', { urls: ['/a'] })
+  await awaited(assert.rejects(purging, { code: 'state/unwritten' }), 10_000)
+  for (const { applied } of edges) assert.deepEqual(applied, ['shop /a'])
+})
+
 describe('the saved responses of a restarted edge', () => {
   /** All edges have seen each other, and a purge. Then the third one stops. */
   async function stopped() {
@@ -117,6 +127,18 @@ describe('the saved responses of a restarted edge', () => {
     await network.stop(1)
     const { verdict, applied } = start(3)
     assert.deepEqual([await awaited(verdict), applied], [true, []])
+  })
+
+  test('are purged when its registry catches up, if it lacked the site at the start', async () => {
+    const { network, edges, start, awaited } = await stopped()
+    await awaited(edges[0].purges.start('shop', { urls: ['/b'] }))
+    const owners = new Map<string, string>()
+    const { verdict, applied } = start(3, owners)
+    assert.deepEqual([await awaited(verdict), applied], [true, []])
+    owners.set('shop', ann)
+    network.changed()
+    network.changed()
+    assert.deepEqual(applied, ['shop all'])
   })
 
   test('wait for an edge that may have accepted a purge, if all were down', async () => {

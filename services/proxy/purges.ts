@@ -5,10 +5,12 @@
 // lease: once that has run out, as after a pause of the process, requests wait for the next comparison. A restarted
 // edge uses its saved responses only after it has caught up (purge-history.ts). docs/decisions/0035 has the reasons.
 
+import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { type Purge, type PurgeResult, purge } from '../../base/api/proxy.ts'
 import { batchRuns } from '../../base/concurrency/batched-runs.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { within } from '../../base/concurrency/within.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { type Infer, nonNegative, wholeNumber } from '../../base/schema.ts'
 import type { PurgeKnowledge, SavedResponses } from '../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -37,6 +39,8 @@ const turnMs = 1000
 const leaseMs = 2500
 /** A purge waits longer than a lease for a silent edge. */
 const confirmationMs = 3500
+/** A purge fails if the disk of the accepting edge needs longer. Clients wait 10 s. */
+const savingMs = 8000
 /** Age below which a purge is probably still in transit to this edge, and will remove only what it names. */
 const travelMs = 1000
 /** How long a request waits for a comparison. */
@@ -75,6 +79,8 @@ export class Purges {
   #save = async (): Promise<void> => {}
   /** Edges that have answered since the start; undefined once the saved responses are judged. */
   #heard: Map<PeerId, Witness | undefined> | undefined = new Map()
+  /** Owners of the sites that were purged while this edge was down, by a registry that may still have lagged. */
+  readonly #ownersAtStart = new LRUCache<string, string>({ maxSize: countsMax, sizeCalculation: () => 1 })
   #isStopped = false
 
   constructor(host: Host, openExchange: OpenExchange) {
@@ -83,6 +89,7 @@ export class Purges {
     this.#ask = openExchange({ question, answer }, asked => this.#answer(asked))
     this.#followMembers()
     host.peers.onChange(() => this.#followMembers())
+    host.peers.onChange(() => this.#followOwners())
     host.stack.defer(() => void (this.#isStopped = true))
     host.every(turnMs, 'comparing purges', async () => {
       if (host.clock.now() - this.#usedAt < activeMs) void this.#compare(turnMs)
@@ -103,7 +110,7 @@ export class Purges {
     const decide = (isTrusted: boolean): void => {
       if (this.#isStopped) return
       if (!isTrusted)
-        log.info('the saved cache is dropped, because no other edge knows all purges since the stop')
+        log.info('dropping the saved cache, because no other edge knows all purges since the stop')
       saved.decide(isTrusted)
       for (const [peer, witness] of this.#heard!) history.note(peer, witness)
       history.keepOnly(this.#registered())
@@ -115,17 +122,21 @@ export class Purges {
 
   /** Fault state/unwritten if this edge could serve the responses again after a restart. */
   async start(label: string, named: Purge): Promise<PurgeResult> {
-    const { peers } = this.#host
+    const { peers, clock } = this.#host
     const own = { site: label, source: this.#source }
     const previous = this.#counts.numberOf(own)
     const message = { ...own, kind: 'purge', number: ++this.#number, previous, purge: named } as const
-    const saving = this.#answer(message)
+    const saving = within(clock, savingMs, this.#answer(message))
     const outcomeAt = async ({ peer }: Peer): Promise<keyof PurgeResult> => {
       const outcome = peer === peers.self || (await this.#askFor(confirmationMs, peer, message))
       return outcome ? 'confirmed' : 'unconfirmed'
     }
     const edges = peers.members()
-    const [outcomes] = await Promise.all([Promise.all(edges.map(outcomeAt)), saving])
+    const [outcomes, saved] = await Promise.all([Promise.all(edges.map(outcomeAt)), saving])
+    if (saved === undefined)
+      throw new Fault('state/unwritten', `the edge could not save the purge within ${savingMs / 1000} s`, {
+        hint: 'The responses are no longer served, but a crash could bring them back. Check the disk, and purge again.',
+      })
     const having = (wanted: keyof PurgeResult): string[] =>
       edges.filter((_, i) => outcomes[i] === wanted).map(({ address }) => address)
     return {
@@ -211,6 +222,15 @@ export class Purges {
     return false
   }
 
+  /** Repeats a missed purge that was applied to the responses of another owner, or of none. */
+  #followOwners(): void {
+    for (const [label, owner] of [...this.#ownersAtStart]) {
+      if ((this.#host.sites.ownerOf(label) ?? '') === owner) continue
+      this.#ownersAtStart.delete(label)
+      this.#apply(label, { all: true })
+    }
+  }
+
   #followMembers(): void {
     const { peers } = this.#host
     if (this.#heard === undefined && this.#history!.keepOnly(this.#registered())) this.#saveSoon()
@@ -250,9 +270,12 @@ export class Purges {
     const withinMs = since === undefined ? Number.MAX_SAFE_INTEGER : beganAt - since + 2 * travelMs + ms
     const outcome = await this.#askFor(ms, peer, { kind: 'counts', withinMs })
     if (outcome === undefined) return false
-    const missed = outcome.counts.filter(
-      one => one.ageMs >= youngMs && one.number > this.#counts.numberOf(one) && sites.ownerOf(one.site),
+    const newer = outcome.counts.filter(
+      one => one.ageMs >= youngMs && one.number > this.#counts.numberOf(one),
     )
+    if (this.#heard !== undefined)
+      for (const one of newer) this.#ownersAtStart.set(one.site, sites.ownerOf(one.site) ?? '')
+    const missed = newer.filter(one => sites.ownerOf(one.site))
     for (const label of new Set(missed.map(one => one.site))) this.#apply(label, { all: true })
     for (const one of missed) this.#counts.raise(one, clock.now())
     if (missed.length > 0) this.#saveSoon()
