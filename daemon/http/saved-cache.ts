@@ -4,13 +4,13 @@ import { startInterval } from '../../base/io/interval.ts'
 import type { Sites } from '../../edge/dependencies.ts'
 import { CacheFolder } from '../../edge/io/saved-cache/cache-folder.ts'
 import { SavedCache } from '../../edge/io/saved-cache/saved-cache.ts'
-import { allocateOriginMemory } from '../../edge/proxy/origin-state.ts'
+import { allocateOriginMemory, type OriginState } from '../../edge/proxy/origin-state.ts'
 import { labelOfTenure, type Tenures } from '../../services/tenures.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { memoryBytesOf, openOriginState, sliceBytesOf } from './origins.ts'
 
 const sweepMs = 10_000
-const stopMs = 2000
+const stopMs = 1000
 
 /** Reads two small files, and loads the responses in the background. Fault state/unwritten. */
 export async function openSavedCache(
@@ -28,14 +28,20 @@ export async function openSavedCache(
   const bodies = { bytesMax: diskBytes - recordBytesMax, folder: context.folder, savedIn: folder.bodies }
   const state = openOriginState(context, allocateOriginMemory(memoryBytes, undefined, folder), bodies)
   const saved = stack.use(new SavedCache({ folder, state, recordBytesMax, bodies, stopMs, log }))
-  // No request reaches these responses, but they must not stay on the disk.
-  const sweep = async (): Promise<void> => {
-    for (const tenure of state.sites()) {
-      const site = sites.find(labelOfTenure(tenure))
-      if (site === 'unknown' || site === 'denied' || !tenures.isCurrent(tenure))
-        state.storeOf(tenure).purge('all')
-    }
-  }
+  const sweep = async (): Promise<void> => purgeUnservedSites(state, tenures, sites)
   stack.defer(startInterval(sweepMs, sweep, err => log.error({ err }, 'removing cached responses failed')))
   return { state, bodies, saved }
+}
+
+/** Purges sites that were sold, unpublished, released or denied, so that their responses do not stay on the disk. */
+export function purgeUnservedSites(
+  state: OriginState,
+  tenures: Pick<Tenures, 'isCurrent'>,
+  sites: Pick<Sites, 'find'>,
+): void {
+  for (const tenure of state.sites()) {
+    const site = sites.find(labelOfTenure(tenure))
+    const isGone = site === 'unknown' || site === 'empty' || site === 'denied'
+    if (isGone || !tenures.isCurrent(tenure)) state.storeOf(tenure).purge('all')
+  }
 }
