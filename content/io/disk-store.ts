@@ -2,7 +2,7 @@
 //
 //   <folder>/shards/zq/bafkrei…zqe     stored blocks; the folder is the second- and third-last character of the CID
 //                                      (the last character with five random bits; kubo: next-to-last/2)
-//   <folder>/half/                     blocks being written; emptied at every start
+//   <folder>/half/                     blocks being written, which every start deletes
 //   <folder>/verified                  the files whose hash need not be verified again (verified-files.ts)
 //   <folder>/flushed                   older files have reached the disk (block-flusher.ts)
 //

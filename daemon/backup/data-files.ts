@@ -154,7 +154,7 @@ const leftOut = [
   'values.imported',
   '.backup-*',
   '.restore',
-  // Also the saved cache, whose folder earlier releases leave out by this pattern
+  // Temporary bodies, and the saved cache (decision 0100)
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
   'hosting/lock',

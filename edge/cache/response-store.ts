@@ -47,9 +47,10 @@ export class Store {
   }
 
   /** Returns a promise if a response of the previous run is about to be loaded. */
-  whenRestored(key: string): Promise<void> | undefined {
+  whenRestored(key: string, limitMs: number): Promise<void> | undefined {
     const { saved } = this.#parts
-    return saved.isRestoring && !this.has(key) ? saved.whenRestored(this.#addressOf(key).url) : undefined
+    if (!saved.isRestoring || this.has(key)) return undefined
+    return saved.whenRestored(this.#addressOf(key).url, limitMs)
   }
 
   /** Whether any variant is stored. */
@@ -92,12 +93,6 @@ export class Store {
   /** Removes all variants (RFC 9111 §4.4) and slices. Responses in progress are not stored either. */
   invalidate(key: string): void {
     this.#invalidate(this.#addressOf(key))
-  }
-
-  /** Like `invalidate`. Returns a promise if a saved copy would still come back after a power cut. */
-  invalidateDurably(key: string): Promise<void> | undefined {
-    this.invalidate(key)
-    return this.#parts.saved.whenRemoved(this.#addressOf(key).url)
   }
 
   /** Removes the URLs of which a variant matches. No response in progress is stored. */

@@ -49,6 +49,9 @@ export interface CacheOptions extends CoalescerOptions {
 
 type Next = (context: RequestContext) => Answer
 
+/** Longest waits for a response of the previous run that is not loaded yet. */
+const restoreMs = { beforeOrigin: 250, besideOrigin: 5000 }
+
 export function proxyCache(options: CacheOptions): IngressStep {
   const cache = { ...options, coalescer: new RequestCoalescer(options) }
   return (context, next) => new CacheRequest(cache, context, next).answer()
@@ -82,9 +85,26 @@ class CacheRequest {
     const odd = hasField(fields, 'upgrade') || announcesContent(this.#request) === true
     if (odd || proxied?.bypassesCache || loops(fields, this.#cache.name) || requiresOrigin(fields))
       return this.#bypass('bypass')
-    const restored = this.#cache.store.whenRestored(this.#key)
-    if (restored !== undefined) return restored.then(() => (method === 'GET' ? this.#get() : this.#head()))
-    return method === 'GET' ? this.#get() : this.#head()
+    const restored = this.#cache.store.whenRestored(this.#key, restoreMs.beforeOrigin)
+    return restored === undefined ? this.#read() : restored.then(() => this.#readWhileRestoring())
+  }
+
+  #read(): Answer {
+    return this.#request.method === 'GET' ? this.#get() : this.#head()
+  }
+
+  /** Asks the origin if the saved response is late. That response still stands in if the origin fails or hangs. */
+  async #readWhileRestoring(): Promise<IngressResponse> {
+    const { store } = this.#cache
+    const restored = store.whenRestored(this.#key, restoreMs.besideOrigin)
+    const answer = Promise.resolve(this.#read())
+    if (restored === undefined) return answer
+    const first = await Promise.race([answer, restored.then(() => undefined)])
+    if (first !== undefined && !isError(first.status)) return first
+    await restored
+    if (store.find(this.#key, this.#request.fields) === undefined) return answer
+    discardLater(answer)
+    return this.#read()
   }
 
   get #fetchOrigin(): FetchFromOrigin {
@@ -226,10 +246,7 @@ class CacheRequest {
     )
     if ((await fallback.insteadOf(answer, this.#key, request)) === undefined) return answer
     canceller.cancel(new Error('A stale response was served.'))
-    answer.then(
-      late => discard(late.body),
-      () => {},
-    )
+    discardLater(answer)
     return undefined
   }
 
@@ -237,9 +254,8 @@ class CacheRequest {
     const { origins, path } = this.#address
     const response = await this.#bypass('method')
     if (isSafe(this.#request.method)) return response
-    const gone = invalidated(origins.split(' '), path, response)
-    for (const saving of gone.map(one => this.#cache.store.invalidateDurably(`${origins} ${one}`)))
-      if (saving !== undefined) await saving
+    for (const gone of invalidated(origins.split(' '), path, response))
+      this.#cache.store.invalidate(`${origins} ${gone}`)
     return response
   }
 
@@ -299,4 +315,11 @@ function notCached(): IngressResponse {
     meaning: 'The edge has none that it may use for this request.',
     hint: 'Repeat the request without only-if-cached.',
   })
+}
+
+function discardLater(answer: Promise<IngressResponse>): void {
+  answer.then(
+    late => discard(late.body),
+    () => {},
+  )
 }

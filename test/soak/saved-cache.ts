@@ -114,24 +114,20 @@ class CachedFiles {
       })
   }
 
-  /** An unsafe request invalidates only at the edge that forwards it. */
+  /** An unsafe request invalidates only at the edge that forwards it. The purge makes that durable too. */
   async #remove(edges: readonly Host[]): Promise<void> {
     const root = this.#root
-    const post = async (): Promise<void> => {
-      for (const edge of edges)
-        for (const name of Object.keys(sizes)) {
-          const page = await loadPage({ ...this.#request(edge, `${root}/post/${name}`), method: 'POST' })
-          if (page.status !== 204) throw new Violation(rule, `a POST at ${edge} gets ${pageText(page)}`)
-        }
-    }
-    const purge = () => this.#purge(`${root}/url/small ${root}/url/large --prefix ${root}/prefix/ --tag tag`)
-    // The flush for the last one would hide a missing flush for the first.
-    for (const remove of this.#soak.chance(0.5) ? [post, purge] : [purge, post]) await remove()
+    for (const edge of edges)
+      for (const name of Object.keys(sizes)) {
+        const page = await loadPage({ ...this.#request(edge, `${root}/post/${name}`), method: 'POST' })
+        if (page.status !== 204) throw new Violation(rule, `a POST at ${edge} gets ${pageText(page)}`)
+      }
+    await this.#purge(`${root}/url/small ${root}/url/large --prefix ${root}/prefix/ --tag tag`)
   }
 
-  async #purge(words: string): Promise<void> {
+  async #purge(args: string): Promise<void> {
     const soak = this.#soak
-    await soak.insist(() => soak.as(soak.memberFor(this.#site), `purge ${this.#site.name} ${words}`))
+    await soak.insist(() => soak.as(soak.memberFor(this.#site), `purge ${this.#site.name} ${args}`))
   }
 
   async #require(what: string, isTrue: () => Promise<boolean>): Promise<void> {

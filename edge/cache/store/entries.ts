@@ -8,7 +8,7 @@
 import { keyColumn, noRow, SharedTable } from '../../../base/io/threads/row-table.ts'
 import { SharedSignals } from '../../../base/io/threads/wake-signals.ts'
 import type { BodyFile } from './body-files.ts'
-import { entry, memoryFor, type StoreMemory, state, variable } from './layout.ts'
+import { entry, memoryFor, type StoreMemory, state, unsaved, variable } from './layout.ts'
 import { Pages, writeRuns } from './pages.ts'
 import { type EntriesOptions, isOnDisk, memoryOf, RetiredEntries } from './retired-entries.ts'
 import { RowList } from './row-list.ts'
@@ -115,11 +115,11 @@ export class Entries {
     }
     const others = this.storedAt(table.get(row + keyColumn), table.get(row + entry.slice))
     this.#leaveFlight(row, state.stored)
-    this.#noteChange(row, 1)
     if (isOnDisk(table, row)) this.#files.push(row)
     if (table.get(row + entry.slice) > 0) table.add(variable.slices, 1)
     if (others.length > 0) table.set(row + entry.isSeen, 1)
     const same = others.find(other => table.get(other + entry.variant) === table.get(row + entry.variant))
+    this.#noteChange(row, same === undefined ? unsaved.first : unsaved.refreshed)
     const replaced = same ?? others[variantsMax - 1]
     if (replaced !== undefined) this.retire(replaced)
     this.#evict()
@@ -131,7 +131,7 @@ export class Entries {
     const bytesBefore = memoryOf(this.table, row)
     this.#writeHead(row, head)
     if (!this.isIn(row, state.stored)) return
-    this.#noteChange(row, 1)
+    this.#noteChange(row, unsaved.refreshed)
     this.shares.resize(row, memoryOf(this.table, row) - bytesBefore)
     this.#evict()
   }
@@ -182,8 +182,8 @@ export class Entries {
     this.signals.notifyAll()
   }
 
-  #noteChange(row: number, isUnsaved: 0 | 1): void {
-    this.table.set(row + entry.isUnsaved, isUnsaved)
+  #noteChange(row: number, reason: number): void {
+    this.table.set(row + entry.unsaved, reason)
     this.table.add(variable.changes, 1)
   }
 

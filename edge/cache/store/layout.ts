@@ -55,7 +55,7 @@ export const entry = numbered(firstColumn, [
   'descriptor', // the file's plus one, or 0 for a body in pages
   'fileNumber',
   'hadReader',
-  'isUnsaved',
+  'unsaved', // 0, or one of `unsaved`
   'retiredAt',
   'older',
   'newer',
@@ -95,6 +95,9 @@ export const variable = numbered(firstVariable, [
   'newestRetiredFile',
   'invalidations', // the first of `invalidationCounts`
 ])
+
+/** Why a stored response needs a record: its variant is new, or was fetched again or revalidated. */
+export const unsaved = { first: 1, refreshed: 2 }
 
 /** Columns of a saved record. Its key is that of its URL. */
 export const record = numbered(firstColumn, ['isPending'])

@@ -4,7 +4,7 @@ import { keyColumn, noRow } from '../../../base/io/threads/row-table.ts'
 import type { BodyFile } from './body-files.ts'
 import type { Address, Entries } from './entries.ts'
 import { invalidationsAt, type StoreParts } from './flights.ts'
-import { entry, state } from './layout.ts'
+import { entry, state, unsaved } from './layout.ts'
 import { readRuns, writeRuns } from './pages.ts'
 import type { SavedRecord } from './saved-record.ts'
 import { StoredBody } from './stored-body.ts'
@@ -21,6 +21,7 @@ type Content = Omit<SavedRecord, 'savedAt' | 'file'>
 export interface UnsavedEntry extends EntryName, UrlKeys {
   /** Undefined for a body in pages. */
   readonly fileNumber: number | undefined
+  readonly isRefreshed: boolean
 }
 
 export function isStored(entries: Entries, { row, id }: EntryName): boolean {
@@ -35,12 +36,21 @@ export function wasInvalidated({ table }: Entries, { site, url }: UrlKeys): bool
 /** Returns each response that was stored or renewed since the last call. */
 export function takeUnsaved({ table }: Entries): UnsavedEntry[] {
   const found: UnsavedEntry[] = []
-  table.forEachWith(entry.isUnsaved, 1, row => {
+  const take = (row: number): void => {
     const get = (column: number): number => table.get(row + column)
-    table.set(row + entry.isUnsaved, 0)
+    const isRefreshed = get(entry.unsaved) === unsaved.refreshed
+    table.set(row + entry.unsaved, 0)
     const fileNumber = get(entry.descriptor) > 0 ? get(entry.fileNumber) : undefined
-    found.push({ row, id: get(entry.id), site: get(entry.site), url: get(keyColumn), fileNumber })
-  })
+    found.push({
+      row,
+      id: get(entry.id),
+      site: get(entry.site),
+      url: get(keyColumn),
+      fileNumber,
+      isRefreshed,
+    })
+  }
+  for (const reason of Object.values(unsaved)) table.forEachWith(entry.unsaved, reason, take)
   return found
 }
 
@@ -62,7 +72,7 @@ export function copyEntry({ entries, heads }: StoreParts, name: EntryName): Cont
 
 /**
  * Returns undefined, and removes `file`, if there is no room or the response is outdated. A response that this run has
- * fetched is newer than any record. `isRestored` tells the others by their ids.
+ * fetched is newer than any record. `isRestored` says whether the entry with an id came from a record.
  */
 export function restoreEntry(
   entries: Entries,
@@ -87,7 +97,7 @@ export function restoreEntry(
     table.set(row + entry.writtenBytes, bodyBytes)
     if (isSuperseded()) entries.retire(row)
     else entries.store(row)
-    table.set(row + entry.isUnsaved, 0)
+    table.set(row + entry.unsaved, 0)
     return isStored(entries, arriving) ? { row, id } : undefined
   })
 }

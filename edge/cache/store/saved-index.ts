@@ -13,12 +13,8 @@ const verdicts = ['open', 'trusted', 'refused'] as const
 
 /** Subjects of signals, besides the keys of URLs. */
 const [toSaver, flushed] = [0, 1]
-/** Longest wait of a request for its record; shorter while the record may still be refused. */
-const restoreMs = { trusted: 5000, open: 2000, refused: 0 }
 /** Time after the start for which requests also wait for the list of records, and for the verdict. */
 const patienceMs = 5000
-/** Longest delay of the response to an unsafe request. The origin has acted, so a stuck disk must not fail it. */
-const removalMs = 5000
 
 export class SavedIndex {
   readonly #table: SharedTable
@@ -54,34 +50,27 @@ export class SavedIndex {
     return phase === 'listing' || phase === 'restoring'
   }
 
-  /** Has the records of a URL loaded before the others. Returns undefined if there is nothing to wait for. */
-  whenRestored(url: number): Promise<void> | undefined {
+  /** Asks the saver to load the records of a URL first. Returns undefined if there is nothing to wait for. */
+  whenRestored(url: number, limitMs: number): Promise<void> | undefined {
     const table = this.#table
     if (!this.#isExpected(url)) return undefined
     table.transact(() => table.set(variable.wanted + (table.add(variable.wantedCount, 1) % wantedMax), url))
-    return this.#until(url, () => !this.#isExpected(url), restoreMs[this.verdict])
-  }
-
-  /** Call it after an invalidation. Returns undefined if the URL has no record. */
-  whenRemoved(url: number): Promise<void> | undefined {
-    const table = this.#table
-    const mayExist = table.transact(() => this.phase === 'listing' || table.first(url) !== noRow)
-    return mayExist ? this.flush(removalMs) : undefined
+    return this.#until(url, () => !this.#isExpected(url), limitMs)
   }
 
   /** Resolves when no response that has left the cache by now can come back from the disk. */
-  async flush(limitMs = Number.POSITIVE_INFINITY): Promise<void> {
+  async flush(): Promise<void> {
     const table = this.#table
     if (table.transact(() => this.phase !== 'listing' && table.get(variable.records) === 0)) return
     const ticket = table.transact(() => table.add(variable.askedFlushes, 1))
     this.#signals.notify(toSaver)
     const isDone = () => this.phase === 'abandoned' || table.get(variable.doneFlushes) >= ticket
-    await this.#until(flushed, isDone, limitMs)
+    await this.#until(flushed, isDone, Number.POSITIVE_INFINITY)
   }
 
   // The other methods are for the saver thread.
 
-  /** Resolves when a flush is requested or the verdict changes, and sometimes without a reason. */
+  /** Resolves when a flush is requested or the verdict changes, and sometimes spuriously. */
   nextRequest(): Promise<void> {
     return this.#signals.next(toSaver)
   }

@@ -1,8 +1,8 @@
-// The folder of the saved cache, and the manifest without which its files are worthless (decision 0100).
+// The folder of the saved cache, and the manifest that makes its files valid (decision 0100).
 //
 //   blocks/half/response-cache.json      the manifest, where every earlier release deletes it at its start
 //   inxt-response-cache/<generation>/
-//     created                            an empty file, whose identity tells this folder from a copy
+//     created                            an empty file, whose inode distinguishes this folder from a copy
 //     purges.json                        the purges that the records reflect (services/proxy/purge-history.ts)
 //     responses/                         one record for each response (record-files.ts)
 //     bodies/                            large bodies (../body-files.ts)

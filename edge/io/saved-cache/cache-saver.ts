@@ -26,7 +26,13 @@ interface Saved extends EntryName {
   readonly file: SavedFile | undefined
 }
 
+interface Queued extends UnsavedEntry {
+  readonly dueAt: number
+}
+
 const roundMs = 1000
+/** Delay before a refreshed response is saved. Otherwise a popular short-lived page would be written every second. */
+const refreshedMs = 30_000
 /** Limits on writing records. A cache of the default size fits into the burst. */
 const traffic = { roundBytes: 1024 * 1024, burstBytes: 256 * 1024 * 1024 }
 /** Longest work before a waiting flush gets its turn. */
@@ -39,9 +45,9 @@ export class CacheSaver {
   readonly #moment: () => Moment
   /** Records that are not loaded yet, by URL, the oldest first. */
   readonly #pending: Map<number, RecordFile[]>
-  /** The following collections use the ids of entries. */
+  /** This and the next two collections are keyed by the id of the entry. */
   readonly #saved = new Map<number, Saved>()
-  readonly #unsaved = { inPages: new Map<number, UnsavedEntry>(), inFiles: new Map<number, UnsavedEntry>() }
+  readonly #unsaved = { inPages: new Map<number, Queued>(), inFiles: new Map<number, Queued>() }
   /** Very large files that were not read in this run. */
   readonly #unchecked = new Set<number>()
   readonly #stopping = new AbortController()
@@ -77,6 +83,8 @@ export class CacheSaver {
     this.#stopping.abort()
     await Promise.race([this.#saving, delay(limitMs)])
     if (this.#pending.size === 0) this.#removeBodies(() => false)
+    this.#records.removeFolderIfEmpty()
+    this.#bodies.removeFolderIfEmpty()
   }
 
   /** Runs `round` a last time after the stop has begun. */
@@ -107,14 +115,18 @@ export class CacheSaver {
   #followChanges(): void {
     const { entries } = this.#parts
     const changes = entries.table.get(variable.changes)
-    if (changes === this.#seenChanges) return
+    // Invalidating a URL that is not loaded yet counts as no change.
+    if (changes === this.#seenChanges && this.#pending.size === 0) return
     this.#seenChanges = changes
     this.#removeOutdated()
     const { inPages, inFiles } = this.#unsaved
     for (const queue of [inPages, inFiles])
       for (const one of queue.values()) if (!isStored(entries, one)) queue.delete(one.id)
-    for (const one of takeUnsaved(entries))
-      (one.fileNumber === undefined ? inPages : inFiles).set(one.id, one)
+    for (const one of takeUnsaved(entries)) {
+      const queue = one.fileNumber === undefined ? inPages : inFiles
+      const dueAt = one.isRefreshed ? performance.now() + refreshedMs : 0
+      if (!queue.has(one.id)) queue.set(one.id, { ...one, dueAt })
+    }
   }
 
   /** Evicted responses are removed too, because a later purge would not find them. */
@@ -131,9 +143,11 @@ export class CacheSaver {
     this.#records.flush()
   }
 
-  async #saveAll(queue: Map<number, UnsavedEntry>): Promise<void> {
+  async #saveAll(queue: Map<number, Queued>): Promise<void> {
     for (const one of queue.values()) {
-      const isAllowed = this.#allowedBytes > 0 || this.#stopping.signal.aborted
+      const isStopping = this.#stopping.signal.aborted
+      if (!isStopping && performance.now() < one.dueAt) continue
+      const isAllowed = this.#allowedBytes > 0 || isStopping
       if (!isAllowed || !this.#records.hasSpace(0)) return
       queue.delete(one.id)
       if (one.fileNumber === undefined) this.#write(one, one, undefined)

@@ -72,8 +72,8 @@ export class RecordFiles {
   }
 
   /**
-   * Returns undefined if there is no room, or no record. `copy` is called when the index has the URL, so that an
-   * invalidation either comes before the copy or waits for the deletion of the file.
+   * Returns undefined if there is no room, or no record. `copy` is called when the index has the URL, so that a
+   * purge either comes before the copy or waits for the deletion of the file.
    */
   write({ site, url }: UrlKeys, copy: () => SavedRecord | undefined): RecordFile | undefined {
     const file = { site, url, serial: ++this.#lastSerial, indexRow: this.#index.add(url, false), bytes: 0 }
@@ -105,6 +105,12 @@ export class RecordFiles {
     for (const row of this.#unflushed.splice(0)) this.#index.delete(row)
   }
 
+  /** Spares the next start the saver thread, if nothing is left to load. */
+  removeFolderIfEmpty(): void {
+    this.flush()
+    unlessFailed(() => fs.rmdirSync(this.#folder))
+  }
+
   hasSpace(bytes: number): boolean {
     const disk = unlessFailed(() => fs.statfsSync(dirname(this.#folder)))
     if (disk === undefined) return false
@@ -133,7 +139,7 @@ function unlessAbsent<T>(action: () => T): T | undefined {
   }
 }
 
-/** Returns undefined after an error of the system, which costs only one response. */
+/** Returns undefined after a system error, which costs only one response. */
 export function unlessFailed<T>(action: () => T): T | undefined {
   try {
     return action()

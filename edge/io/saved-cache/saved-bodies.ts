@@ -1,7 +1,7 @@
 // The files of large bodies, as the saver sees them. They are never copied: a record names the file from which visitors
 // are served, after it was flushed.
 
-import { closeSync, fstatSync, openSync, rmSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, rmdirSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
@@ -72,6 +72,10 @@ export class SavedBodies {
   removeAllBut(isNeeded: (number: number) => boolean): void {
     for (const name of namesIn(this.#folder))
       if (!isNeeded(Number(name))) unlessFailed(() => rmSync(join(this.#folder, name), { recursive: true }))
+  }
+
+  removeFolderIfEmpty(): void {
+    unlessFailed(() => rmdirSync(this.#folder))
   }
 
   #pathOf(number: number): string {

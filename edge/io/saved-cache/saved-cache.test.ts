@@ -60,13 +60,17 @@ function dataFolder(t: TestContext): string {
 async function start(
   data: string,
   answer: Answer,
-  { terms = '', verdict = 'trusted', recordBytesMax = 2 ** 24 } = {},
+  { terms = '', verdict = 'trusted', recordBytesMax = 2 ** 24, clock = { now: 0 } } = {},
 ) {
   const folder = await CacheFolder.open(data, terms, silentLog)
   const bodies = { bytesMax: 2 ** 27, folder: data, savedIn: folder.bodies, spareShare: 0 }
   const memory = allocateOriginMemory(2 ** 23, undefined, folder)
   // With a stopped clock, no wait for the saver times out on a busy machine.
-  const state = new OriginState(memory, { ...realClock, now: () => 0, files: createBodyFiles(bodies) })
+  const state = new OriginState(memory, {
+    ...realClock,
+    now: () => clock.now,
+    files: createBodyFiles(bodies),
+  })
   const errors: unknown[] = []
   const log = { error: (error: unknown) => void errors.push(error) }
   const saved = new SavedCache({ folder, state, recordBytesMax, bodies, stopMs: 600_000, log })
@@ -129,13 +133,13 @@ test('bodies of each size, variants and slices are served right after a restart,
   }
 })
 
-test('responses are saved while the edge runs, and their records are gone when a removal is confirmed', async t => {
+test('responses are saved while the edge runs, and their records are gone when a purge is confirmed', async t => {
   const data = dataFolder(t)
   await using edge = await start(data, origin)
   await edge.served('/a', '/b', '/c', '/large')
   await edge.untilRecords(4)
   await edge.send('/a', { method: 'POST' })
-  assert.equal(edge.records().length, 3)
+  await edge.untilRecords(3)
   edge.store.purge(purgeMatcher({ tags: ['b', 'large'] }))
   await edge.saved.save('{"n":1}')
   assert.equal(edge.records().length, 1)
@@ -152,7 +156,7 @@ test('a record that is not loaded yet is removed by an unsafe request, a purge, 
     {
       await using edge = await start(data, origin, { verdict: 'open' })
       await readResponse(await edge.send('/a', { method: 'DELETE' }))
-      assert.equal(edge.records().length, 2)
+      await edge.untilRecords(2)
       if (isRefused) edge.saved.decide(false)
       else edge.store.purge(purgeMatcher({ tags: ['b'] }))
       await edge.saved.save('{}')
@@ -160,6 +164,49 @@ test('a record that is not loaded yet is removed by an unsafe request, a purge, 
     }
     await fill(data, '/a', '/b', '/c')
   }
+})
+
+test('an unsafe request right before the stop removes a record that is not loaded yet', async t => {
+  const data = dataFolder(t)
+  await fill(data, '/a', '/b')
+  const edge = await start(data, origin, { verdict: 'open' })
+  await edge.send('/a', { method: 'POST' })
+  await edge.untilRecords(1)
+  await edge.send('/b', { method: 'POST' })
+  await edge[Symbol.asyncDispose]()
+  assert.equal(edge.folder.hasFiles, false)
+})
+
+test('a request goes to the origin if its record is late, and gets the record if the origin fails or hangs', async t => {
+  const data = dataFolder(t)
+  await fill(data, '/a', '/failing', '/hanging')
+  const clock = { now: 0 }
+  let forwarded = 0
+  const answer: Answer = request => {
+    forwarded++
+    if (request.target === '/hanging') return new Promise(() => {})
+    return request.target === '/a' ? origin(request) : deadOrigin(request)
+  }
+  await using edge = await start(data, answer, { verdict: 'open', clock })
+  const [first, failing, hanging] = [edge.get('/a'), edge.get('/failing'), edge.get('/hanging')]
+  clock.now += 250
+  assert.match((await first).how!, /uri-miss/)
+  await eventually('all are forwarded', async () => forwarded === 3)
+  edge.saved.decide(true)
+  assert.deepEqual([(await failing).text, (await hanging).text], ['/failing', '/hanging'])
+})
+
+test('a refreshed response is not written again at once, but at the stop', async t => {
+  const data = dataFolder(t)
+  const edge = await start(data, origin)
+  await edge.served('/a')
+  await edge.untilRecords(1)
+  await edge.get('/a', ['Cache-Control', 'no-cache'])
+  await edge.served('/b')
+  const saved = () => edge.records().map(file => fs.readFileSync(file, 'utf8').slice(-2))
+  await eventually('only the new response is saved', async () => `${saved()}` === '/b')
+  await edge[Symbol.asyncDispose]()
+  assert.deepEqual(saved().sort(), ['/a', '/b'])
 })
 
 test('a cut, changed or renamed file costs only its response', async t => {
