@@ -45,7 +45,7 @@ export class CacheSaver {
   readonly #moment: () => Moment
   /** Records that are not loaded yet, by URL, the oldest first. */
   readonly #pending: Map<number, RecordFile[]>
-  /** This and the next two collections are keyed by the id of the entry. */
+  /** Keyed by the id of the entry, like the next two collections. */
   readonly #saved = new Map<number, Saved>()
   readonly #unsaved = { inPages: new Map<number, Queued>(), inFiles: new Map<number, Queued>() }
   /** Very large files that were not read in this run. */

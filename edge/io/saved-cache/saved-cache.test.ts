@@ -177,7 +177,7 @@ test('an unsafe request right before the stop removes a record that is not loade
   assert.equal(edge.folder.hasFiles, false)
 })
 
-test('a request goes to the origin if its record is late, and gets the record if the origin fails or hangs', async t => {
+test('a late record does not delay a request, but stands in if the origin fails or hangs', async t => {
   const data = dataFolder(t)
   await fill(data, '/a', '/failing', '/hanging')
   const clock = { now: 0 }
