@@ -1,6 +1,7 @@
 // Tells the page views of people from those of bots and from other requests, and finds their referrers.
 
 import { crc32 } from 'node:zlib'
+import { isbot } from 'isbot'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { memoized } from '../../edge/semantics/memoized.ts'
 import { type Field, type IngressResponse, isNamed } from '../../edge/semantics/message.ts'
@@ -32,7 +33,7 @@ const ownAgent = /^inxt(-[a-z-]+)?$/
 /** Returns a checksum for a browser. With 30 bits, V8 does not allocate it. */
 const classifyAgent = memoized((agent): number | 'bot' | 'check' => {
   if (ownAgent.test(agent)) return 'check'
-  return !agent.startsWith('Mozilla/') || /bot\b|crawl|spider/i.test(agent) ? 'bot' : crc32(agent) >>> 2
+  return agent === '' || isbot(agent) ? 'bot' : crc32(agent) >>> 2
 })
 
 /** Returns '' for anything but a domain name. An IP address may be that of the visitor. */
