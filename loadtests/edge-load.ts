@@ -1,6 +1,6 @@
 // `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx, Caddy and Knot.
 //
-//   npm run load -- edge [--json] [--rounds 5] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
+//   npm run load -- edge [--json] [--rounds 11] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
 //                        [--baseline CHECKOUT] [--baseline-set NAME=VALUE]
 //
 // The edge and its peers take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
@@ -24,7 +24,7 @@ const { values: flags } = parseArgs({
   allowPositionals: true,
   options: {
     json: { type: 'boolean', default: false },
-    rounds: { type: 'string', default: '5' },
+    rounds: { type: 'string', default: '11' },
     seconds: { type: 'string', default: '1' },
     workers: { type: 'string', multiple: true },
     baseline: { type: 'string' },
@@ -120,7 +120,7 @@ function missingTools(): string | undefined {
   if (missing.length === 0) return undefined
   const packages =
     'nginx-light libnginx-mod-http-brotli-static nghttp2-client knot dnsperf bind9-dnsutils curl'
-  return `The benchmark lacks ${missing.join(', ')}. On Debian, run: apt-get install ${packages}. Caddy must be 2.7 or later.`
+  return `The benchmark lacks ${missing.join(', ')}. It needs Caddy 2.7 or later, and Debian's ${packages}`
 }
 
 function invalidNumber(): string | undefined {

@@ -37,6 +37,11 @@ export class HttpRows {
       this.#row('files', '4,000 files around 10 kB, Zipf 0.8, HTTP/2', async at =>
         this.#h2load(at, 'images', await images()),
       ),
+      this.#afterStart(
+        this.#row('start', '`files` in the first five seconds of load after a start', async at =>
+          this.#h2load(at, 'images', await images()),
+        ),
+      ),
       this.#row('http1', 'the same over HTTP/1.1', async at =>
         this.#h2load(at, 'images', await images(), ['--h1', '-c4']),
       ),
@@ -115,11 +120,6 @@ export class HttpRows {
         const words = ['-c', '1', 'curl', '-sf', '-o', '/dev/null', '--connect-to', `::${address}:`, url]
         return this.#repeated(() => run('taskset', words).then(() => 1))
       }),
-      this.#afterStart(
-        this.#row('start', '`files` in the first five seconds of load after a start', async at =>
-          this.#h2load(at, 'images', await images()),
-        ),
-      ),
     ]
   }
 
