@@ -16,8 +16,9 @@ import { readRecorded, readRows, releasesWith } from './recordings.ts'
 const accepted: Readonly<Record<string, readonly string[]>> = {
   // The option remains, and the command chooses its default (client/team/usual-invitation.ts).
   '0.3.0 commands': ['network invite --uses<>=20'],
-  // A higher limit.
-  '0.4.0 settings': ['functions.processesMax=64'],
+  // Higher limits.
+  '0.4.0 settings': ['functions.processesMax=64', 'http.headBytesMax=81920'],
+  '0.5.0 settings': ['http.headBytesMax=81920'],
 }
 
 /** The arguments of commands that accept only certain words. */
