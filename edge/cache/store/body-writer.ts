@@ -2,8 +2,8 @@
 //
 // If nobody reads a file any more before half of it has arrived, the rest is not fetched.
 
-import { copyShared } from '../../../base/io/threads/copy-shared.ts'
 import { Fault } from '../../../base/fault.ts'
+import { copyShared } from '../../../base/io/threads/copy-shared.ts'
 import { chunksOf, exactly } from '../../semantics/body.ts'
 import type { Body } from '../../semantics/message.ts'
 import type { Entries } from './entries.ts'
