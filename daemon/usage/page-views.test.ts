@@ -62,3 +62,10 @@ test('a referrer is only a domain name', () => {
     'com.example.mail': 1,
   })
 })
+
+test('a referrer with a huge host is not parsed', t => {
+  const parse = t.mock.method(URL, 'parse')
+  const host = Array.from({ length: 5000 }, (_, i) => String.fromCodePoint(0x4e00 + i)).join('')
+  const { views, referrers } = countsOf([{ Referer: `https://${encodeURIComponent(host)}/` }])
+  assert.deepEqual([views, referrers.size, parse.mock.callCount()], [1, 0, 0])
+})

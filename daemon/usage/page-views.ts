@@ -94,7 +94,10 @@ function addReferrer(counts: PageViews, url: string, ownHost: string): void {
   const hostAt = url.indexOf('//') + 2
   const pathAt = url.indexOf('/', hostAt)
   if (pathAt === hostAt + ownHost.length && url.startsWith(ownHost, hostAt)) return
-  const host = hostOfOrigin(pathAt < 0 ? url : url.slice(0, pathAt))
+  const origin = pathAt < 0 ? url : url.slice(0, pathAt)
+  // Converting a host to Punycode takes quadratic time. Browsers send it converted.
+  if (origin.length > charactersMax) return
+  const host = hostOfOrigin(origin)
   if (host === '') return
   const before = counts.referrers.get(host)
   if (before === undefined) counts.size++
