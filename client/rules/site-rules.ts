@@ -5,7 +5,7 @@ import { isInForce, keepsOut, type RuleChange, type SiteRule } from '../../base/
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
-import { toStoredRule } from '../../edge/rules/stored-rule.ts'
+import { requireStorable } from '../../edge/rules/stored-rule.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
@@ -257,7 +257,7 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
       hint: 'Specify addresses, countries, user agents or a query. To block everybody, use the path /*.',
     })
   // A rule that cannot be stored must fail before its password replaces another one.
-  toStoredRule(rule)
+  requireStorable(rule)
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { SiteRule } from '../../base/api/rules.ts'
 import { checkRule } from './check-rule.ts'
 import { RulePaths } from './rule-paths.ts'
-import { fromStoredRule, toStoredRule } from './stored-rule.ts'
+import { fromStoredRule, requireStorable, toStoredRule } from './stored-rule.ts'
 
 const queries = [{ name: 'do', value: 'lög*' }, { name: 'id' }]
 const form = { action: 'password', secret: 'USERS', form: true, sessionS: 60 } as const
@@ -59,4 +59,11 @@ test('a rule without room for its form is refused', () => {
   })
   checkRule(toStoredRule(withPaths(19)))
   assert.throws(() => toStoredRule(withPaths(20)), { code: 'input/invalid' })
+})
+
+test('a path that would be read as an addition is refused', () => {
+  for (const rule of rules) {
+    requireStorable(rule)
+    assert.throws(() => requireStorable(toStoredRule(rule)), /is reserved/)
+  }
 })

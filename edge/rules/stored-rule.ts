@@ -34,6 +34,17 @@ export function toStoredRule(rule: SiteRule): SiteRule {
   })
 }
 
+/** For a rule that a user wrote, whose own paths must not be read as additions. Fault input/invalid. */
+export function requireStorable(rule: SiteRule): void {
+  const reserved = rule.when?.paths?.find(path => path.startsWith(pathStart))
+  if (reserved !== undefined)
+    throw new Fault('input/invalid', `the path ${reserved} is reserved`, {
+      meaning: `Rules store their forms and queries in paths below ${pathStart}.`,
+      hint: 'Leave that path out.',
+    })
+  toStoredRule(rule)
+}
+
 /** A rule whose additions are unknown or invalid applies as it is stored, as it does in release 0.5.0. */
 export function fromStoredRule(stored: SiteRule): SiteRule {
   const paths = stored.when?.paths ?? []
