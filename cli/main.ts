@@ -10,7 +10,9 @@ onProxyBypass(printWarning)
 
 // The reader of standard output has closed it (`inxt status | head`). Commands that run until a signal get SIGTERM; all
 // others end at once, like a program that SIGPIPE ends.
-process.stdout.on('error', () => {
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code === 'ENOSPC' || error.code === 'EDQUOT')
+    printWarning('The output is incomplete, because its disk is full.')
   if (process.listenerCount('SIGTERM') > 0) process.kill(process.pid, 'SIGTERM')
   else process.exit(128 + constants.signals.SIGPIPE)
 })
