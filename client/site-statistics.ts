@@ -249,7 +249,8 @@ function noteOn(address: string, usage: Usage): string | undefined {
   if (days.length === 0) return undefined
   return (
     `Until ${days.at(-1)![0]}, ${address} served ${counted(trafficOf(usage).unclassified, 'request')} with release ` +
-    '0.5.0 or earlier. Visitors, page views, bots and referrers lack them, and blocked ones count as hits and errors.'
+    '0.5.0 or earlier. These are missing from visitors, page views, bots and referrers, and blocked ones count as ' +
+    'cache hits and errors.'
   )
 }
 

@@ -1,4 +1,4 @@
-// The secret with which all edges hash visitors, so that their sketches can be merged (decision 0104).
+// The secret with which all edges hash visitors, so that their sketches can be merged (decision 0102).
 //
 // Every edge creates a key, and replaces it with an older one when it learns of one. Each day's secret is the hash of
 // that of the day before, so the edges agree without talking, and none can compute a past secret.
@@ -48,7 +48,7 @@ export async function openVisitorKey(host: BaseHost): Promise<HashVisitor> {
     file.write()
   }
   const current = (): VisitorKey => {
-    // A secret cannot follow a clock that was set back.
+    // Earlier secrets cannot be computed, so a clock that was set back needs a new key.
     if (key.day > today() + 1) replace(newKey(date()))
     else if (key.day < today()) replace(advanced(key, today()))
     return key
