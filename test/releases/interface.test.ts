@@ -17,7 +17,7 @@ const accepted: Readonly<Record<string, readonly string[]>> = {
   // The option remains, and the command chooses its default (client/team/usual-invitation.ts).
   '0.3.0 commands': ['network invite --uses<>=20'],
   // Higher limits.
-  '0.4.0 settings': ['functions.processesMax=64', 'http.headBytesMax=81920'],
+  '0.4.0 settings': ['http.headBytesMax=81920', 'functions.processesMax=64'],
   '0.5.0 settings': ['http.headBytesMax=81920'],
 }
 
