@@ -21,3 +21,6 @@ export interface RequestLog {
   keyOf(host: string): string | undefined
   add(key: string, ended: EndedRequest): void
 }
+
+/** Status for a request whose client left before the response. */
+export const leftStatus = 499

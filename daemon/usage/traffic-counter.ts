@@ -4,6 +4,7 @@ import { probePath } from '../../base/api/edge.ts'
 import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
+import { leftStatus } from '../../edge/request-log.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import {
   fieldValue,
@@ -86,12 +87,16 @@ export class TrafficCounter {
   readonly count: OnResponse = (host, response, bytes, client, path, request, trace) => {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
-    const { status, fields } = response
+    const { fields } = response
+    const status = trace?.departure === undefined ? response.status : leftStatus
     const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
     let result = cacheResultOf(response)
-    if (result === 'edge' && isRefusal(response, trace)) {
+    if (trace?.departure !== undefined) {
+      result = 'abandoned'
+      if (trace.departure === 'failed' && failsVisitor(response, request)) sums.failures++
+    } else if (result === 'edge' && isRefusal(response, trace)) {
       result = 'blocked'
       sums.blocked++
     } else {

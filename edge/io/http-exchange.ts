@@ -10,6 +10,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { errorPage, requestIdLength, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
+import { leftStatus } from '../request-log.ts'
 import { noBody } from '../semantics/body.ts'
 import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
@@ -81,7 +82,9 @@ export class Exchange {
   /** Handles the client's disconnection. */
   abandon(): void {
     if (this.#final === undefined) {
-      this.#otherStatus = 499
+      const hasHung = this.#context.clock.now() - this.begunAt >= hangingMs && !this.#trace.wasQueued
+      this.#trace.departure ??= hasHung ? 'failed' : 'early'
+      this.#otherStatus = leftStatus
       this.#trace.failure = 'The client closed the connection before the response.'
     }
     this.#abort(clientLeft())

@@ -71,7 +71,9 @@ export function withSlots(origin: Origin, acquire: AcquireSlot, options: SlotOpt
   }
   const admit = (request: OriginRequest, at: number): Admission | Promise<Admission> => {
     const turn = slots.acquire(request, at)
-    return turn instanceof Promise ? turn.then(later => enterSite(request, later)) : enterSite(request, turn)
+    if (!(turn instanceof Promise)) return enterSite(request, turn)
+    if (request.trace) request.trace.wasQueued = true
+    return turn.then(later => enterSite(request, later))
   }
   const send = (request: OriginRequest, admission: Admission, at: number): Promise<Outcome> => {
     if (typeof admission !== 'string') return admission.send(origin, request, at)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { SiteRule } from '../../base/api/rules.ts'
 import { startEdge } from '../io/testing-proxy.ts'
 import { noBody } from '../semantics/body.ts'
-import { fieldValue, type IngressRequest } from '../semantics/message.ts'
+import { emptyTrace, fieldValue, type IngressRequest } from '../semantics/message.ts'
 import { allocateBans, BanTable } from './ban-table.ts'
 import { ClientLimits, type LimitRule } from './client-limits.ts'
 
@@ -45,7 +45,7 @@ test('too many requests ban a client from the whole site, until the ban ends or 
   assert.equal(await statuses('b b b a a b a b'), '200 200 200 200 200 200 429 429')
   assert.equal(await statuses('b', { client: '192.0.2.8' }), '200')
   assert.equal(await statuses('b', { fields: [['Host', 'other.example']] }), '200')
-  const trace = { rule: undefined, origin: undefined, originMs: undefined, failure: undefined }
+  const trace = emptyTrace()
   const late = await send('/a.txt', { receivedAt: began + 599_000, trace })
   assert.deepEqual([late.status, fieldValue(late.fields, 'retry-after'), trace.rule], [429, '1', '0'])
   assert.equal(await statuses('b', { receivedAt: began + 600_000 }), '200')

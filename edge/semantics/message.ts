@@ -83,10 +83,21 @@ export interface RequestTrace {
   originMs: number | undefined
   /** A failure that the response may not show, such as that behind a stale copy. */
   failure: string | undefined
+  /** Whether the request had to wait for its turn at the origin. */
+  wasQueued: boolean
+  /** Set if the client left before the response: 'failed' if it had waited long for no fault of its own. */
+  departure: 'early' | 'failed' | undefined
 }
 
 export function emptyTrace(): RequestTrace {
-  return { rule: undefined, origin: undefined, originMs: undefined, failure: undefined }
+  return {
+    rule: undefined,
+    origin: undefined,
+    originMs: undefined,
+    failure: undefined,
+    wasQueued: false,
+    departure: undefined,
+  }
 }
 
 /** Holds what the rules of a site say about the caching of a request. */

@@ -29,6 +29,7 @@ const cacheResults = new Map([
   ['stale', 'kept while the origin failed'],
   ['bypass', 'never cached'],
   ['blocked', 'refused by a rule or a limit'],
+  ['abandoned', 'the visitor left before the response'],
   ['edge', 'a redirect or an error of the edge'],
 ])
 const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
