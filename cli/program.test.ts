@@ -116,6 +116,8 @@ test('`inxt help` lists all commands, or describes one', () => {
 test('`inxt proxy` refuses the options of its other form', async () => {
   const rows: [words: string, message: RegExp][] = [
     ['mysite --shield', /--shield needs the address/],
+    ['mysite --concurrency 4 --shield', /--shield needs the address/],
+    ['mysite https://a.example --concurrency automatic --rules a', /--rules does not take an address/],
     ['mysite https://a.example --url https://b.example', /--url does not take an address/],
   ]
   for (const [words, message] of rows)

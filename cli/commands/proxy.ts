@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { readOriginHealth } from '../../client/health/origin-health.ts'
+import type { OriginChange } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-origin.ts'
@@ -24,14 +25,17 @@ import {
 } from './publication-options.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
 
-interface ProxyOptions extends PublishingOptions, Omit<ProxySite, 'origin' | 'fallbacks'> {
+type SharedOptions = PublishingOptions & Pick<OriginChange, 'concurrency'>
+
+interface ProxyOptions extends SharedOptions, Omit<ProxySite, 'origin' | 'fallbacks' | 'concurrency'> {
   readonly fallback?: readonly string[]
   readonly folder?: string
   readonly replace: boolean
 }
 
 export async function proxy(typed: string, origin: string, options: ProxyOptions): Promise<void> {
-  const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield, concurrency } = options
+  const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield } = options
+  const concurrency = options.concurrency === 'automatic' ? undefined : options.concurrency
   const ca = options.ca === undefined ? undefined : await readTextFile(options.ca)
   const settings = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield, concurrency }
   const files = proxySiteFiles(settings)
@@ -58,7 +62,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   )
 }
 
-interface OriginOptions extends PublishingOptions {
+interface OriginOptions extends SharedOptions {
   readonly url?: string
   readonly rules?: string
   readonly errorPage?: string
@@ -69,7 +73,8 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   const request = { ...sessionOptions(options, network, terminal), site: name }
-  if ((options.url ?? options.rules ?? options.errorPage) === undefined) {
+  const { url, concurrency } = options
+  if ((url ?? concurrency ?? options.rules ?? options.errorPage) === undefined) {
     const settings = await readOrigin(request)
     const { origins, rules } = settings
     const health =
@@ -87,9 +92,9 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
   const errorPage = options.errorPage && (await readTextFile(options.errorPage))
-  const published = await changeOrigin({ ...request, url: options.url, rules, errorPage })
+  const published = await changeOrigin({ ...request, url, concurrency, rules, errorPage })
   const hasCheck = namesCheck(rules ?? '')
-  const health = await readOriginHealth(request, { isNew: hasCheck || options.url !== undefined, hasCheck })
+  const health = await readOriginHealth(request, { isNew: hasCheck || url !== undefined, hasCheck })
   if (options.json) return printJson({ ...published, health })
   printHealth(terminal, health)
   const undo = published.undoArgs ? ` To undo this: ${commandText(published.undoArgs, options)}` : ''

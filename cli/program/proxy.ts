@@ -1,8 +1,8 @@
 // `inxt proxy` and `inxt purge`: an existing server behind the edges.
 
-import type { Command } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { Fault } from '../../base/fault.ts'
-import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
+import { collect, example, onChain, withWallet } from './options.ts'
 import { publishing, siteWords, skipTrialOption } from './publishing.ts'
 
 const proxies = () => import('../commands/proxy.ts')
@@ -24,6 +24,12 @@ function refuseOptions(command: Command, group: string): void {
   })
 }
 
+function concurrencyOf(text: string): number | 'automatic' {
+  if (text === 'automatic') return text
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('It must be a whole number above 0, or "automatic".')
+}
+
 export function addProxy(program: Command): void {
   const proxy = program
     .command('proxy')
@@ -39,11 +45,6 @@ export function addProxy(program: Command): void {
     .option('--check <check>', 'health check of these servers, such as "http:/health status=200", or none')
     .option('--health-path <path>', 'the same as --check http:PATH')
     .option('--shield', 'let the edge nearest to the origin fetch for all others')
-    .option(
-      '--concurrency <requests>',
-      'requests that each edge sends to the origin at once (default: automatic)',
-      wholeNumber,
-    )
     .option('--folder <folder>', 'also write the files of the site there, to add rules later')
     .option('--replace', 'replace the files and rules that the site has now', false)
     .optionsGroup(withoutOrigin)
@@ -51,6 +52,11 @@ export function addProxy(program: Command): void {
     .option('--rules <file>', 'new _proxy.json; - is standard input')
     .option('--error-page <file>', 'HTML page for visitors while the origin fails; "" removes it')
     .optionsGroup('Options:')
+    .option(
+      '--concurrency <requests>',
+      'requests that each edge sends to the origin at once, or "automatic" as for a new site',
+      concurrencyOf,
+    )
     .option(...skipTrialOption)
 
   example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')

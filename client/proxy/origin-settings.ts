@@ -2,10 +2,11 @@
 
 import { Fault } from '../../base/fault.ts'
 import { smokeTestFile } from '../../base/smoke-test-paths.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { failurePageName } from '../../edge/sites/rule-files.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
@@ -22,6 +23,8 @@ export interface OriginSettings {
 
 export interface OriginChange {
   readonly url?: string | undefined
+  /** Number of requests that each edge sends to the origin at once. `_proxy.json` loses its comments. */
+  readonly concurrency?: number | 'automatic' | undefined
   readonly rules?: string | undefined
   /** HTML that visitors get while the origin fails. An empty text removes the page. */
   readonly errorPage?: string | undefined
@@ -33,6 +36,13 @@ const fileBytesMax = 1024 * 1024
 function requireSmall(page: string): string {
   if (Buffer.byteLength(page) <= fileBytesMax) return page
   throw new Fault('input/invalid', `the error page has more than ${fileBytesMax} bytes`)
+}
+
+/** Returns the text of `_proxy.json` if the edges accept it. Fault input/invalid. */
+export function requireValidRules(text: string): string {
+  const { errors } = parseProxyFile(text)
+  if (errors.length === 0) return text
+  throw new Fault('input/invalid', errors.map(({ what }) => `${proxyFileName}: ${what}`).join('\n'))
 }
 
 export class RuleFiles {
@@ -63,7 +73,7 @@ export class RuleFiles {
   }
 
   /** Returns the text of each file by its name. All other rules stay as they are. Fault input/invalid. */
-  changed({ url, rules, errorPage }: OriginChange): ReadonlyMap<string, string> {
+  changed({ url, concurrency, rules, errorPage }: OriginChange): ReadonlyMap<string, string> {
     const { origins, isEditable } = this.settings
     if (!isEditable)
       throw new Fault(
@@ -79,9 +89,10 @@ export class RuleFiles {
     if (errorPage === '') files.delete(failurePageName)
     else if (errorPage !== undefined) files.set(failurePageName, requireSmall(errorPage))
     if (url !== undefined) this.#moveOrigin(files, requireOrigin(url))
-    const { errors } = parseProxyFile(files.get(proxyFileName) ?? '{}')
-    if (errors.length === 0) return files
-    throw new Fault('input/invalid', errors.map(({ what }) => `${proxyFileName}: ${what}`).join('\n'))
+    if (concurrency !== undefined)
+      setConcurrency(files, concurrency === 'automatic' ? undefined : concurrency)
+    requireValidRules(files.get(proxyFileName) ?? '{}')
+    return files
   }
 
   #moveOrigin(files: Map<string, string>, url: string): void {
@@ -99,4 +110,20 @@ export class RuleFiles {
       hint: 'Edit the file in the folder of the site, and publish that.',
     })
   }
+}
+
+function setConcurrency(files: Map<string, string>, concurrency: number | undefined): void {
+  const [origin, ...others] = parseRedirects(files.get('_redirects')!).redirects.origins
+  if (others.length > 0)
+    throw new Fault('input/invalid', 'the site has several origins, and each has its own concurrency', {
+      hint: `Set "concurrency" for one of them in ${proxyFileName}, and pass the file to --rules.`,
+    })
+  const text = requireValidRules(files.get(proxyFileName) ?? '{}').replace(/^\ufeff/, '')
+  const file = parseJsonText(text) as { origins?: Record<string, { concurrency?: number }> }
+  const { origins = {} } = file
+  // The file may spell the origin in another way. Of several spellings, the last one applies.
+  const key = Object.keys(origins).findLast(name => originNameOf(name) === origin) ?? origin!
+  if (origins[key]?.concurrency === concurrency) return
+  const changed = { ...file, origins: { ...origins, [key]: { ...origins[key], concurrency } } }
+  files.set(proxyFileName, `${JSON.stringify(changed, null, 2)}\n`)
 }

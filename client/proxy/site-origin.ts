@@ -100,7 +100,7 @@ async function requireNothingLost(request: PublishRequest): Promise<void> {
     `${request.name} has a site already, with other content in ${listed(lost)}`,
     {
       meaning: 'Its files and its cache and access rules would be replaced, so nothing was published.',
-      hint: 'Add --replace if you want that. To keep them, use --url or --rules, or publish the edited folder.',
+      hint: 'Add --replace if you want that. To keep them, leave out the origin: use --url, --concurrency or --rules.',
     },
   )
 }

@@ -301,7 +301,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     }
     const isCached = async (path: string) => (await textAt('blog', '/live')) === (await textAt('blog', path))
     await confirm(owner, 'Add a cache rule', { Paths: '/*', 'Cache for': 'soon' }, 'Review')
-    await click('Publish')
     await owner
       .getByRole('alert')
       .getByText(/lifetime must be seconds/)

@@ -46,7 +46,10 @@ export function ChangeRules({
       {...texts}
       needs="publish"
       confirm="Publish"
-      review={values => ({ difference: changedLines(rules, textOf(values)), digest })}
+      review={async (values, perform) => {
+        const checked = await perform('origin.checkRules', { rules: textOf(values) })
+        return checked && { difference: changedLines(rules, checked.rules), digest }
+      }}
       subject={digest}
       onFailure={reload}
       operation="origin.change"

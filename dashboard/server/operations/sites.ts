@@ -6,6 +6,7 @@ import { checkSite } from '../../../client/checks/check-site.ts'
 import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
+import { requireValidRules } from '../../../client/proxy/origin-settings.ts'
 import {
   makePurgeKey,
   purgeKeyDaysMax,
@@ -22,6 +23,7 @@ import { flag, listOf, type OperationContext, operation, shown, site, text, whol
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))
 const url = text(8192)
+const rules = text(1024 * 1024)
 const purged = v.optional(listOf(url), [])
 
 async function transfer(
@@ -129,8 +131,12 @@ export const siteOperations = {
       return { ...settings, digest: digestOf(settings) }
     },
   }),
+  'origin.checkRules': operation({
+    input: { rules },
+    run: async input => ({ rules: requireValidRules(input.rules) }),
+  }),
   'origin.change': operation({
-    input: { site, url: v.optional(url), rules: v.optional(text(1024 * 1024)), shown, skipTrial: flag },
+    input: { site, url: v.optional(url), rules: v.optional(rules), shown, skipTrial: flag },
     run: (input, { request }) =>
       changeOrigin({
         ...input,
