@@ -23,7 +23,7 @@ function csvLine(line: RequestLogLine): string {
 /** The start of a formula, also in full-width characters (OWASP, "CSV Injection"). */
 const formula = /^[\s"]*[=+\-@＝＋－＠]/
 /** Where the list separator is a semicolon, a spreadsheet begins a cell after each one, in spite of the quotes. */
-const laterFormula = /;(?="*[=+\-@]|[\s"]*=)/g
+const laterFormula = /;(?="*[=+\-@＝＋－＠]|[\s"]*[=＝])/g
 /** Text that a spreadsheet would turn into a number or a truth value. */
 const value = /^\s*(\d*\.?\d+(e[+-]?\d+)?|true|false)\s*$/i
 

@@ -98,3 +98,9 @@ test("visitors' text stays text", () => {
     assert.deepEqual(JSON.parse(exportFormats.jsonl.line(line)), line)
   }
 })
+
+test('exports keep text that is not ASCII, and disarm a formula in full-width characters', () => {
+  const line = { edge: 'e', ...lineAt(0), agent: 'Ünï 日本;＝1' }
+  assert.match(exportFormats.csv.line(line), /,"Ünï 日本;'＝1",/)
+  assert.match(exportFormats.jsonl.line(line), /"Ünï 日本;＝1"/)
+})

@@ -38,3 +38,14 @@ test('applications and tunnels have the names that their owner typed', () => {
     assert.equal(describeRequest(ended, 0, 0).origin, typed)
   }
 })
+
+test('a user agent is read as UTF-8 if it is valid, and else as Latin-1', () => {
+  const agentOf = (bytes: Buffer) => {
+    const ended = endedRequest({})
+    const request = { ...ended.request, fields: [['User-Agent', bytes.toString('latin1')] as const] }
+    return describeRequest({ ...ended, request }, 0, 0).agent!
+  }
+  assert.equal(agentOf(Buffer.from('Ünï 日本')), 'Ünï 日本')
+  assert.equal(agentOf(Buffer.from('Ünï', 'latin1')), 'Ünï')
+  assert.ok(agentOf(Buffer.from(`a${'😀'.repeat(200)}`)).isWellFormed())
+})

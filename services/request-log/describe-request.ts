@@ -1,5 +1,6 @@
 // Turns a request and its response into a line of the request log, without credentials.
 
+import { isUtf8 } from 'node:buffer'
 import type { LoggedRequest } from '../../base/api/request-log.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { EndedRequest } from '../../edge/request-log.ts'
@@ -9,7 +10,14 @@ import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 const charactersMax = 300
 
 const shortened = (text: string): string =>
-  text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text
+  text.length > charactersMax ? `${text.slice(0, charactersMax).toWellFormed()}…` : text
+
+/** A field value has one character for each byte. Bytes that are not UTF-8 stay Latin-1. */
+function decoded(value: string): string {
+  if (!/[\x80-\xff]/.test(value)) return value
+  const bytes = Buffer.from(value, 'latin1')
+  return isUtf8(bytes) ? bytes.toString() : value
+}
 
 /** Queries, fragments, parameters such as `;jsessionid=`, and user information may contain credentials. */
 const withoutCredentials = (url: string): string =>
@@ -37,7 +45,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     ms: rounded(answeredAt - begunAt),
     bytes: response.sizeBytes ?? null,
     id,
-    agent: agent && shortened(agent),
+    agent: agent && shortened(decoded(agent)),
     referrer: referrer && shortened(withoutCredentials(referrer.slice(0, 4 * charactersMax))),
     rule: trace.rule,
     origin: trace.origin && shortened(originText(trace.origin)),

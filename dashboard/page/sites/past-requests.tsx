@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { TopKind } from '../../../client/requests/suggest-rule.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Field, type FormValues, submitting } from '../controls/fields.tsx'
@@ -100,7 +101,7 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
 function Top({ site, top }: Found) {
   const [kind, choose] = useState<TopKind>('clients')
   const rows = top[kind].map(({ value, country, count, suggestion }) => ({
-    title: value || '(none)',
+    title: printableText(value) || '(none)',
     note: country,
     amount: count,
     text: numberText(count),

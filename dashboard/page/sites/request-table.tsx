@@ -1,6 +1,7 @@
 // Lines of the request log, live or past. The time of a line opens all that is known about it.
 
 import { useState } from 'preact/hooks'
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { RequestLogLine } from '../../../client/site-logs.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Facts, Table } from '../controls/layout.tsx'
@@ -64,7 +65,7 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     Rule: line.rule,
     Client: line.client,
     Country: line.country,
-    'User agent': line.agent,
+    'User agent': line.agent && printableText(line.agent),
     Referrer: line.referrer,
     Edge: line.edge,
     Cache: line.cache,
