@@ -29,6 +29,8 @@ export const ruleLimits = {
   signInTestMs: 30_000,
   /** Lifetime of the cookie of a password form. */
   defaultSessionS: 7 * 86_400,
+  banDaysMax: 30,
+  sessionDaysMax: 365,
   /** Bans in one response of an edge. */
   listedBansMax: 1000,
 } as const
@@ -114,7 +116,7 @@ export const siteRule = v.variant('action', [
     count: upTo(9_999_999),
     periodS: upTo(7 * 86_400),
     banS: about(
-      v.optional(daysMax(30)),
+      v.optional(daysMax(ruleLimits.banDaysMax)),
       'Bans a client that exceeds the rate from the whole site for this time.',
     ),
     statuses: anyOf(
@@ -134,7 +136,10 @@ export const siteRule = v.variant('action', [
       v.optional(v.literal(true)),
       'Asks with a form and sets a cookie. Default: Basic authentication.',
     ),
-    sessionS: about(v.optional(daysMax(365)), 'Lifetime of that cookie. Default: 7 days.'),
+    sessionS: about(
+      v.optional(daysMax(ruleLimits.sessionDaysMax)),
+      'Lifetime of that cookie. Default: 7 days.',
+    ),
     ...common,
   }),
   fields({

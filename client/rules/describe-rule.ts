@@ -16,10 +16,14 @@ export function describeRule(rule: SiteRule, showsValues = true): RuleTexts {
   return { effect: effectOf(rule), when: unless ? `${when}, except ${unless}` : when }
 }
 
+export function ruleText(rule: SiteRule, showsValues = true): string {
+  const { effect, when } = describeRule(rule, showsValues)
+  return `${effect}: ${when}`
+}
+
 /** Leaves out the values of header fields and of query parameters, which may be tokens. */
 export function ruleSummary(rule: SiteRule): string {
-  const { effect, when } = describeRule(rule, false)
-  const text = `${effect}: ${when}`
+  const text = ruleText(rule, false)
   const lengthMax = ruleLimits.summaryLengthMax
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text
 }

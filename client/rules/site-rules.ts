@@ -8,7 +8,7 @@ import { checkRule } from '../../edge/rules/check-rule.ts'
 import { requireStorable } from '../../edge/rules/stored-rule.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
 import type { SiteRequest } from '../site-request.ts'
-import { describeRule, type RuleTexts, ruleSummary } from './describe-rule.ts'
+import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { isProtective } from './lost-protection.ts'
@@ -60,8 +60,10 @@ export interface AddRuleRequest extends RuleRequest {
 
 export interface ChangedRule {
   readonly id: string
-  /** The rule in words. */
+  /** The rule in words, without the values of header fields and query parameters. */
   readonly summary: string
+  /** The rule in words, with these values. */
+  readonly description: string
   /** Addresses of the edges at which the change is in force. */
   readonly edges: readonly string[]
 }
@@ -178,7 +180,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const { contenthash } = edges.rights.record
       for (const text of await findLockouts(rule, { chain, edges: live, name, contenthash })) onWarning(text)
     }
-    return { id, summary, edges: confirmed }
+    return { id, summary, description: ruleText(rule), edges: confirmed }
   })
 }
 
@@ -192,8 +194,9 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
     const found = findRule(changes, request.id, name, unanswered)
     const { onWarning } = request
     const { id, summary, rule } = found
+    const description = rule ? ruleText(rule) : summary
     if (rule && isProtective(rule) && isInForce(found, Date.now()))
-      await confirmWeakening(request, [`${name} would lose this rule:`, summary], yesHint)
+      await confirmWeakening(request, [`${name} would lose this rule:`, description], yesHint)
     const change = async () => edges.send(rule ? await signRemoval(edges, found) : found, onWarning)
     const undo = () => restoreRule(edges, found, onWarning)
     const confirmed =
@@ -201,7 +204,7 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
         ? await change()
         : await removeIfWorking(await edges.smokeTarget(), { rule, change, undo, onWarning })
     await deleteSecrets(request, rule, rulesBeside(id, changes))
-    return { id, summary, edges: confirmed }
+    return { id, summary, description, edges: confirmed }
   })
 }
 

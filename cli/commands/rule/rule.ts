@@ -48,7 +48,7 @@ export async function ruleAdd(
   const end = rule.expiresAt === undefined ? '' : ` until ${timeText(rule.expiresAt)}`
   createTerminal().line(
     `Rule ${added.id} is active on ${counted(added.edges.length, 'edge')}${end}:\n` +
-      `  ${added.summary}\n` +
+      `  ${added.description}\n` +
       `To remove it: inxt rule remove ${request.site} ${added.id}`,
   )
   if (hasCountries(rule)) await printCountrySource(request.network)
@@ -59,7 +59,7 @@ export async function ruleRemove(typed: string, id: string, options: Options): P
   const removed = await removeRule({ ...request, id, skipTrial: options.skipTrial })
   if (options.json) return printJson({ name: request.site, ...removed })
   createTerminal().line(
-    `Rule ${removed.id} was removed from ${counted(removed.edges.length, 'edge')}:\n  ${removed.summary}`,
+    `Rule ${removed.id} was removed from ${counted(removed.edges.length, 'edge')}:\n  ${removed.description}`,
   )
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { featuresOf } from '../../../base/api/rules.ts'
-import { ruleSummary } from '../../../client/rules/describe-rule.ts'
+import { ruleSummary, ruleText } from '../../../client/rules/describe-rule.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
 import { typedRule } from './typed-rule.ts'
 
@@ -69,4 +69,20 @@ test('queries and bans need a feature, and forms and other exceptions do not', a
 test('a comma before a slash separates paths', async () => {
   const { when } = await typedRule('password', undefined, { path: ['/a,/b/*, /c,d'] })
   assert.deepEqual(when?.paths, ['/a', '/b/*', '/c,d'])
+})
+
+test('the text for the owner has the values that the summary leaves out', async () => {
+  const options = { query: ['do=login'], header: ['Referer: http*'], exceptHeader: ['Referer: https://a/*'] }
+  assert.equal(
+    ruleText(checkRule(await typedRule('block', undefined, options))),
+    'block: query do=login and header Referer: http*, except header Referer: https://a/*',
+  )
+})
+
+test('a duration that is out of range is refused with the name of its option', async () => {
+  const dayMs = 86_400_000
+  for (const ban of [0, 40 * dayMs])
+    await assert.rejects(summaryOf('limit', '1/s', { ban }), /--ban must be from 1 second to 30 days/)
+  await assert.rejects(summaryOf('password', undefined, { session: 366 * dayMs }), /--session .* 365 days/)
+  assert.match(await summaryOf('limit', '1/s', { ban: 30 * dayMs }), /ban for 30 days/)
 })

@@ -1,7 +1,7 @@
 // Makes a rule from the words and options of `inxt rule add`.
 
 import { domainToASCII } from 'node:url'
-import { type RuleAction, ruleActions } from '../../../base/api/rules.ts'
+import { type RuleAction, ruleActions, ruleLimits } from '../../../base/api/rules.ts'
 import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { parseAddressList } from '../../../client/rules/address-list.ts'
@@ -65,10 +65,10 @@ export async function typedRule(
     ...{ status, secret, servicePath, signIn, note },
     skips: words(options.skip),
     keepsPath: options.keepPath,
-    banS: options.ban && options.ban / 1000,
+    banS: seconds('--ban', options.ban, ruleLimits.banDaysMax),
     statuses: words(options.countStatus)?.map(text => text.toLowerCase()),
     form: options.form || undefined,
-    sessionS: options.session && options.session / 1000,
+    sessionS: seconds('--session', options.session, ruleLimits.sessionDaysMax),
     copyHeaders: words(options.copyHeader),
     page: page === undefined ? undefined : await readTextFile(page),
     expiresAt: expires === undefined ? undefined : Date.now() + expires,
@@ -106,6 +106,12 @@ function valueFields(action: string, value: string | undefined): object {
       ? 'password takes no further argument: the password comes from a prompt, or from standard input'
       : `${action} takes no further argument: select requests with options, such as --address`,
   )
+}
+
+function seconds(flag: string, ms: number | undefined, daysMax: number): number | undefined {
+  if (ms === undefined) return undefined
+  if (ms < 1000 || ms > daysMax * 86_400_000) refuse(`${flag} must be from 1 second to ${daysMax} days`)
+  return ms / 1000
 }
 
 function refuse(what: string): never {
