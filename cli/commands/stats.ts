@@ -2,6 +2,7 @@
 
 import { sizeText } from '../../base/bytes.ts'
 import { counted } from '../../base/text/counted.ts'
+import { shareText } from '../../base/text/share-text.ts'
 import { requireDays } from '../../client/edge-figures.ts'
 import {
   type DayStatistics,
@@ -136,10 +137,6 @@ function cells({ requests, bytes, cacheHits, functions, blocked, errors, serverE
     ...shares,
     ...[blocked, errors, serverErrors].map(numberText),
   ]
-}
-
-function shareText(part: number, whole: number): string {
-  return whole === 0 ? '' : `${Math.round((100 * part) / whole)} %`
 }
 
 /** The three countries with most requests. Those with few visitors are not reported, so the rest has no name. */

@@ -67,14 +67,6 @@ export function shortNumberText(value: number): string {
   return value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 3 })
 }
 
-/** Formats a share without rounding a small one to none or a large one to all. */
-export function shareText(part: number, whole: number): string {
-  if (whole === 0) return '–'
-  const percent = Math.round((100 * part) / whole)
-  if (percent === 0 && part > 0) return '< 1 %'
-  return percent === 100 && part < whole ? '> 99 %' : `${percent} %`
-}
-
 /** `0x5aae…eaed`. */
 export const accountText = (address: string): string => `${address.slice(0, 6)}…${address.slice(-4)}`
 

@@ -1,13 +1,14 @@
 // The DNS queries for a domain: by day, type and response code, and the names that were asked for most.
 
 import { useState } from 'preact/hooks'
+import { shareText } from '../../../base/text/share-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Card, Choice } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { numberText, shareText } from '../format-text.ts'
+import { numberText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 
 type DomainQueries = ResultOf<'domain.queries'>

@@ -1,6 +1,7 @@
 // One edge: its health, traffic, disk and reputation. Its operator also gets its deny list and further checks.
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
+import { shareText } from '../../../base/text/share-text.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
 import type { EdgeFigures } from '../../overviews/edge-summaries.ts'
 import { Chart } from '../controls/chart.tsx'
@@ -8,15 +9,7 @@ import { Card, Facts, Heading } from '../controls/layout.tsx'
 import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import {
-  agoText,
-  bytesText,
-  countText,
-  durationText,
-  numberText,
-  rateText,
-  shareText,
-} from '../format-text.ts'
+import { agoText, bytesText, countText, durationText, numberText, rateText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'

@@ -1,13 +1,14 @@
 // What the edges counted for a site: visitors, and requests by time, path, status, cache result, country and edge.
 
 import { useState } from 'preact/hooks'
+import { shareText } from '../../../base/text/share-text.ts'
 import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/site-statistics.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Card, Choice } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { bytesText, numberText, shareText } from '../format-text.ts'
+import { bytesText, numberText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { CountrySource } from './country-source.tsx'
 import type { SiteProps } from './site-state.tsx'

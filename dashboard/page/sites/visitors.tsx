@@ -1,9 +1,10 @@
 // The visitors, page views, bots and referrers of a site, by day.
 
+import { shareText } from '../../../base/text/share-text.ts'
 import type { SiteStatistics } from '../../../client/site-statistics.ts'
 import { Card, Table } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
-import { numberText, shareText } from '../format-text.ts'
+import { numberText } from '../format-text.ts'
 
 const heads = ['Day', 'Visitors:number', 'Page views:number', 'Bots:number', 'Top referrer:optional']
 const method =
