@@ -31,6 +31,12 @@ function longestWait(traffic: Traffic, pageMs: number, pages = 30): Promise<numb
   return traffic.run(visit())
 }
 
+/** Starts a client whose requests overtake the origin's queue. */
+function fetchFiles(traffic: Traffic): void {
+  void traffic.visit({ client: office, path: '/static' })
+  traffic.after(1000, () => fetchFiles(traffic))
+}
+
 function assertAtMost(value: number, max: number): void {
   assert.ok(value <= max, `${value} is above ${max}`)
 }
@@ -90,6 +96,24 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
     assertAtMost(await longestWait(traffic, 500), 3)
   })
 
+  for (const workers of [2, 5])
+    for (const pageMs of [4000, 8000])
+      for (const hasFiles of [false, true])
+        test(`${workers} workers, pages of ${pageMs} ms${hasFiles ? ' that files overtake' : ''}`, async () => {
+          const setup: Setup = { workers, pageMs: (_, random) => pageMs * (0.9 + 0.2 * random()), threads: 2 }
+          const traffic = scraped(setup, () => ({ path: '/search' }))
+          if (hasFiles) fetchFiles(traffic)
+          assertAtMost(await longestWait(traffic, pageMs, 20), 3)
+          assertAtMost(traffic.origin.loadMax, 3 * workers)
+          assertAtMost(0.75 * workers * 28, traffic.origin.pages)
+        })
+
+  test('slow pages through two edges', async () => {
+    const traffic = scraped({ workers: 5, pageMs: 8000, edges: 2 }, () => ({ path: '/search' }))
+    fetchFiles(traffic)
+    assertAtMost(await longestWait(traffic, 8000, 20), 3)
+  })
+
   test('an origin that becomes slower', async () => {
     let pageMs = 50
     const traffic = scraped({ workers: 5, pageMs: () => pageMs })
@@ -143,15 +167,15 @@ describe('an office behind one address', () => {
   const page = { client: office, path: '/page' }
 
   test('its long polls reach the origin, and its pages pass them at all times', async () => {
-    const traffic = new Traffic({ workers: 5, pageMs: 50, pollMs: 10_000, threads: 2 })
+    const traffic = new Traffic({ workers: 5, pageMs: 50, pollMs: 20_000, threads: 2 })
     traffic.keepOpen(200, index => ({
       client: office,
       path: `/poll/${index}?since=${traffic.now()}`,
       thread: 0,
     }))
-    for (let ms = 0; ms < 40_000; ms += 550) {
+    for (let ms = 0; ms < 65_000; ms += 550) {
       assert.equal(await traffic.run(traffic.visit({ ...page, thread: 1 })), 50)
-      if (ms > 3500 && ms < 9000) assert.equal(traffic.origin.polls, 200)
+      if (ms > 10_500 && ms < 19_000) assert.equal(traffic.origin.polls, 200)
       await traffic.run(traffic.pass(500))
     }
     assertAtMost(190, traffic.origin.polls)
@@ -160,14 +184,31 @@ describe('an office behind one address', () => {
   test('long polls need no pages beside them, and no common path', async () => {
     const letters = (index: number): string => String(index).replace(/\d/g, digit => 'abcdefghij'[+digit]!)
     for (const [pathOf, ms] of [
-      [() => '/poll', 3500],
-      [(index: number) => `/poll/${letters(index)}`, 20_000],
+      [() => '/poll', 10_500],
+      [(index: number) => `/poll/${letters(index)}`, 21_000],
     ] as const) {
       const traffic = new Traffic({ workers: 5, pageMs: 50 })
       traffic.keepOpen(200, index => ({ client: office, path: pathOf(index) }))
       await traffic.run(traffic.pass(ms))
       assert.equal(traffic.origin.polls, 200)
     }
+  })
+
+  test('long polls that events end early reach the origin', async () => {
+    const pollMs = (random: () => number): number => Math.min(30_000, -30_000 * Math.log(1 - random()))
+    const traffic = new Traffic({ workers: 5, pageMs: 50, pollMs })
+    traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
+    await traffic.run(traffic.pass(30_000))
+    assertAtMost(195, traffic.origin.polls)
+  })
+
+  test('short polls reach the origin beside a scraper, and give it no room', async () => {
+    const traffic = scraped({ workers: 5, pageMs: 500, pollMs: 5000, threads: 2 })
+    await traffic.run(traffic.pass(8000))
+    traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
+    await traffic.run(traffic.pass(52_000))
+    assert.equal(traffic.origin.polls, 200)
+    assertAtMost(await longestWait(traffic, 500), 3)
   })
 
   test('event streams open within moments, and take no slots', async () => {
@@ -180,14 +221,14 @@ describe('an office behind one address', () => {
   test('more long polls than may wait are not refused', async () => {
     const traffic = new Traffic({ workers: 5, pageMs: 50, waitingPerSiteMax: 100 })
     traffic.keepOpen(1000, () => ({ client: office, path: '/poll' }))
-    await traffic.run(traffic.pass(4000))
+    await traffic.run(traffic.pass(11_000))
     assert.deepEqual([traffic.origin.polls, traffic.refused], [1000, 0])
   })
 
   test('its long polls give a scraper no room', async () => {
     const traffic = scraped({ workers: 5, pageMs: 500 })
     traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
-    await traffic.run(traffic.pass(8000))
+    await traffic.run(traffic.pass(20_000))
     assert.equal(traffic.origin.polls, 200)
     assertAtMost(await longestWait(traffic, 500), 3)
   })
@@ -203,6 +244,16 @@ describe('the limit of the owner', () => {
       )
       assertAtMost(await longestWait(traffic, 10_000, 10), 3)
       assert.equal(traffic.origin.loadMax, 5)
+    }
+  })
+
+  test('a scraper leaves one slot to visitors, in whichever thread they arrive', async () => {
+    for (const concurrency of [2, 5]) {
+      const pageMs = (path: string): number => (path === '/mine' ? 50 : 4000)
+      const traffic = scraped({ workers: concurrency, pageMs, concurrency, threads: 3 })
+      await traffic.run(traffic.pass(40_000))
+      assert.equal(await longestWait(traffic, 50, 200), 1)
+      assert.deepEqual([traffic.origin.load, traffic.origin.loadMax], [concurrency - 1, concurrency])
     }
   })
 

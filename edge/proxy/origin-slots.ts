@@ -5,6 +5,7 @@
 // A limit that the owner has stated replaces both rules, and counts each request until its response has ended.
 //
 // A request is *held* if it stays unanswered although it cannot be in a queue. Such a long poll leaves the window.
+// Clients with slow pages or short polls share a second window.
 
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
@@ -30,16 +31,18 @@ const browserRequests = 6
 const greedyFrom = 32
 /** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
 const abort = { weight: 4, countsMs: 3000 }
-/** Longer than nearly all pages take, and shorter than a long poll. */
-const heldAfterMs = 3000
-const silenceMsMax = 15_000
+/** Longer than the pages of an overloaded small site take, and shorter than a long poll. */
+const heldAfterMs = 10_000
+/** A client is slow for a while after a response that took this long. */
+const slow = { fromMs: 3000, countsMs: 20_000 }
+const silenceMsMax = 30_000
 /** A client's waiting requests are alike if each shape has this many on average. */
 const alikeFrom = 8
 
 /** The counts of a client or a shape. Each has the key of its owner plus one of these numbers. */
-const count = { unanswered: 0, backlog: 1, held: 2, shapes: 3 } as const
+const count = { unanswered: 0, backlog: 1, held: 2, shapes: 3, slow: 4, modestWaiting: 5 } as const
 /** Distance between the key of a client and that of its second lane, for requests that pass its backlog. */
-const lanesApart = 4
+const lanesApart = 6
 
 /** Returns the path without what differs between the requests of one kind: numbers, ids and values of the query. */
 const shapeOf = (path: string): string =>
@@ -59,7 +62,7 @@ export function isInBacklog(scope: SlotScope, path: string): boolean {
 export class OriginSlot {
   /** Key of the client's counts. */
   lane: number
-  /** Unanswered requests of the origin when this one got its slot, including it. */
+  /** Unanswered requests in its window when this one got its slot, including it. */
   load = 0
   sentAt = 0
   /** Last time at which the request may have been in the origin's queue. */
@@ -68,6 +71,10 @@ export class OriginSlot {
   isAside = false
   /** Whether the client had more unanswered requests than a browser. */
   isOfBusyClient = false
+  /** Whether the client had no more open requests than a browser when this one arrived. */
+  isModest: boolean | undefined = undefined
+  /** Whether it counts in the window of slow clients. */
+  isOfSlowClient = false
   isCounted = false
   isHeld = false
   /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
@@ -90,6 +97,8 @@ export class OriginSlots {
   readonly #allHeld: number
   readonly #queue: SlotQueue<number>
   readonly #window: OriginWindow
+  /** Short polls would inflate the other window, and starve in it beside a scraper. */
+  readonly #slowWindow: OriginWindow
   #lastClient = ''
   #lastLane: number
 
@@ -101,6 +110,7 @@ export class OriginSlots {
     this.#allHeld = this.#all + count.held
     this.#queue = new SlotQueue({ ...options, scope: this.#all })
     this.#window = new OriginWindow(options, this.#queue)
+    this.#slowWindow = new OriginWindow({ ...options, scope: this.#all }, this.#queue)
     this.#lastLane = counts.keyOf('', this.#all)
   }
 
@@ -124,24 +134,20 @@ export class OriginSlots {
     const client = clientOf(request.client)
     if (waiting !== 'none' && waiting.acquire(client))
       return this.#wait(request, slot).finally(() => waiting.release(client))
-    if (concurrency !== undefined || (waiting !== 'none' && this.#window.isSaturated)) return tooManyWaiting
-    slot.load = this.#counts.get(this.#all) + 1
+    if (concurrency !== undefined || (waiting !== 'none' && this.#windowOf(slot).isSaturated))
+      return tooManyWaiting
+    slot.load = this.#counts.get(this.#loadKey(slot)) + 1
     this.#count(slot, 1)
     return slot
   }
 
   /** `isAnswered` is false if the request has failed. */
   headArrived(slot: OriginSlot, isAnswered: boolean, now: number): void {
-    const { sentAt, load } = slot
     const isAdaptive = this.#options.concurrency === undefined
-    const isPage = load > 0 && !slot.isHeld
+    const isPage = slot.load > 0 && !slot.isHeld
     // While an origin hangs, pages look like long polls. Their late responses show that it is working off a queue.
-    if (isAnswered && (isPage || this.#window.wasSaturated(now))) this.#window.noteResponse(sentAt, now)
-    if (isAnswered && isPage) {
-      const isBusy = slot.isWatched || slot.isOfBusyClient || this.#queue.isAwaited
-      if (isBusy && isAdaptive)
-        this.#window.add({ sentAt, latencyMs: now - sentAt, load, wasAssured: !slot.isWatched }, now)
-    }
+    if (isAnswered && (isPage || this.#window.wasSaturated(now))) this.#window.noteResponse(slot.sentAt, now)
+    if (isAnswered && isPage) this.#measure(slot, now)
     if (isAdaptive) this.release(slot)
     else if (slot.isHeld) this.#hold(slot, -1)
   }
@@ -153,9 +159,7 @@ export class OriginSlots {
 
   /** Notes that the client has left before the response. */
   noteAbort({ lane }: OriginSlot): void {
-    const key = lane + count.backlog
-    if (this.#counts.add(key, abort.weight))
-      this.#options.after(abort.countsMs, () => this.#counts.add(key, -abort.weight))
+    this.#addFor(abort.countsMs, lane + count.backlog, abort.weight)
   }
 
   /** Call this regularly until the head of the response arrives, or the request is held. */
@@ -163,10 +167,14 @@ export class OriginSlots {
     if (now - slot.sentAt < heldAfterMs / 4) return
     const window = this.#window
     window.sizeAt(now)
-    const isOvertaken = slot.sentAt < window.overtakenBefore
-    slot.queuedAt = Math.max(slot.queuedAt, slot.sentAt, isOvertaken ? 0 : window.answeredAt)
+    this.#slowWindow.sizeAt(now)
+    const { sentAt } = slot
+    // Slow pages may have a queue of their own, which files overtake, as with nginx before PHP-FPM.
+    const movedAt = Math.max(window.queueMovedAt(sentAt), this.#slowWindow.queueMovedAt(sentAt))
+    slot.queuedAt = Math.max(slot.queuedAt, sentAt, movedAt)
     // A slow origin that other edges use too is silent for longer.
-    const silenceMs = isOvertaken ? 0 : Math.min(silenceMsMax, 3 * window.latencyMs)
+    const latencyMs = Math.max(window.latencyMs, this.#slowWindow.recentLatencyMs(now))
+    const silenceMs = movedAt === 0 ? 0 : Math.min(silenceMsMax, 3 * latencyMs)
     if (now - slot.queuedAt < Math.max(heldAfterMs, silenceMs)) return
     this.#hold(slot, 1)
     if (slot.isCounted && this.#options.concurrency === undefined) this.#count(slot, -1)
@@ -182,14 +190,18 @@ export class OriginSlots {
 
   #take(slot: OriginSlot, reserved: number, now: number): boolean {
     const { concurrency } = this.#options
-    const load = this.#counts.get(this.#all)
     slot.isLikelyPoll = this.looksLikePoll(slot)
     if (concurrency === undefined && slot.isLikelyPoll) return true
     const backlog = this.#counts.get(slot.lane + count.backlog)
+    const unanswered = this.#counts.get(slot.lane)
+    slot.isModest ??= backlog + unanswered < browserRequests
+    slot.isOfSlowClient =
+      concurrency === undefined && backlog + unanswered > 1 && this.#counts.get(slot.lane + count.slow) > 0
+    const load = this.#counts.get(this.#loadKey(slot))
     const hasRoom =
       concurrency === undefined
-        ? this.#hasRoom(slot, backlog, load + reserved, now)
-        : load + reserved < concurrency
+        ? this.#hasRoom(slot, unanswered, backlog, load + reserved, now)
+        : this.#isBelowLimit(slot, concurrency - load, reserved)
     if (!hasRoom) return false
     slot.isWatched = backlog > 0 || concurrency !== undefined
     slot.load = load + 1
@@ -197,18 +209,29 @@ export class OriginSlots {
     return true
   }
 
-  #hasRoom(slot: OriginSlot, backlog: number, load: number, now: number): boolean {
+  /** A busy client leaves the last slot free, so that a visitor's quick page need not wait for its slow ones. */
+  #isBelowLimit({ lane, isModest }: OriginSlot, free: number, reserved: number): boolean {
+    const counts = this.#counts
+    if (free - reserved > 1) return true
+    if (!isModest) return free > reserved && counts.get(lane) === 0
+    if (free > reserved) return true
+    if (this.#options.concurrency === 1 || reserved === Infinity) return false
+    // A thread in which only busy clients wait would never use its turn for that slot.
+    return free > counts.othersBelow(this.#all + count.modestWaiting, Infinity)
+  }
+
+  #hasRoom(slot: OriginSlot, unanswered: number, backlog: number, load: number, now: number): boolean {
     const { lane, isAside } = slot
-    const unanswered = this.#counts.get(lane)
+    const window = this.#windowOf(slot)
     slot.isOfBusyClient = unanswered >= browserRequests
-    if (unanswered === 0 && !(isAside && this.#window.isSaturated)) return true
+    if (unanswered === 0 && !(isAside && window.isSaturated)) return true
     const isGreedy = isAside || unanswered + backlog >= greedyFrom
     if (!isGreedy && unanswered === 1) return true
-    const size = this.#window.sizeAt(now)
+    const size = window.sizeAt(now)
     if (load < size) return true
-    const assured = isGreedy ? 0 : Math.min(browserRequests, this.#window.isSaturated ? size : Infinity)
-    // Long polls without a common shape double their number at each step.
-    return unanswered < assured + this.#counts.get(lane + count.held)
+    const assured = isGreedy ? 0 : Math.min(browserRequests, window.isSaturated ? size : Infinity)
+    // Long polls without a common shape multiply their number at each step.
+    return unanswered < assured + browserRequests * this.#counts.get(lane + count.held)
   }
 
   async #wait(request: OriginRequest, slot: OriginSlot): Promise<OriginSlot | Refusal> {
@@ -221,6 +244,7 @@ export class OriginSlots {
       counts.atomically(() => {
         counts.add(lane + count.backlog, amount)
         counts.add(shape, amount, lane + count.shapes)
+        if (slot.isModest) counts.add(this.#all + count.modestWaiting, amount)
         if (marked !== 0) counts.add(marked, amount)
       })
     addToBacklog(1)
@@ -245,20 +269,59 @@ export class OriginSlots {
     return counts.get(this.#shapeKey(path, lane)) === 0
   }
 
+  #measure(slot: OriginSlot, now: number): void {
+    const { sentAt, load, lane, isWatched } = slot
+    const latencyMs = now - sentAt
+    const isSlow = latencyMs >= slow.fromMs
+    if (isSlow) this.#slowWindow.noteResponse(sentAt, now)
+    if (this.#options.concurrency !== undefined) return
+    const window = this.#windowOf(slot)
+    const { baseMs } = window
+    // A page that was only slow because of a queue stays in its window.
+    const isUnlikeOthers = isSlow && !slot.isOfSlowClient && baseMs > 0 && latencyMs > 3 * window.latencyMs
+    const isSlowItself = isUnlikeOthers || (isSlow && (slot.isOfSlowClient || baseMs >= slow.fromMs))
+    if (isSlowItself) this.#addFor(slow.countsMs, lane + count.slow, 1)
+    if (!isWatched && !slot.isOfBusyClient) {
+      if (!this.#queue.isAwaited) return
+      // The files of other clients would hide the queue of a busy client's pages.
+      if (latencyMs < (baseMs || slow.fromMs) / 3 && this.#counts.get(lane + count.backlog) === 0) return
+    }
+    const sample = { sentAt, latencyMs, load, wasAssured: !isWatched }
+    if (!isUnlikeOthers) window.add(sample, now)
+    if (!slot.isOfSlowClient && (isSlowItself || (isSlow && baseMs === 0))) this.#slowWindow.add(sample, now)
+  }
+
+  #windowOf({ isOfSlowClient }: OriginSlot): OriginWindow {
+    return isOfSlowClient ? this.#slowWindow : this.#window
+  }
+
+  #loadKey({ isOfSlowClient }: OriginSlot): number {
+    return isOfSlowClient ? this.#all + count.slow : this.#all
+  }
+
+  #addFor(ms: number, key: number, amount: number): void {
+    if (this.#counts.add(key, amount)) this.#options.after(ms, () => this.#counts.add(key, -amount))
+  }
+
   #shapeKey(path: string, owner: number): number {
     return this.#counts.keyOf(shapeOf(path), owner)
   }
 
   #count(slot: OriginSlot, amount: 1 | -1): void {
     slot.isCounted = amount > 0
-    this.#counts.add(this.#all, amount)
+    this.#counts.add(this.#loadKey(slot), amount)
     this.#counts.add(slot.lane, amount)
     if (amount < 0) this.#queue.wake(slot.lane)
   }
 
   #hold(slot: OriginSlot, amount: 1 | -1): void {
     slot.isHeld = amount > 0
-    for (const owner of [this.#all, slot.lane, this.#shapeKey(slot.path, this.#all)])
-      this.#counts.add(owner + count.held, amount)
+    const owners = [this.#all, slot.lane, this.#shapeKey(slot.path, this.#all)]
+    const add = (): void => {
+      for (const owner of owners) this.#counts.add(owner + count.held, amount)
+    }
+    // One event may end all polls. They count until their successors can be held.
+    if (slot.isHeld) add()
+    else this.#options.after(heldAfterMs, add)
   }
 }

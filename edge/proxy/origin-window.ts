@@ -49,8 +49,24 @@ export class OriginWindow {
     return now - this.#saturatedAt < queueRememberedMs
   }
 
+  /** Latency without a queue; 0 while unknown. */
+  get baseMs(): number {
+    return this.#state.baseMs
+  }
+
   get latencyMs(): number {
     return this.#state.latestMs
+  }
+
+  /** Like `latencyMs`, but also considers the latest response, so it is known before the first round has ended. */
+  recentLatencyMs(now: number): number {
+    const isRecent = now - this.answeredAt < forgottenAfterMs
+    return Math.max(this.latencyMs, isRecent ? this.answeredAt - this.overtakenBefore : 0)
+  }
+
+  /** Returns when the queue last moved; 0 if a request that was sent at this time cannot be in it. */
+  queueMovedAt(sentAt: number): number {
+    return sentAt < this.overtakenBefore ? 0 : this.answeredAt
   }
 
   sizeAt(now: number): number {

@@ -14,9 +14,9 @@ import { type SiteLimits, siteSlots, waitingRequests } from './site-slots.ts'
 
 export interface Setup extends Partial<SiteLimits> {
   readonly workers: number
-  /** Time for which a page takes a worker. Paths that begin with `/poll` and `/events` take none. */
+  /** Time for which a page takes a worker. Paths that begin with `/poll`, `/events` and `/static` take none. */
   readonly pageMs: number | ((path: string, random: () => number) => number)
-  readonly pollMs?: number
+  readonly pollMs?: number | ((random: () => number) => number)
   readonly concurrency?: number
   readonly edges?: number
   readonly threads?: number
@@ -57,6 +57,7 @@ export class Traffic {
       this.timers++
       return this.after(delayMs, action)
     }
+    let readings = 0
     this.#setup = setup
     this.random = () => random.next()
     for (let edge = 0; edge < edges; edge++) {
@@ -69,7 +70,8 @@ export class Traffic {
         this.#threads.push(
           withSlots(origin, siteSlots(site, limits), {
             ...site,
-            now: this.now,
+            // Like the real clock, it orders the requests of a burst.
+            now: () => this.#now + readings++ / 1e9,
             windows,
             headMs: 100_000,
             crowdedAt: limits.requestsPerSiteMax / 2,
@@ -145,9 +147,10 @@ export class Traffic {
           ended: new Promise<void>(() => {}),
         }
         this.after(1, () => resolve({ ...head, ...events }))
-      } else if (request.path.startsWith('/poll')) {
+      } else if (request.path.startsWith('/static')) this.after(2, () => resolve(page))
+      else if (request.path.startsWith('/poll')) {
         origin.polls++
-        this.after(pollMs, () => {
+        this.after(typeof pollMs === 'number' ? pollMs : pollMs(this.random), () => {
           origin.polls--
           resolve(page)
         })
