@@ -87,9 +87,9 @@ export class HttpThread {
       onFailure,
       budgets:
         shared && openSharedLimits(shared, await (this.#counts ??= openCounts(link, 'http')), options.limits),
-      onResponse: (host, response, bytes, client, path, request) => {
+      onResponse: (host, response, bytes, client, path, request, trace) => {
         this.#remote.release(response)
-        onResponse?.(host, response, bytes, client, path, request)
+        onResponse?.(host, response, bytes, client, path, request, trace)
       },
       ...(certificates && {
         secure: {

@@ -10,7 +10,7 @@ import { connect as connectTls } from 'node:tls'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
 import { createMeter } from '../../../base/meter.ts'
-import type { Handler, IngressResponse } from '../../semantics/message.ts'
+import { emptyResponse, type Handler } from '../../semantics/message.ts'
 import { createTestIngress } from '../../transcripts/testing-sites.ts'
 import type { HttpServer } from '../server.ts'
 import { startTestWorkers } from './testing-workers.ts'
@@ -31,7 +31,8 @@ const ingress: Handler = request => {
   if (request.target === '/echo') return { status: 200, fields: [], body: request.body, sizeBytes: undefined }
   if (request.target === '/left') {
     request.signal.addEventListener('abort', () => left.resolve())
-    return new Promise<IngressResponse>(() => reached.resolve())
+    reached.resolve()
+    return left.promise.then(() => emptyResponse(504, []))
   }
   return pipeline(request)
 }
@@ -138,6 +139,10 @@ describe('an HTTP server with two threads', () => {
     await reached.promise
     leaving.destroy()
     await left.promise
+    await eventually('the departure is reported with the response', async () => {
+      await workers.meters.collect()
+      return meter.read()['test.departures'] === 1
+    })
   })
 
   test('replaces a thread that ends, and clients of the other one notice nothing', async () => {

@@ -91,7 +91,9 @@ export class RemoteHandler {
     const pending = this.#pending.get(id)
     if (pending === undefined) return
     this.#pending.delete(id)
-    if (pending.request.trace) Object.assign(pending.request.trace, sent.trace)
+    const { trace } = pending.request
+    // Only this thread knows whether the client has left.
+    if (trace) Object.assign(trace, sent.trace, { departure: trace.departure })
     const { status, fields, sizeBytes, isRelayed = false, bytes, isStreamed } = sent
     const body = isStreamed ? this.#bodies.read(id) : undefined
     const response: IngressResponse = {

@@ -12,7 +12,12 @@ const exchange = topic<{ sent: RequestParts; isForMain: boolean }, IngressRespon
 
 const thread = new HttpThread()
 const own = createTestIngress(thread.context.meter)
-thread.serve({ ingress: asked => (hasField(asked.fields, 'x-main') ? thread.askMain : own)(asked) })
+thread.serve({
+  ingress: asked => (hasField(asked.fields, 'x-main') ? thread.askMain : own)(asked),
+  onResponse(_host, _response, _bytes, _client, _path, _request, trace) {
+    if (trace?.departure !== undefined) thread.context.meter.count('test.departures')
+  },
+})
 thread.context.link.handle(exchange, async ({ sent, isForMain }) => {
   const { status, fields, sizeBytes, body } = await (isForMain ? thread.askMain : createTestIngress())(
     request(sent),
