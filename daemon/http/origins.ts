@@ -160,6 +160,7 @@ function proxyOptions({ settings, meter, log, folder }: Part) {
     meter,
     now: realClock.now,
     after: realClock.after,
+    threadIdleMs: () => performance.nodeTiming.idleTime,
     headMs: settings['origin.headMs'],
     backoffMs: settings['origin.backoffMs'],
     backoffMaxMs: Math.max(backoffMaxMs, settings['origin.backoffMs']),

@@ -146,6 +146,15 @@ describe('one busy client keeps its throughput', () => {
     assertAtMost(traffic.timers - timers, 1)
   })
 
+  test('delays that a saturated edge causes itself hold nothing back, but slow pages still do', async () => {
+    const quick = scraped({ workers: 1, pageMs: 0.5, isEdgeSaturated: true }, undefined, 80)
+    await quick.run(quick.pass(1000))
+    const { timers } = quick
+    await quick.run(quick.pass(1000))
+    assertAtMost(quick.timers - timers, 10)
+    assertAtMost(await longestWait(scraped({ workers: 5, pageMs: 500, isEdgeSaturated: true }), 500), 3)
+  })
+
   test('a visitor who leaves a page while it loads waits for one abandoned response at most', async () => {
     const traffic = new Traffic({ workers: 1000, pageMs: 500 })
     const parts = Array.from({ length: 20 }, () =>

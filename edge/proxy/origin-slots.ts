@@ -17,6 +17,8 @@ import { clientOf, type Refusal, tooManyWaiting } from './site-slots.ts'
 import { SlotQueue, type SlotScope } from './slot-queue.ts'
 
 export interface OriginSlotOptions extends WindowOptions, Clock {
+  /** Returns how long this thread has had nothing to do, in total. */
+  readonly threadIdleMs?: (() => number) | undefined
   /** The owner's limit. */
   readonly concurrency?: number | undefined
   /** Timeout for the head of a response. A request that waits this long would have failed at the origin too. */
@@ -25,6 +27,8 @@ export interface OriginSlotOptions extends WindowOptions, Clock {
   readonly waiting?: SharedFairShare | 'none'
 }
 
+/** Longest latency that the edge's own load may explain. */
+const ownDelayMsMax = 100
 /** A browser sends this many requests at once over HTTP/1.1. */
 const browserRequests = 6
 /** A client with this many open requests is guaranteed only one slot. */
@@ -65,6 +69,8 @@ export class OriginSlot {
   /** Unanswered requests in its window when this one got its slot, including it. */
   load = 0
   sentAt = 0
+  /** The thread's idle time when the request of a busy client was sent. */
+  idleMsBefore: number | undefined
   /** Last time at which the request may have been in the origin's queue. */
   queuedAt = 0
   /** Whether the request passes the client's backlog, and counts as that of a second client. */
@@ -271,7 +277,7 @@ export class OriginSlots {
 
   #measure(slot: OriginSlot, now: number): void {
     const { sentAt, load, lane, isWatched } = slot
-    const latencyMs = now - sentAt
+    const latencyMs = this.#latencyOf(slot, now)
     const isSlow = latencyMs >= slow.fromMs
     if (isSlow) this.#slowWindow.noteResponse(sentAt, now)
     if (this.#options.concurrency !== undefined) return
@@ -301,6 +307,14 @@ export class OriginSlots {
 
   #addFor(ms: number, key: number, amount: number): void {
     if (this.#counts.add(key, amount)) this.#options.after(ms, () => this.#counts.add(key, -amount))
+  }
+
+  /** A saturated thread reads responses late. That is no queue of the origin, and holding requests back adds work. */
+  #latencyOf({ sentAt, idleMsBefore }: OriginSlot, now: number): number {
+    const elapsedMs = now - sentAt
+    if (idleMsBefore === undefined || elapsedMs > ownDelayMsMax) return elapsedMs
+    const idleMs = this.#options.threadIdleMs!() - idleMsBefore
+    return idleMs < elapsedMs / 2 ? Math.max(idleMs, 1) : elapsedMs
   }
 
   #shapeKey(path: string, owner: number): number {

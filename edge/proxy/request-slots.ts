@@ -156,6 +156,8 @@ class Running {
 
   send(origin: Origin, request: OriginRequest, now: number): Promise<Outcome> {
     this.#turn.sentAt = now
+    if (this.#turn.isWatched || this.#turn.isOfBusyClient)
+      this.#turn.idleMsBefore = this.#shared.options.threadIdleMs?.()
     this.#shared.aging.add(this)
     const cancellation = cancellationOf(request)
     if (cancellation.reason !== undefined) {

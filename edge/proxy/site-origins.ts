@@ -38,7 +38,7 @@ export interface SiteOriginsOptions
       'origin' | keyof ReturnType<OriginState['of']>
     >,
     SiteLimits,
-    Pick<SlotOptions, 'headMs'>,
+    Pick<SlotOptions, 'headMs' | 'threadIdleMs'>,
     ServerSources {
   readonly state: OriginState
   /** Further requests to one origin wait. */
@@ -93,6 +93,7 @@ export class SiteOrigins {
       now,
       after,
       headMs,
+      threadIdleMs: this.#options.threadIdleMs,
       concurrency: settings?.concurrency,
       waiting: this.#waiting,
       onFull: () => this.#options.onFull(this.#label),

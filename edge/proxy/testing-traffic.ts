@@ -21,6 +21,8 @@ export interface Setup extends Partial<SiteLimits> {
   readonly edges?: number
   readonly threads?: number
   readonly seed?: number
+  /** Whether the edge's threads are never idle. */
+  readonly isEdgeSaturated?: boolean
 }
 
 interface Visit {
@@ -72,6 +74,7 @@ export class Traffic {
             ...site,
             // Like the real clock, it orders the requests of a burst.
             now: () => this.#now + readings++ / 1e9,
+            threadIdleMs: () => (setup.isEdgeSaturated ? 0 : this.#now),
             windows,
             headMs: 100_000,
             crowdedAt: limits.requestsPerSiteMax / 2,
