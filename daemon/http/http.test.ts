@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { processKey } from '../../base/io/pinned/key-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -9,6 +12,7 @@ import type { HttpSources } from './http-sources.ts'
 
 /** The edge has only what it needs to make its table of routes. */
 async function openWith(route: string): Promise<void> {
+  using data = mkdtempDisposableSync(join(tmpdir(), 'inxt-http-'))
   await using stack = new AsyncDisposableStack()
   const onChange = (): void => {}
   const overlay = { key: processKey(), publicKey: new Uint8Array(32) }
@@ -24,7 +28,7 @@ async function openWith(route: string): Promise<void> {
     routes: { health: { 'GET /inxt/condition': {} } },
     services: { routes: { [route]: {} } },
   }
-  const context = { settings: settingsFrom([]), folder: 'data', stack, meter: createMeter() }
+  const context = { settings: settingsFrom([]), folder: data.path, stack, meter: createMeter() }
   await openHttp(context as ServiceContext, sources as unknown as HttpSources)
 }
 
