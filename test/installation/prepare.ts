@@ -1,5 +1,5 @@
-// `node test/installation/prepare.ts [--earlier]`: builds the releases for the servers of this folder, unless they are
-// there. The option adds the archive of the earlier release.
+// `node test/installation/prepare.ts [--earlier] [--old-format]`: builds the releases for the servers of this folder,
+// unless they are there. Each option adds the archive of that release of releases.ts.
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync, renameSync, rmSync } from 'node:fs'
@@ -10,7 +10,16 @@ import { packDebian } from '../../deploy/debian-package.ts'
 import { cloneWithPackages } from '../earlier-checkout.ts'
 import { root } from '../groups.ts'
 import { prepareOnce, sourceState } from '../prepared-files.ts'
-import { earlier, earlierFolder, next, raiseVersion, releasesFolder, version } from './releases.ts'
+import {
+  earlier,
+  earlierFolder,
+  next,
+  oldFormat,
+  oldFormatFolder,
+  raiseVersion,
+  releasesFolder,
+  version,
+} from './releases.ts'
 
 using work = mkdtempDisposableSync(join(tmpdir(), 'inxt-releases-'))
 
@@ -35,9 +44,13 @@ await prepareOnce(releasesFolder, sourceState(), () => {
   deriveNextRelease()
 })
 
-if (process.argv.includes('--earlier'))
-  await prepareOnce(earlierFolder, earlier.commit, () => {
-    const checkout = join(work.path, 'earlier')
-    cloneWithPackages(earlier.commit, checkout)
-    bundle(checkout, '--out', earlierFolder)
+function bundleEarlier(commit: string, folder: string) {
+  return prepareOnce(folder, commit, () => {
+    const checkout = join(work.path, commit)
+    cloneWithPackages(commit, checkout)
+    bundle(checkout, '--out', folder)
   })
+}
+
+if (process.argv.includes('--earlier')) await bundleEarlier(earlier.commit, earlierFolder)
+if (process.argv.includes('--old-format')) await bundleEarlier(oldFormat.commit, oldFormatFolder)

@@ -12,7 +12,7 @@ import { bootContainer } from './container-guest.ts'
 import { onHost, runInSystem } from './empty-system.ts'
 import { createServerSystem, type Guest, guestAddress, hostingPackages } from './guest.ts'
 import { assertAllFollowed, follow } from './manual.ts'
-import { earlier, earlierFolder, next, version } from './releases.ts'
+import { next, oldFormat, oldFormatFolder, version } from './releases.ts'
 import { checksApplications, create, keepsNotes, page, setUp, status, writeSites } from './sample-sites.ts'
 
 enterPrivateNetwork()
@@ -50,7 +50,7 @@ before(async () => {
     system,
     `for names in ${cached} '${cached}'; do apt-get install --download-only $names; done`,
   )
-  await onHost('cp', ['-aT', earlierFolder, join(system, 'srv/earlier')])
+  await onHost('cp', ['-aT', oldFormatFolder, join(system, 'srv/earlier')])
   await writeSites(join(system, 'srv'))
 })
 after(() => removeFolder(folder))
@@ -133,11 +133,11 @@ describe('a server with the Debian package', () => {
   })
 })
 
-describe(`a server with the archive of release ${earlier.version}`, () => {
+describe(`a server with the archive of release ${oldFormat.version}`, () => {
   before(async () => {
     guest = await bootContainer(system)
     await follow('The release archive', line =>
-      guest.run(`cd earlier; ${line.replaceAll(version, earlier.version)}`),
+      guest.run(`cd earlier; ${line.replaceAll(version, oldFormat.version)}`),
     )
     notes = await setUp(guest)
   })
@@ -151,7 +151,7 @@ describe(`a server with the archive of release ${earlier.version}`, () => {
     await keepsNotes(notes)
     await refuses('inxt edge upgrade /opt/inxt/previous', /cannot open the newer data/)
     await follow('Go back', guest.run)
-    assert.ok(earlier.commit.startsWith((await status()).commit))
+    assert.ok(oldFormat.commit.startsWith((await status()).commit))
     await guest.run('test -s /var/lib/after-upgrade/inxt/stores.sqlite')
     notes = backedUp
     await keepsNotes(notes)

@@ -63,7 +63,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'installation-server': {
     summary: 'docs/installation.md word for word on an empty Debian 13: packages, firewalls and upgrades',
     command: 'test/installation/server.check.ts',
-    preparation: 'test/installation/prepare.ts --earlier',
+    preparation: 'test/installation/prepare.ts --old-format',
     usualS: 1165,
     covers: [...installation, 'cli/commands/edge'],
     debian: ['mmdebstrap', 'systemd-container'],
