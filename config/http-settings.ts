@@ -10,14 +10,26 @@ export const httpSettings = {
   'http.port': {
     ...port,
     default: 8080,
-    description: 'Port of HTTP.',
+    description: 'Port at which the edge listens for HTTP.',
     advice: 'Set 80 on a public edge; the process then needs the privilege to bind it.',
   },
   'http.tlsPort': {
     ...port,
     default: 0,
-    description: 'HTTPS port; 0 turns it off.',
+    description: 'Port at which the edge listens for HTTPS; 0 turns it off.',
     advice: 'Set 443 on a public edge, and certificates.authority.',
+  },
+  'http.publicPort': {
+    ...port,
+    default: 0,
+    description: 'Port at which visitors and other edges reach http.port; 0 means the same port.',
+    advice: 'Set 80 if a web server, a router or a container forwards that port to another one.',
+  },
+  'http.publicTlsPort': {
+    ...port,
+    default: 0,
+    description: 'Port at which visitors and other edges reach http.tlsPort; 0 means the same port.',
+    advice: 'Set 443 if a web server, a router or a container forwards that port to another one.',
   },
   'http.http3Front': {
     ...path,

@@ -17,6 +17,7 @@ import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import { edgeDefaultsOf } from '../../config/certificate-settings.ts'
+import { publicPlace } from '../../config/public-ports.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
@@ -144,7 +145,7 @@ export class BuiltIn implements Rpc {
       copy,
       ledger,
       key,
-      place: { address: settings['edge.address'], httpPort: settings['http.port'] },
+      place: publicPlace(settings),
       transport: {
         ...httpTransport,
         sync: (to, ...rest) => httpTransport.sync({ ...to, ownKey: key }, ...rest),

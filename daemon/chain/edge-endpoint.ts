@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import type { EdgePlace } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { ipText, ipv6Hex } from '../../registry-contract/names/edge-address.ts'
 
@@ -19,8 +20,7 @@ export function edgePlaceOf(settings: Settings, peerKey: string): Required<EdgeP
     address: settings['edge.address'],
     ipv6: ipv6Of(settings['edge.ipv6']),
     dnsPort: settings['dns.port'],
-    httpPort: settings['http.port'],
-    httpsPort: settings['http.tlsPort'],
+    ...publicPorts(settings),
     overlayPort: settings['overlay.port'],
   }
 }

@@ -2,6 +2,7 @@
 // overlay, and among the name servers of the parent zone.
 
 import { delay, realClock } from '../../base/io/clock.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import type { Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
@@ -47,7 +48,7 @@ export class PossibleEdges {
     const isNew = (address: string): boolean =>
       address !== settings['edge.address'] && !known.includes(address)
     const addresses = new Set([named, members].flatMap(list => list.filter(isNew).slice(0, addressesMax)))
-    return [...addresses].map(address => ({ address, httpPort: settings['http.port'] }))
+    return [...addresses].map(address => ({ address, httpPort: publicPorts(settings).httpPort }))
   }
 
   /** Returns whether the parent zone names this edge, and no other. */

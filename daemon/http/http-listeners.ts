@@ -57,7 +57,9 @@ export class HttpListeners {
       certificates: this.#secure[0]!.secure.certificates,
       serve: (at, own) => this.open(at, undefined, own),
       onChange: isRunning => {
-        for (const { server, port } of this.#secure) server.setLimits({ http3Port: isRunning ? port : 0 })
+        const publicPort = this.#context.settings['http.publicTlsPort']
+        for (const { server, port } of this.#secure)
+          server.setLimits({ http3Port: isRunning ? publicPort || port : 0 })
         onChange(isRunning)
       },
     })

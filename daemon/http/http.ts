@@ -11,6 +11,7 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { expandWildcards, listenOnAll } from '../../base/io/wildcard-listeners.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
@@ -145,7 +146,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     sites,
     pull,
     countryOf: sources.countryOfClient.awaited,
-    httpsPort: settings['http.tlsPort'],
+    httpsPort: publicPorts(settings).httpsPort,
     hasCertificate: async host => (await certificates?.find(host)) !== undefined,
     hasPlainDomains: settings['certificates.authority'] === 'local',
     functions: services.functions,

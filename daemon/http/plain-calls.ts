@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import { UpgradeRefused } from '../../base/io/http-upgrade.ts'
 import { type DialError, dialEdge } from '../../base/io/pinned/dial.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 type Context = Pick<EdgeContext, 'settings' | 'log'>
@@ -21,11 +22,7 @@ export function needsPlainCalls(context: Context): Promise<boolean> {
 }
 
 async function tryOwnAddress({ settings, log }: Context): Promise<boolean> {
-  const own = {
-    address: settings['edge.address'],
-    httpPort: settings['http.port'],
-    httpsPort: settings['http.tlsPort'],
-  }
+  const own = { address: settings['edge.address'], ...publicPorts(settings) }
   try {
     ;(await dialEdge(own, AbortSignal.timeout(3000)))?.destroy()
     return false

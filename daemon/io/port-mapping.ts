@@ -6,6 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import type { Gateway } from '@achingbrain/nat-port-mapper'
 import { addressTowards } from '../../base/io/source-address.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
 import { findUpnpRouter, type UpnpRouter } from './upnp.ts'
 
@@ -74,12 +75,8 @@ export async function openPortMapping({ settings, log, stack }: EdgeContext): Pr
     return false
   }
   stack.defer(() => router.stop().catch(() => {}))
-  const tcp = [
-    settings['dns.port'],
-    settings['http.port'],
-    settings['http.tlsPort'],
-    settings['overlay.port'],
-  ]
+  const { httpPort, httpsPort } = publicPorts(settings)
+  const tcp = [settings['dns.port'], httpPort, httpsPort, settings['overlay.port']]
   const udp = [settings['dns.port'], settings['overlay.port']]
   const ports = [
     ...tcp.filter(port => port !== 0).map(port => ({ port, protocol: 'tcp' as const })),
@@ -98,5 +95,5 @@ export async function openPortMapping({ settings, log, stack }: EdgeContext): Pr
       { external, address: settings['edge.address'] },
       'the address of the router differs from edge.address',
     )
-  return refused.every(({ port }) => port !== settings['http.port'])
+  return refused.every(({ port }) => port !== httpPort)
 }

@@ -1,5 +1,6 @@
 // The request pipeline of an edge in a reader thread. share-edge.ts is the main thread's side.
 
+import { publicPorts } from '../../config/public-ports.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Pipeline } from '../../edge/io/workers/http-thread.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
@@ -94,7 +95,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     countryOf: countryOf.awaited,
     challenges,
     meter,
-    httpsPort: settings['http.tlsPort'],
+    httpsPort: publicPorts(settings).httpsPort,
     hasPlainDomains: settings['certificates.authority'] === 'local',
     hasCertificate,
     hstsS: settings['site.hstsS'],

@@ -3,6 +3,7 @@
 
 import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { publicPorts } from '../../config/public-ports.ts'
 import type { Dashboard } from './dashboard-api.ts'
 import { TeamProcess } from './team-process.ts'
 
@@ -14,8 +15,7 @@ export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: 
     address: settings['edge.address'],
     dnsPort: settings['dns.port'],
     pid: 0,
-    httpPort: settings['http.port'],
-    httpsPort: settings['http.tlsPort'],
+    ...publicPorts(settings),
     overlayPort: 0,
   }
   const options = {

@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
 
 /** Resolves to the output, or to '' if the program is missing or fails, as without root. */
 type Read = (program: string, ...words: string[]) => Promise<string>
@@ -53,8 +54,9 @@ export async function checkFirewallPorts(
 }
 
 function portsOf(settings: Settings): string[] {
-  const [dns, overlay, https] = [settings['dns.port'], settings['overlay.port'], settings['http.tlsPort']]
-  const tcp = [dns, settings['http.port'], https, overlay, settings['dns.tlsPort'], settings['dns.httpsPort']]
+  const [dns, overlay] = [settings['dns.port'], settings['overlay.port']]
+  const { httpPort: http, httpsPort: https } = publicPorts(settings)
+  const tcp = [dns, http, https, overlay, settings['dns.tlsPort'], settings['dns.httpsPort']]
   const udp = [dns, overlay, settings['http.http3Front'] === '' ? 0 : https]
   return Object.entries({ tcp, udp }).flatMap(([protocol, ports]) =>
     ports.filter(port => port !== 0).map(port => `${port}/${protocol}`),

@@ -12,6 +12,7 @@ import { edgeOrigin } from '../../../base/io/pinned/dial.ts'
 import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
 import { openHint } from '../../../client/check-running-edge.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { openTrialListeners } from './trial-listeners.ts'
 
@@ -71,7 +72,9 @@ export async function checkPorts(
       local,
       warning('reachability', 'not checked: there is no other edge yet', 'Run `inxt doctor` later.'),
     ]
-  const answer = await askForPorts(settings, others, { tcp, dns: [dns] })
+  const { httpPort, httpsPort } = publicPorts(settings)
+  const reached = [httpPort, httpsPort, settings['overlay.port']].filter(port => port !== 0)
+  const answer = await askForPorts(settings, others, { tcp: reached, dns: [dns] })
   if (answer === undefined) {
     const hint = 'Check that this machine can open connections to other edges.'
     return [local, failed('reachability', 'no other edge answers', hint)]
@@ -83,7 +86,8 @@ export async function checkPorts(
   if (closed.length > 0)
     return [local, failed('reachability', `other edges cannot reach port ${closed.join(', ')}`, openHint)]
   const seen = answer.address.replace(/^::ffff:/, '')
-  if (seen === settings['edge.address']) return [local, ok('reachability', `another edge reaches ${all}`)]
+  if (seen === settings['edge.address'])
+    return [local, ok('reachability', `another edge reaches ${[dns, ...reached].join(', ')}`)]
   const hint = `Set edge.address to ${seen}, unless the edge announces another address on purpose.`
   return [local, warning('reachability', `other edges see this machine as ${seen}`, hint)]
 }

@@ -7,6 +7,7 @@ import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
 import { checkNetwork } from '../../../client/checks/check-network.ts'
 import { affecting, asWarning, causedBy, isAmong, unknown } from '../../../client/checks/verdict.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
 import { readIdentity } from '../../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
@@ -75,8 +76,7 @@ async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
     number: 1,
     address,
     dnsPort: settings['dns.port'],
-    httpPort: settings['http.port'],
-    httpsPort: settings['http.tlsPort'],
+    ...publicPorts(settings),
     overlayPort: settings['overlay.port'],
     pid: 0,
   }

@@ -14,6 +14,7 @@ import { renamedSettings } from '../../../config/earlier-releases/renamed-settin
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { publicPlace } from '../../../config/public-ports.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,
@@ -122,10 +123,7 @@ export async function deriveSettings(
     !('edge.address' in given) &&
     !machine.addresses.includes(ownEndpoint(before).address)
   )
-    await requireGone(
-      { address: before['edge.address'], httpPort: before['http.port'], peerKey: member.peerKey },
-      settings,
-    )
+    await requireGone({ ...publicPlace(before), peerKey: member.peerKey }, settings)
   const changes = Object.fromEntries(changed.map(name => [name, settings[name]]))
   const own = { text: derived, settings, changes, last, warnings }
   return withOwnEdge(own, member.peerKey, knownEdges(settings))

@@ -3,6 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import type { Ghost } from '../../../client/io/join-network.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPlace } from '../../../config/public-ports.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { isSamePlace, type Place } from '../../../registry-contract/built-in/whereabouts.ts'
 import { askYesOrNo } from '../../cost-confirmation.ts'
@@ -15,7 +16,7 @@ export async function takenPlace(
   settings: Settings,
   edges: readonly ChainPeer[],
 ): Promise<Place | undefined> {
-  const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
+  const own = publicPlace(settings)
   const others = edges.filter(edge => !isSamePlace(edge, own))
   if (others.length === edges.length) return undefined
   const seen = (await askForPorts(settings, others, { tcp: [], dns: [] }))?.address.replace(/^::ffff:/, '')

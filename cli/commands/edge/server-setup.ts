@@ -12,10 +12,12 @@ import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { installForService } from '../../../base/io/optional-packages.ts'
 import { listNetworks } from '../../../client/io/network-list.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPlace } from '../../../config/public-ports.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { isSamePlace } from '../../../registry-contract/built-in/whereabouts.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
@@ -148,9 +150,7 @@ export class ServerSetup {
   async prepare(derived: DerivedSettings, edges: readonly ChainPeer[]): Promise<PreparedServer> {
     const { settings } = derived
     // An entry with this server's place is that of an earlier installation.
-    const others = edges.filter(
-      ({ address, httpPort }) => address !== settings['edge.address'] || httpPort !== settings['http.port'],
-    )
+    const others = edges.filter(edge => !isSamePlace(edge, publicPlace(settings)))
     for (const { state, what, hint } of await checkFirewall(settings))
       if (state !== 'ok') printWarning(`${what}. ${hint}`)
     if (this.joined === undefined) await this.#checkPorts(settings, others)

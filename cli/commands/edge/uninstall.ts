@@ -11,6 +11,7 @@ import { forgetNetworksOf } from '../../../client/io/network-list.ts'
 import { listMembers } from '../../../client/team/members.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPlace } from '../../../config/public-ports.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
@@ -113,7 +114,7 @@ async function confirmedCopyOf(
   options: UninstallOptions,
 ): Promise<string | undefined> {
   const original = await readOriginal(data)
-  const own = { address: settings['edge.address'], httpPort: settings['http.port'] }
+  const own = publicPlace(settings)
   // The clone of a disk has no mark, but its identity answers although nothing runs here.
   const isStopped = (await lockOwner(data)) === undefined
   const running = isStopped ? await findOriginal(data, original ?? own).catch(withoutFault) : undefined

@@ -4,6 +4,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
 import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
 import { isServerHost } from '../../../resolver/zone/edge-name-servers.ts'
@@ -25,7 +26,7 @@ export async function requireNoNetwork(suffix: string, settings: Settings): Prom
   if (hosts.length === 0) return
   const named = hosts.flatMap(({ addresses }) => addresses.filter(address => !address.includes(':')))
   const answers = named.slice(0, askedMax).map(async address => {
-    const edge = { address, httpPort: settings['http.port'] }
+    const edge = { address, httpPort: publicPorts(settings).httpPort }
     return (await callEdge(edge, edgeApi.edges, { timeoutMs: answerMs }).catch(withoutFault)) ? address : []
   })
   throw rivalFault(suffix, named, (await Promise.all(answers)).flat())

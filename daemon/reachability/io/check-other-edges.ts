@@ -10,6 +10,7 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { integerBelow } from '../../../base/random.ts'
 import { ProbeClient, type ProbeTarget } from '../../../client/checks/probe-client.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
 import type { FailingPaths } from '../../../overlay/health/failing-paths.ts'
@@ -186,7 +187,8 @@ function ownClientOf({ settings }: EdgeContext): ProbeClient | undefined {
   if (['local', 'none'].includes(settings['certificates.authority'])) return undefined
   // No public authority certifies hosts below a suffix of one label.
   if (!settings['edge.suffix'].includes('.')) return undefined
-  const browserPorts = { http: settings['http.port'], https: settings['http.tlsPort'] }
+  const { httpPort, httpsPort } = publicPorts(settings)
+  const browserPorts = { http: httpPort, https: httpsPort }
   return new ProbeClient(settings['edge.suffix'], () => ({ address: settings['edge.address'], browserPorts }))
 }
 
@@ -256,7 +258,8 @@ function logClosedPorts({ settings, log }: EdgeContext, ports: readonly CheckedP
     log.info('other edges reach all ports of this edge again')
     return
   }
-  const numbers = { DNS: settings['dns.port'], HTTP: settings['http.port'], HTTPS: settings['http.tlsPort'] }
+  const { httpPort, httpsPort } = publicPorts(settings)
+  const numbers = { DNS: settings['dns.port'], HTTP: httpPort, HTTPS: httpsPort }
   const closed = ports.map(port => `${port} (port ${numbers[port]})`).join(', ')
   log.error(
     { closed, address: settings['edge.address'] },
