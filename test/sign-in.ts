@@ -116,7 +116,8 @@ test('a server behind a router', async t => {
     const { headers, method, url } = from
     to.setHeader('Cache-Control', url!.startsWith('/private/') ? 'max-age=600' : 'no-store')
     to.setHeader('Content-Type', 'application/json')
-    if (url === '/session') to.setHeader('Set-Cookie', headers.cookie!.split('; '))
+    // Edges check visited paths again, without cookies.
+    if (url === '/session' && headers.cookie) to.setHeader('Set-Cookie', headers.cookie.split('; '))
     to.end(JSON.stringify({ ...headers, method, url, body: await text(from) }))
   })
   origin.server.on('upgrade', ({ headers }, socket) => {
