@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { checkText } from '../../base/health/check-definition.ts'
 import { type CheckResult, notChecked } from '../../base/health/check-results.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import {
   checkOrigin,
   defaultOriginCheck,

@@ -3,7 +3,7 @@
 // Most of these URLs are requested once. So the knowledge about a single URL never helps, and each request would be
 // prepared for sharing. One response that may be stored ends this for its segment, in all threads.
 
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { firstSegment } from '../semantics/request-target.ts'
 

@@ -3,7 +3,7 @@
 // A page is often personal for visitors with cookies and public for the others, so each group has its own mark. A slow
 // response also speaks for the URLs that differ only in the values of their query, such as the next long poll.
 
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import type { IngressRequest } from '../semantics/message.ts'
 import type { Store } from './response-store.ts'
 import { hasCredentials } from './storable.ts'

@@ -5,7 +5,7 @@
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { IngressRequest } from '../semantics/message.ts'
 import { mayReplaceDelay, mayReplaceError } from './fresh-or-stale.ts'

@@ -5,7 +5,7 @@
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { errorPage } from '../error-page.ts'
 import {
@@ -49,6 +49,9 @@ export interface ForwardOptions {
 
 export type Forward = (context: RequestContext) => Answer
 
+/** All origins share the memory for their health. */
+const causeLengthMax = 200
+
 /** Rejects only with the reason of the request's signal. */
 export function forwardToOrigin(options: ForwardOptions): Forward {
   const { origin, name, meter, now, backoffMs, backoffMaxMs, health } = options
@@ -62,6 +65,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     if (!('failure' in outcome) || outcome.failure !== 'down') health?.set('failures', 0)
     else if (health !== undefined && !isBackingOff()) {
       const failures = health.get('failures')
+      health.setText('cause', outcome.what.slice(0, causeLengthMax))
       health.set('until', now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures))
       health.set('failures', failures + 1)
     }
@@ -80,8 +84,10 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     const { request } = context
     if (loops(request.fields, name)) return loopDetected()
     if (request.trace) request.trace.origin = origin.name
-    if (isBackingOff())
-      return failed(request, { failure: 'down', what: 'connecting to it failed a moment ago' })
+    if (isBackingOff()) {
+      const what = health?.getText('cause') ?? 'connecting to it failed a moment ago'
+      return failed(request, { failure: 'down', what })
+    }
     return andThen(originRequest(context, options), sent => {
       meter.count('origin.requests')
       return send(request, sent, now(), true)

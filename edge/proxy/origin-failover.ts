@@ -5,7 +5,7 @@
 // prober (services/health/) has not just made: a standalone server has no prober, and an edge observes few sites.
 
 import type { Clock } from '../../base/io/clock.ts'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'

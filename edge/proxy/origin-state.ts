@@ -3,7 +3,7 @@
 import { allocateSharedCache, type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import { type CountsMemory, SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
-import { notesIn } from '../../base/io/threads/number-notes.ts'
+import { notesIn } from '../../base/io/threads/notes.ts'
 import { Store } from '../cache/response-store.ts'
 import { Entries } from '../cache/store/entries.ts'
 import type { StoreParts } from '../cache/store/flights.ts'

@@ -1,6 +1,6 @@
 // Which servers of an origin this edge can use. All its threads share that.
 
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import type { OriginCheck } from './check-origin.ts'
 
 /** An edge may have stopped checking a server, so older results are ignored. */

@@ -5,7 +5,7 @@
 // They are put together once for each origin and its settings, and last over the versions of the site.
 
 import { LRUCache } from 'lru-cache'
-import type { Notes } from '../../base/io/threads/number-notes.ts'
+import type { Notes } from '../../base/io/threads/notes.ts'
 import { joinSteps } from '../../base/pipeline.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'

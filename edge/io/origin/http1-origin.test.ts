@@ -4,12 +4,15 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { type Duplex, duplexPair } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
+import { allocateSharedCache, SharedCache } from '../../../base/io/threads/byte-cache.ts'
+import { notesIn } from '../../../base/io/threads/notes.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { forwardToOrigin } from '../../pipeline/forward-to-origin.ts'
-import type { OriginRequest } from '../../proxy/origin-messages.ts'
+import type { Origin, OriginRequest } from '../../proxy/origin-messages.ts'
 import type { RequestContext } from '../../request-context.ts'
 import { collect } from '../../semantics/body.ts'
 import { unusedMax } from './http1-origin.ts'
@@ -243,18 +246,37 @@ test('TLS: a connection serves one name, and a large body arrives whole after a 
   assert.equal(await read({ fields: [['Host', 'b.example']] }), 'down')
 })
 
-test('a host that the certificate lacks does not shut out the visitors of other hosts', async t => {
-  const { chain, key } = createTestCertificate('a.example')
-  const { origin } = await open(t, socket => socket.write(ok), { ca: chain, key })
-  const times = { now: () => 1, backoffMs: 1000, backoffMaxMs: 1000 }
-  const forward = forwardToOrigin({ origin, name: 'edge', passesHost: true, meter: createMeter(), ...times })
-  const statusOf = async (host: string): Promise<number> => {
+/** Returns a function that visits a host. A failed connection starts a back-off that never ends. */
+function visitorOf(origin: Origin) {
+  const health = notesIn(new SharedCache(allocateSharedCache({ bytesMax: 65_536, entriesMax: 16 })), 1)
+  const backoff = { now: () => 1, backoffMs: 1000, backoffMaxMs: 1000, health }
+  const forward = forwardToOrigin({
+    origin,
+    name: 'edge',
+    passesHost: true,
+    meter: createMeter(),
+    ...backoff,
+  })
+  return async (host: string) => {
     const { signal } = new AbortController()
     const request = { ...plain, target: '/', scheme: 'https', version: '1.1', authority: host, signal }
     const context = { request: { ...request, fields: [['Host', host]] }, authority: { host } }
-    return (await forward(context as unknown as RequestContext)).status
+    return await forward(context as unknown as RequestContext)
   }
-  assert.deepEqual([await statusOf('b.example'), await statusOf('a.example')], [502, 200])
+}
+
+test('a host that the certificate lacks does not shut out the visitors of other hosts', async t => {
+  const { chain, key } = createTestCertificate('a.example')
+  const { origin } = await open(t, socket => socket.write(ok), { ca: chain, key })
+  const visit = visitorOf(origin)
+  assert.deepEqual([(await visit('b.example')).status, (await visit('a.example')).status], [502, 200])
+})
+
+test('an error during the back-off names the cause of the failed connection', async t => {
+  const connect = t.mock.fn(() => Promise.reject(new Fault('net/unreachable', 'the tunnel is closed')))
+  const visit = visitorOf((await open(t, () => {}, { connect })).origin)
+  for (const _ of [1, 2]) assert.match(`${(await visit('a.example')).failure}`, /the tunnel is closed/)
+  assert.equal(connect.mock.callCount(), 1)
 })
 
 test('unused connections are limited, and the origin with most of them makes room', async t => {

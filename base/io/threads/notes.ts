@@ -1,11 +1,14 @@
-// Numbers by name that all threads see, and that may be forgotten when there are too many.
+// Numbers and short texts by name that all threads see, and that may be forgotten when there are too many.
 
+import { fromUtf8, utf8 } from '../../bytes.ts'
 import type { SharedCache } from './byte-cache.ts'
 
 export interface Notes {
   /** Returns 0 for an unknown name. */
   get(name: string): number
   set(name: string, value: number): void
+  getText(name: string): string | undefined
+  setText(name: string, text: string): void
 }
 
 const number = new Float64Array(1)
@@ -21,5 +24,10 @@ export function notesIn(cache: SharedCache, scope: number): Notes {
       if (value !== 0) cache.set(prefix + name, numberBytes)
       else if (cache.usedBytes > 0) cache.delete(prefix + name)
     },
+    getText(name) {
+      const bytes = cache.get(prefix + name)
+      return bytes && fromUtf8(bytes)
+    },
+    setText: (name, text) => void cache.set(prefix + name, utf8(text)),
   }
 }
