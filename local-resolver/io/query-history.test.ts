@@ -15,6 +15,7 @@ import { localResolution } from '../../resolver/recursive/responder.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { rootName } from '../../resolver/wire/name.ts'
 import type { QueryHistory } from './query-history.ts'
+import { schema } from './query-tables.ts'
 import { openHousehold } from './testing-household.ts'
 
 const startAt = new Date(2027, 0, 10, 12).getTime()
@@ -116,6 +117,23 @@ test('queries that find no room in memory count as unlogged', async t => {
   // Nothing is written within one turn of the event loop.
   for (let i = 0; i < 20_030; i++) history.statistics.count(outcome, '192.168.1.21', startAt + i, 0)
   assert.deepEqual([await topTotal(history), history.statistics.unlogged], [20_000, 30])
+  await history[Symbol.asyncDispose]()
+})
+
+test('queries that a failed write drops count as unlogged', async t => {
+  const { folder, file } = await folderOf(t)
+  await mkdir(join(folder, 'log'))
+  {
+    using database = new DatabaseSync(file)
+    database.exec(`${schema};
+      CREATE TRIGGER failing BEFORE INSERT ON queries WHEN new.id = 20 BEGIN SELECT raise(ABORT, 'failed'); END`)
+  }
+  const { history, ask } = await openHousehold(folder, startAt)
+  for (const count of [10, 30, 5]) {
+    for (let i = 0; i < count; i++) ask()
+    await history.queries()!.write()
+  }
+  assert.deepEqual([(await allIds(history)).length, history.statistics.unlogged], [15, 30])
   await history[Symbol.asyncDispose]()
 })
 

@@ -145,6 +145,9 @@ export class QueryHistory implements AsyncDisposable {
           days: settings.logDays,
           isVerified,
           onDamage,
+          onDropped: count => {
+            this.statistics.unlogged += count
+          },
           now: this.#clock.now,
           log,
         })

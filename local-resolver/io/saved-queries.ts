@@ -41,6 +41,8 @@ export interface SavedQueriesOptions {
   /** Reads the whole file first, and resets it if it is damaged. */
   readonly isVerified: boolean
   readonly onDamage: () => void
+  /** Gets the number of queries that a failed write has dropped. */
+  readonly onDropped: (count: number) => void
   /** Returns the system clock in ms. */
   readonly now: () => number
   readonly log: Log
@@ -168,6 +170,9 @@ export class SavedQueries {
     try {
       yield* this.#writeOrMakeRoom({ entries, firstId, counts, kept })
       if (entries.length > 0) this.#isFailing = false
+    } catch (error) {
+      this.#options.onDropped(entries.length)
+      throw error
     } finally {
       this.#waiting = this.#waiting.slice(entries.length)
       this.#firstId += entries.length
