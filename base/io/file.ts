@@ -8,7 +8,7 @@
 // deployments, tests that share compiled contracts).
 
 import { constants } from 'node:fs'
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { fileText, sizeText } from '../bytes.ts'
 import { Fault } from '../fault.ts'
@@ -53,7 +53,7 @@ export async function writeWhole(
   try {
     await makeFolder(folder, modes.folder)
     await cleanOnce(folder)
-    const file = await open(temporary, modes.forOtherUser ? 'wx' : withoutLink, modes.file)
+    const file = await open(temporary, modes.forOtherUser || modes.owner ? 'wx' : withoutLink, modes.file)
     try {
       if (modes.forOtherUser) await file.chmod(0o644)
       if (modes.owner) await file.chown(modes.owner.uid, modes.owner.gid)
@@ -66,7 +66,8 @@ export async function writeWhole(
     }
     await renameWhole(temporary, path)
   } catch (cause) {
-    await rm(temporary, { force: true }).catch(() => {})
+    // `rm` would descend into a folder that another user puts there after its first look.
+    await unlink(temporary).catch(() => {})
     throw cause instanceof Fault ? cause : unwritten(path, cause)
   }
 }
@@ -175,7 +176,8 @@ function cleanOnce(folder: string): Promise<void> {
 async function clean(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     const pid = Number(temporaryName.exec(name)?.[1] ?? 0)
-    if (pid !== 0 && (pid === process.pid || !isAlive(pid))) await rm(join(folder, name), { force: true })
+    if (pid !== 0 && (pid === process.pid || !isAlive(pid)))
+      await unlink(join(folder, name)).catch(unlessMissing)
   }
 }
 

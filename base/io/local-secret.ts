@@ -36,6 +36,8 @@ export interface SecretOffer {
   readonly httpPort: number
   /** Files that may hold the secret. Each request reads them again, because the server may have restarted. */
   readonly files: readonly string[]
+  /** Replaces the plain reading of a file. */
+  readonly read?: (file: string, bytesMax: number) => Promise<string | undefined>
   /** The only routes that get the secret; by default, all do. */
   readonly paths?: readonly string[]
 }
@@ -53,9 +55,8 @@ export function offerSecret(offer: SecretOffer): void {
 export async function secretHeaders(server: Server, path: string): Promise<Record<string, string>> {
   const offer = offers.get(keyOf(server))
   if (offer === undefined || offer.paths?.includes(path) === false) return {}
-  const texts = await Promise.all(
-    offer.files.map(file => readOptionalText(file, fileLimits.secret).catch(withoutFault)),
-  )
+  const { files, read = readOptionalText } = offer
+  const texts = await Promise.all(files.map(file => read(file, fileLimits.secret).catch(withoutFault)))
   // The server's user could replace the file with a link to one that only root may read.
   const secrets = texts.map(text => text?.trim() ?? '').filter(text => secretPattern.test(text))
   return secrets.length === 0 ? {} : { [secretField]: secrets.join() }

@@ -2,7 +2,7 @@
 // comments.
 
 import { hash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, type Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { isUrl } from '../../base/io/download-lists.ts'
@@ -60,13 +60,12 @@ export async function writeConfiguration(file: string, changes: GivenSettings): 
 /** Fault state/unwritten. */
 export async function saveConfiguration(file: string, text: string, hasNewSecret = false): Promise<void> {
   const target = await realpath(file).catch(() => file)
-  const access = await accessOf(target)
+  const access = accessOf(await stat(target).catch(() => undefined))
   await writeWhole(target, text, { ...access, file: hasNewSecret ? access.file & 0o660 : access.file })
 }
 
 /** Returns the mode of the file, and for root its owner, so that the resolver can still read what replaces it. */
-export async function accessOf(file: string): Promise<Modes & { readonly file: number }> {
-  const stats = await stat(file).catch(() => undefined)
+export function accessOf(stats: Stats | undefined): Modes & { readonly file: number } {
   if (stats === undefined) return { file: 0o600 }
   return { file: stats.mode & 0o777, isExact: true, ...(process.getuid?.() === 0 && { owner: stats }) }
 }

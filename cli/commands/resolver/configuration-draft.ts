@@ -3,8 +3,9 @@
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
 import { isUrl } from '../../../base/io/download-lists.ts'
-import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../../base/io/file.ts'
-import { readConfiguration } from '../../../local-resolver/io/configuration-file.ts'
+import { fileLimits, readOptionalText, readWholeFile, unreadable } from '../../../base/io/file.ts'
+import { readGuardedText, writeGuarded } from '../../../base/io/guarded-files.ts'
+import { parseConfiguration } from '../../../local-resolver/io/configuration-file.ts'
 import {
   type GivenSettings,
   mergeSettings,
@@ -34,10 +35,23 @@ export interface Draft {
 
 /** Takes the first of `files` that exists; the first one is the service's. Changes nothing. Faults: config/*. */
 export async function draftConfiguration(files: readonly string[], isHousehold: boolean): Promise<Draft> {
-  const source = files.find(existsSync)
-  const kept = (source && (await readConfiguration(source))) || {}
-  const added = isHousehold ? missingForHousehold(kept, source === files[0]) : {}
-  return { source, added, settings: mergeSettings({}, { ...kept, ...added }) }
+  for (const source of files) {
+    const isInstalled = source === files[0]
+    const text = await readSource(source, isInstalled)
+    if (text !== undefined) return draftOf(source, await parseConfiguration(text, source), isInstalled)
+  }
+  return draftOf(undefined, {}, false)
+
+  function draftOf(source: string | undefined, kept: GivenSettings, isInstalled: boolean): Draft {
+    const added = isHousehold ? missingForHousehold(kept, isInstalled) : {}
+    return { source, added, settings: mergeSettings({}, { ...kept, ...added }) }
+  }
+}
+
+/** The other files are those of the user who installs, whose links are followed. */
+async function readSource(source: string, isInstalled: boolean): Promise<string | undefined> {
+  if (isInstalled) return readGuardedText(source, fileLimits.text)
+  return existsSync(source) ? readOptionalText(source) : undefined
 }
 
 function missingForHousehold(kept: GivenSettings, isInstalled: boolean): GivenSettings {
@@ -58,12 +72,13 @@ export async function writeDraft(file: string, { source, added, settings }: Draf
       const from = join(dirname(source), path)
       // The service reports a missing file, if it needs it.
       if (!existsSync(from)) continue
-      await writeWhole(join(dirname(file), path), await readWholeFile(from, fileLimits.large), {
+      await writeGuarded(join(dirname(file), path), await readWholeFile(from, fileLimits.large), {
         file: 0o600,
       })
     }
-  const text = source === undefined ? heading : await readTextFile(source, fileLimits.json)
-  await writeWhole(file, isUnchanged ? text : changedYaml(text, added, file), { file: 0o600 })
+  const text = source === undefined ? heading : await readSource(source, source === file)
+  if (text === undefined) throw unreadable(source!, { code: 'ENOENT' })
+  await writeGuarded(file, isUnchanged ? text : changedYaml(text, added, file), { file: 0o600 })
   return true
 }
 

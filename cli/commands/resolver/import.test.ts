@@ -366,7 +366,7 @@ clients:
     assert.deepEqual((await readConfiguration(second.copy!))!.rules, ['a.example'])
     if (process.getuid?.() !== 0) return
     await lchown(file, 12_345, 12_345)
-    await assert.rejects(run(), /symbolic link of another user/)
+    await assert.rejects(run(), /symbolic link that is not safe to follow/)
   })
 
   test('says whether the running resolver applies or refuses the file', async t => {

@@ -55,7 +55,7 @@ export async function importSettings(source: string, options: ImportOptions): Pr
   const text = await importedText(previous, changes)
   const isSaved = !options.dryRun && Object.keys(changes).length > 0
   const copy = isSaved ? await saveImport(previous, text, files) : undefined
-  if (isSaved && process.getuid?.() === 0) giveToResolver(file)
+  if (isSaved && process.getuid?.() === 0) await giveToResolver(file)
   return {
     program: converted.program,
     file,

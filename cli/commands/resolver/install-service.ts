@@ -4,12 +4,12 @@
 
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { lutimes, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { fileLimits, readBytes, readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { fileLimits, readOptionalText } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
+import { readGuarded, removeGuarded, touchGuarded, writeGuarded } from '../../../base/io/guarded-files.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
@@ -29,10 +29,10 @@ import { findsNames } from './finds-names.ts'
 import { findHomeNetwork, type HomeNetwork, listensAt } from './home-network.ts'
 import { printRouterSettings, printService } from './install-report.ts'
 import {
-  checkStateFolder,
   giveToResolver,
   makeStateFolder,
   ownConfigurationFile,
+  restoreStateLink,
   servicePaths,
 } from './installed-paths.ts'
 import { removeService, requireServiceSupport, startResolver } from './linux-service.ts'
@@ -55,7 +55,7 @@ export async function installService(
   ignoreProxy()
   await using stack = new AsyncDisposableStack()
   stack.defer(await lockFolder('/run/inxt-resolver-install'))
-  checkStateFolder()
+  restoreStateLink()
   const home = isHousehold ? await findHomeNetwork() : undefined
   const draft = await draftConfiguration([servicePaths.configuration, ...usersFiles()], isHousehold)
   const { settings } = draft
@@ -112,8 +112,8 @@ async function requireUsable(
 async function lastingProblem(page: ListenAddress | undefined): Promise<string | undefined> {
   const problem = async () => (await statusAt(page))?.configuration?.problem ?? undefined
   if ((await problem()) === undefined) return undefined
-  giveToResolver(servicePaths.state)
-  await lutimes(servicePaths.configuration, new Date(), new Date())
+  await giveToResolver(servicePaths.state)
+  await touchGuarded(servicePaths.configuration)
   await poll({ withinMs: reloadMs, pauseMs: 500 }, async () => (await problem()) === undefined)
   return problem()
 }
@@ -137,10 +137,8 @@ function generatePassword(): string {
 
 async function startOrUndo(draft: Draft, addresses: readonly string[]): Promise<void> {
   const { configuration, unit } = servicePaths
-  // The question for the password may have taken long.
-  checkStateFolder()
   const before = {
-    settings: await readBytes(configuration, fileLimits.json),
+    settings: await readGuarded(configuration, fileLimits.json),
     unit: await readOptionalText(unit),
   }
   try {
@@ -148,10 +146,10 @@ async function startOrUndo(draft: Draft, addresses: readonly string[]): Promise<
     await startResolver(addresses, await writeDraft(configuration, draft))
   } catch (error) {
     await releaseSystemDns()
-    if (before.settings === undefined) await rm(configuration, { force: true })
-    else await writeWhole(configuration, before.settings, { file: 0o600 })
+    if (before.settings === undefined) await removeGuarded(configuration)
+    else await writeGuarded(configuration, before.settings.bytes, { file: 0o600 })
     // A unit of release 0.5.0 does not correct the owner.
-    giveToResolver(configuration)
+    await giveToResolver(configuration)
     if (before.unit === undefined) await removeService()
     else {
       await installUnit(resolverUnit, before.unit)

@@ -72,8 +72,8 @@ export async function startResolver(addresses: readonly string[], hasNewSettings
   const text = resolverUnitText(await shippedUnit(resolverUnit), programWords(), versionText())
   const changes = [
     hasNewSettings,
-    giveToResolver(servicePaths.state),
-    giveToResolver(servicePaths.cache),
+    await giveToResolver(servicePaths.state),
+    await giveToResolver(servicePaths.cache),
     await installUnit(resolverUnit, text),
   ]
   await flushFileSystem(dirname(servicePaths.unit))

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
+import { readGuardedText } from '../../../base/io/guarded-files.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { offerSecret } from '../../../base/io/local-secret.ts'
 import { pageSecretFile } from '../../../local-resolver/io/page-secret.ts'
@@ -20,6 +21,7 @@ export function offerPageSecret({ address: listening, port }: ListenAddress): Ed
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[listening] ?? listening
   const folders = [cacheFolder(), serviceCacheFolders[process.platform] ?? []].flat()
   const files = folders.map(folder => pageSecretFile(folder, { address, port }))
-  offerSecret({ address, httpPort: port, files })
+  // A link could lead to the secret of an edge, which the resolver would then receive.
+  offerSecret({ address, httpPort: port, files, read: readGuardedText })
   return { address, httpPort: port }
 }
