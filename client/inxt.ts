@@ -50,6 +50,7 @@ export type { JoinedNetwork, JoinRequest } from './team/join.ts'
 
 // ## Sites and edges
 
+const devices = () => import('./team/devices.ts')
 const team = () => import('./team/team-requests.ts')
 const publishing = () => import('./publish/publish-site.ts')
 export const publish = lazy(publishing, 'publish')
@@ -166,6 +167,9 @@ export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } 
 export const listMembers = lazy(team, 'listMembers')
 export const inviteMember = lazy(team, 'inviteMember')
 export const revokeInvitation = lazy(team, 'revokeInvitation')
+export const createDeviceLink = lazy(devices, 'createDeviceLink')
+export const listDevices = lazy(devices, 'listDevices')
+export const revokeDevice = lazy(devices, 'revokeDevice')
 export const setRole = lazy(team, 'setRole')
 export const assignSite = lazy(() => import('./team/assign-site.ts'), 'assignSite')
 export const convertNetwork = lazy(() => import('./team/convert.ts'), 'convertNetwork')
@@ -191,6 +195,7 @@ export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
 export type { AssignedSite, AssignRequest } from './team/assign-site.ts'
 export type { ConvertedNetwork, ConvertRequest } from './team/convert.ts'
+export type { CreatedDeviceLink, DeviceLinkRequest, ListedDevice, RevokedDevice } from './team/devices.ts'
 export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
 export type {

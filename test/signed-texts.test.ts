@@ -8,6 +8,7 @@ import { statementText } from '../base/api/payments.ts'
 import { receiptText } from '../base/publication-receipt.ts'
 import { isJustSigned } from '../base/signed-texts.ts'
 import { askForEdgeDefaults, noEdgeDefaults } from '../registry-contract/built-in/new-edge-defaults.ts'
+import { deviceText } from '../registry-contract/names/devices.ts'
 import { noteOfAccount, permitText, pinSource } from '../registry-contract/signed/pinning-key.ts'
 import { linkText } from '../registry-contract/signed/preview-link.ts'
 import { purgeKeyText } from '../registry-contract/signed/purge-key.ts'
@@ -54,6 +55,7 @@ async function defaultsText(): Promise<string> {
 
 test('signed texts keep their bytes', async () => {
   const rows = [
+    [deviceText('0xaa'), 'INXT device\naccount: 0xaa'],
     [grant('statistics'), 'INXT statistics\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('functionlogs'), 'INXT logs\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],
     [grant('secretnames'), 'INXT secret names\nname: shop\nuntil: 2023-11-14T22:13:20.000Z'],

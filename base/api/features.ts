@@ -39,6 +39,7 @@ export const features = {
   'query-rules': { release: '0.6.0', phrase: 'conditions on the query' },
   bans: { release: '0.6.0', phrase: 'bans' },
   'origin-concurrency': { release: '0.6.0', phrase: '"concurrency" in _proxy.json' },
+  devices: { release: '0.6.0', phrase: 'devices of members' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

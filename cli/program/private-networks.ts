@@ -106,14 +106,15 @@ export function addPrivateNetworks(network: Command): void {
 
   example(withJson(network.command('join')), 'inxt network join inxt1_AQAE…')
     .description('join a private network with the role of the invitation, and use it for all commands')
-    .argument(...invitation)
-    .option('--as <name>', 'your name in the list of members (default: user@host)')
+    .argument('<invitation>', 'the invitation or the link for a device, or a file that contains it')
+    .option('--as <name>', 'your name in the list of members (default: user@host), or the name of the device')
     .option('--name <name>', 'name for the network (default: its suffix)')
     .action(async (typed, options) =>
       (await import('../commands/network/join.ts')).networkJoin(typed, options),
     )
 
   addTeamCommands(network)
+  addDevices(network)
   addNotify(network)
 
   example(asOwnEdge(network.command('take-over')), 'sudo inxt network take-over')
@@ -127,6 +128,26 @@ export function addPrivateNetworks(network: Command): void {
     )
     .option(...yes)
     .action(async options => (await import('../commands/network/repair.ts')).networkRepair(options))
+}
+
+function addDevices(network: Command): void {
+  const commands = () => import('../commands/network/devices.ts')
+  const device = network
+    .command('device')
+    .description('sign in on another browser or computer, and revoke it')
+  example(administering(device.command('link')), 'inxt network device link')
+    .description('print a link that signs in one more device as you, within 15 minutes')
+    .option('--for <member>', 'as an administrator: create the link for a member who is locked out')
+    .action(async options => (await commands()).deviceLink(options))
+
+  example(administering(device.command('list')), 'inxt network device list')
+    .description('list your devices; an administrator sees those of all members')
+    .action(async options => (await commands()).deviceList(options))
+
+  example(administering(device.command('revoke')), 'inxt network device revoke phone')
+    .description('revoke a device, with the API tokens and invitations that it created')
+    .argument('<device>', 'its name or id')
+    .action(async (typed, options) => (await commands()).deviceRevoke(typed, options))
 }
 
 function addNotify(network: Command): void {

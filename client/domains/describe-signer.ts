@@ -2,7 +2,7 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import { isRevokedDevice, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { keyRecords } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
@@ -58,12 +58,12 @@ export function signerOf(
     const hasLeft =
       member?.isRemoved ?? (key ? stateOf(key, Date.now()) !== 'valid' : team.isRemoved(account))
     const holder = `The key-signing key is on the machine of ${nameOf(roster, account)}`
+    const end =
+      key || isRevokedDevice(roster, account) ? 'which is no longer valid' : 'who is no longer a member'
     const command = `inxt domain dns sign ${domain} --new-key`
     const lines = [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
-      hasLeft
-        ? `${holder}, ${key ? 'which is no longer valid' : 'who is no longer a member'}.`
-        : `${holder}.`,
+      hasLeft ? `${holder}, ${end}.` : `${holder}.`,
       ...ds.map(text => `Its DS record is ${text}`),
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
       ...(hasLeft

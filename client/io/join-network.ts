@@ -1,14 +1,17 @@
 // Joins a private network with an invitation.
 
+import { rename } from 'node:fs/promises'
 import { Fault, isFault } from '../../base/fault.ts'
 import { withdrawKeys } from '../../base/io/key-proofs.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { distinctPeers, edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type Invitation, invitationKey, type Role } from '../../registry-contract/built-in/invitation.ts'
 import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
-import { Members } from '../../registry-contract/built-in/io/members.ts'
+import { invitationAddress, Members } from '../../registry-contract/built-in/io/members.ts'
 import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { isSamePlace, type Place } from '../../registry-contract/built-in/whereabouts.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -17,7 +20,8 @@ import { createReader } from '../../registry-contract/io/wallet/contract-reader.
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { freeName, isTaken, nameTaken } from '../../registry-contract/names/member-names.ts'
-import type { TeamMember } from '../../registry-contract/names/roster.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
+import type { Roster, TeamMember } from '../../registry-contract/names/roster.ts'
 import { formatKeyName } from '../keys/key-names.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
@@ -29,6 +33,8 @@ export interface Membership {
   readonly isNew: boolean
   /** Set only if the network is a team. */
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
+  /** Name of this machine, if it is a device of the member. */
+  readonly device?: string | undefined
   readonly ghost?: Ghost | undefined
 }
 
@@ -46,6 +52,18 @@ export interface Ghost {
   readonly isRemoved: boolean
   /** Names of the keys created on that server and revoked with it. */
   readonly endedKeys: readonly string[]
+}
+
+function membershipOf(roster: Roster, account: string, isNew: boolean): Membership {
+  const device = roster.devices.get(account)
+  const name = nameOf(roster, account)
+  return {
+    account,
+    name,
+    isNew,
+    rights: roster.member(account),
+    device: device && printableText(device.name),
+  }
 }
 
 /** A network as a guest sees it. Only the keys and the chain in the invitation vouch for what its edges answer. */
@@ -128,7 +146,7 @@ export class InvitingNetwork implements AsyncDisposable {
     if (known === undefined) await members.join(wallet, this.#invitation, role, name, ghostKey)
     // With --foreground, this process goes on as the edge.
     withdrawKeys([invitationKey(this.#invitation)])
-    const rights = (await readTeam(this.#rpc, this.addresses))?.rosterOf()?.member(account)
+    const rights = (await this.#roster())?.member(account)
     const membership = { account, name: known?.name ?? name, isNew: known === undefined, rights }
     if (earlier === undefined) return membership
     const isRemoved = (await members.list()).every(member => member.account !== earlier.account)
@@ -139,6 +157,51 @@ export class InvitingNetwork implements AsyncDisposable {
       endedKeys: isRemoved ? keys : [],
     }
     return { ...membership, ghost }
+  }
+
+  /**
+   * Works like `join` for a person, and also takes the link for a device. `usualDevice` is the default name of that.
+   * Faults as `join`.
+   */
+  async joinAsPerson(keyFile: string, wanted: WantedName, usualDevice: string): Promise<Membership> {
+    const first = await openKeyFile(keyFile)
+    offerWalletKey(first)
+    const roster = await this.#roster()
+    const link = roster?.devices.link(invitationAddress(this.#invitation))
+    const known = roster?.member(first.address)
+    const wasDevice = roster?.devices.get(first.address) !== undefined
+    if (roster === undefined || (link === undefined && !wasDevice))
+      return this.join(keyFile, 'publisher', wanted)
+    if (known?.isRemoved === false) {
+      if (link === undefined || link.member === known.account)
+        return membershipOf(roster, first.address, false)
+      const [present, other] = [known.account, link.member].map(account => nameOf(roster, account))
+      throw new Fault(
+        'input/invalid',
+        `the link is for ${other}, and this machine is signed in as ${present}`,
+        {
+          meaning: 'The link was not used.',
+          hint: `Use another account of this machine, or move ${keyFile} away.`,
+        },
+      )
+    }
+    // A key that has ended never becomes a device, and a device never a member.
+    if (known !== undefined) await rename(keyFile, `${keyFile}.${first.address.slice(2, 10)}.old`)
+    if (link === undefined) return this.join(keyFile, 'publisher', wanted)
+    const key = await openKeyFile(keyFile)
+    offerWalletKey(key)
+    const { privateKey } = key
+    const wallet = await createWallet({
+      rpc: this.#rpc,
+      chainId: this.addresses.chainId,
+      key: { privateKey },
+    })
+    await wallet.send(addDeviceCall(this.#invitation, key.address, wanted.chosen ?? usualDevice))
+    return membershipOf((await this.#roster())!, key.address, true)
+  }
+
+  async #roster(): Promise<Roster | undefined> {
+    return (await readTeam(this.#rpc, this.addresses))?.rosterOf()
   }
 
   /** Also counts members whose edge has not started yet. Fault chain/unreachable. */
@@ -154,9 +217,9 @@ export class InvitingNetwork implements AsyncDisposable {
   }
 
   async #keysOf(member: string): Promise<string[]> {
-    const roster = (await readTeam(this.#rpc, this.addresses))?.rosterOf()
+    const roster = await this.#roster()
     const isOwn = (key: { sponsor: string; isRevoked: boolean }): boolean =>
-      key.sponsor === member && !key.isRevoked
+      roster?.memberOf(key.sponsor) === member && !key.isRevoked
     return [
       ...(roster?.keys() ?? []).filter(isOwn).map(({ name }) => name),
       ...(roster?.deployKeys() ?? [])

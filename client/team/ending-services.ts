@@ -20,7 +20,7 @@ const query = { state: 'any', records: 'all' }
 /** Faults of the chain. */
 export async function endingServices(
   chain: OpenChain,
-  { member, keys, deployKeys, writableSites }: RemovalPlan,
+  { member, accounts, keys, deployKeys, writableSites }: RemovalPlan,
   { keepsKeys }: RemovalChoices,
 ): Promise<EndingServices> {
   const [first] = writableSites
@@ -28,7 +28,7 @@ export async function endingServices(
   if (first === undefined || member.role === 'edge') return { services: [], unreadSites: [] }
   const nearest = await nearestEdge(await edgesInRegistry(chain), first).catch(withoutFault)
   if (nearest === undefined) return { services: [], unreadSites: writableSites }
-  const signers = [member, ...(keepsKeys ? [] : [...keys, ...deployKeys])].map(({ account }) => account)
+  const signers = [...accounts, ...(keepsKeys ? [] : [...keys, ...deployKeys].map(({ account }) => account))]
   const found = await inBatches(writableSites, site =>
     readServices(nearest.edge, site, query)
       .then(({ records = [] }) => servicesBy(signers, records))

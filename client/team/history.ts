@@ -126,7 +126,7 @@ async function chainChanges(
 
 function concerns(roster: Roster, event: RosterEvent, { label, domains, accounts }: Subjects): boolean {
   const fields = event.kind === 'changed' ? event.change : event
-  const account = 'account' in fields ? fields.account : ''
+  const account = 'account' in fields ? fields.account : 'member' in fields ? fields.member : ''
   if (accounts.includes(account) || accounts.includes(authorOf(event))) return true
   if (event.kind !== 'changed') return false
   const reach = roster.key(account) ?? event.change

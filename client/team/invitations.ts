@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import { chainOf, formatInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { chainOf, formatInvitation, type Invitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members, newInvitation } from '../../registry-contract/built-in/io/members.ts'
 import {
   askForEdgeDefaults,
@@ -71,25 +71,15 @@ export async function invite(
     role === 'edge'
       ? (request.edgeDefaults ?? (await askForEdgeDefaults(rpc, chainId, wallet, Date.now())))
       : noEdgeDefaults
-  const newest = (await rpc.call('eth_getBlockByNumber', ['latest', false])) as Record<
-    'number' | 'hash',
-    string
-  >
   // A link stays in the browser's history, so it must be worthless after one use.
   const dashboard = role !== 'edge' && uses === 1 ? await dashboardUrl(chain) : undefined
   const made = newInvitation(role === 'edge' ? role : 'publisher', hours, uses)
+  const invitation = await invitationText(chain, { ...made, ...defaults })
   const contract = new Members(chain.reader, addresses)
   await freePlace(contract, wallet, list)
   if (list.isTeam && role !== 'edge')
     await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
   await contract.invite(wallet, made)
-  const invitation = formatInvitation({
-    ...made,
-    ...defaults,
-    chainId,
-    chain: chainOf(addresses, { number: Number(newest.number), hash: newest.hash }),
-    edges: await edgesForGuests(chain),
-  })
   const { expiresAt } = made
   return {
     invitation,
@@ -102,7 +92,26 @@ export async function invite(
   }
 }
 
-async function dashboardUrl({ rpc, addresses }: TeamChain): Promise<string | undefined> {
+/** Adds what a guest needs to find and verify the network. Faults of the chain. */
+export async function invitationText(
+  chain: TeamChain,
+  terms: Omit<Invitation, 'chainId' | 'chain' | 'edges'>,
+): Promise<string> {
+  const { rpc, addresses } = chain
+  const newest = (await rpc.call('eth_getBlockByNumber', ['latest', false])) as Record<
+    'number' | 'hash',
+    string
+  >
+  return formatInvitation({
+    ...terms,
+    chainId: addresses.chainId,
+    chain: chainOf(addresses, { number: Number(newest.number), hash: newest.hash }),
+    edges: await edgesForGuests(chain),
+  })
+}
+
+/** Returns undefined if the edges serve no dashboard at the suffix. Faults of the chain. */
+export async function dashboardUrl({ rpc, addresses }: TeamChain): Promise<string | undefined> {
   if (!(await readTeam(rpc, addresses))?.rosterOf()?.requiresKeys) return undefined
   const edge = (await edgesOn(rpc, addresses)).find(({ httpsPort }) => httpsPort !== 0)
   return edge && new URL(`https://${addresses.suffix}:${edge.httpsPort}`).href

@@ -8,8 +8,9 @@ import { memberKeyFile, requireNetworkName, saveNetwork } from '../io/network-li
 import type { NetworkEdge } from '../network-profile.ts'
 
 export interface JoinRequest {
+  /** An invitation, or a link of `createDeviceLink`. */
   readonly invitation: string
-  /** The name of the new member. The default is USER@HOST, with a number if that is taken. */
+  /** The name of the new member or device. The default is USER@HOST, with a number if that is taken, or HOST. */
   readonly member?: string | undefined
   /** The name for `openNetwork`. The default is the suffix. */
   readonly name?: string | undefined
@@ -38,7 +39,11 @@ export async function joinNetwork(request: JoinRequest): Promise<JoinedNetwork> 
   const name = requireNetworkName(request.name ?? suffix)
   const keyFile = memberKeyFile(addresses)
   const usual = `${process.env['USER'] ?? process.env['USERNAME'] ?? 'user'}@${hostname()}`.slice(0, 40)
-  const membership = await network.join(keyFile, 'publisher', { chosen: request.member, usual })
+  const membership = await network.joinAsPerson(
+    keyFile,
+    { chosen: request.member, usual },
+    hostname().slice(0, 40),
+  )
   const block = await newestBlock(network.urls)
   await saveNetwork(name, { rpc: network.urls, addresses, edges, walletFile: '', block })
   return { name, suffix, keyFile, edges, membership, invitedAs: invitation.role }

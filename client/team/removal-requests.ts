@@ -146,7 +146,9 @@ export function needsConsent(
 ): boolean {
   const unread = plan.member.role === 'edge' ? [] : [plan.unreadDomains, plan.unreadSites]
   const keys = keepsKeys ? [] : [plan.keys, plan.deployKeys, plan.dnsKeys]
-  return [...keys, plan.services, plan.expiringZones, ...unread].some(list => list.length > 0)
+  return [...keys, plan.services, plan.expiringZones, plan.linkedDevices, ...unread].some(
+    list => list.length > 0,
+  )
 }
 
 async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalRequest): Promise<Removal> {

@@ -53,6 +53,11 @@ export function teamWarnings(
       role === 'edge' ? [] : plan.signedDomains,
       list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
     ),
+    ...sentenceIf(
+      wording,
+      plan.linkedDevices,
+      list => `${name} linked these devices of colleagues, which stay valid unless you revoke them: ${list}.`,
+    ),
     ...commonWarnings(plan, name, wording),
     ...(plan.exposure === undefined ? [] : exposureWarnings(name, plan.exposure)),
   ]

@@ -21,12 +21,15 @@ import type { InheritancePlan } from '../plan-inheritance.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { devicesLinkedBy } from './devices.ts'
 import type { ListedMember } from './members.ts'
 import { grantSites, requirePublisher } from './roles.ts'
 
 export interface RemovalPlan
   extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains' | 'expiringZones'> {
   readonly member: ListedMember
+  /** Accounts of the member and of its devices. */
+  readonly accounts: readonly string[]
   /** Keys from `inxt key new` that are revoked unless kept, as are deploy keys and domain keys. */
   readonly keys: readonly { readonly name: string; readonly account: string }[]
   readonly deployKeys: readonly { readonly site: string; readonly account: string }[]
@@ -36,6 +39,8 @@ export interface RemovalPlan
   readonly liveVersions: readonly { readonly name: string; readonly root: string; readonly by: string }[]
   /** Sites that the member or its keys set to follow a key, such as a pinning key. */
   readonly followedKeys: readonly string[]
+  /** Devices of colleagues whose links the member created as an administrator. They stay valid. */
+  readonly linkedDevices: readonly string[]
   /** Sites that an heir gets: the member's named sites, or else those it registered. */
   readonly sites: readonly string[]
   /** Sites that the member may currently change. */
@@ -57,23 +62,25 @@ export async function planRemoval(
   const { account } = member
   const team = earlier ?? (await readTeam(chain.rpc, chain.addresses))!
   const roster = team.people
-  const isOwn = ({ sponsor }: { readonly sponsor: string }): boolean => sponsor === account
-  const authors = [member, ...roster.keys().filter(isOwn), ...roster.deployKeys().filter(isOwn)]
+  const own = roster.withDevices(account)
+  const isOwn = ({ sponsor }: { readonly sponsor: string }): boolean => own.includes(sponsor)
+  const authors = [...roster.keys().filter(isOwn), ...roster.deployKeys().filter(isOwn)]
   const keys = roster.keys().filter(key => isOwn(key) && stateOf(key, Date.now()) === 'valid')
-  const senders = [...new Set(authors.map(one => one.account))]
+  const senders = [...new Set([...own, ...authors.map(one => one.account)])]
   const [zones, deployKeys, published] = await Promise.all([
-    readDomains(chain, team, [account, ...keys.map(key => key.account)], senders),
+    readDomains(chain, team, [...own, ...keys.map(key => key.account)], senders),
     presentDeployKeys(chain, roster, account),
     publishedBy(chain, team, senders),
   ])
   const sites =
     typeof member.sites === 'object'
       ? member.sites
-      : team.labels().filter(label => team.ownersOf(label).at(-1) === account)
+      : team.labels().filter(label => own.includes(team.ownersOf(label).at(-1)!))
   const mayPublish = (label: string): boolean =>
     may(team, account, 'publish', { owner: account, label }, Date.now())
   return {
     member,
+    accounts: own,
     keys: keys.map(({ name, account }) => ({ name, account })),
     deployKeys,
     limitedKeys: [
@@ -82,6 +89,7 @@ export async function planRemoval(
     ],
     ...zones,
     ...published,
+    linkedDevices: devicesLinkedBy(roster, own),
     sites: sites.toSorted(),
     writableSites: team.labels().filter(mayPublish),
   }
@@ -133,7 +141,7 @@ async function readDomains(chain: OpenChain, team: Team, leavers: readonly strin
 async function presentDeployKeys({ reader, addresses }: OpenChain, roster: Roster, sponsor: string) {
   const found: RemovalPlan['deployKeys'][number][] = []
   for (const { label, account, ...key } of roster.deployKeys()) {
-    if (key.sponsor !== sponsor || key.isRevoked || account === sponsor) continue
+    if (roster.memberOf(key.sponsor) !== sponsor || key.isRevoked || account === sponsor) continue
     const { delegate, zoneDelegate } = await readName(reader, addresses, label)
     if (account === delegate || account === zoneDelegate) found.push({ site: label, account })
   }
@@ -166,7 +174,7 @@ export function requireNoTransfers({ member, dnsKeys }: RemovalPlan): void {
 /** Refuses the choices that `removeMember` would refuse. Faults: input/invalid, net/unreachable. */
 export function requirePossible(
   wallet: Wallet,
-  { member, unreadDomains, limitedKeys }: RemovalPlan,
+  { member, accounts, unreadDomains, limitedKeys }: RemovalPlan,
   choices: RemovalChoices,
 ): void {
   if (choices.heir !== undefined) requirePublisher(choices.heir)
@@ -179,7 +187,7 @@ export function requirePossible(
       meaning: `They name more than ${member.name} may change, who may have copies of them. Nothing was changed.`,
       hint: 'Revoke each with `inxt key revoke NAME`, and create a new one if it is needed.',
     })
-  if (choices.keepsKeys && member.account === wallet.address.toLowerCase())
+  if (choices.keepsKeys && accounts.includes(wallet.address.toLowerCase()))
     throw new Fault('input/invalid', 'you cannot keep your keys when you remove yourself', {
       hint: 'Let another administrator run this command.',
     })

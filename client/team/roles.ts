@@ -66,7 +66,7 @@ export async function setRole(
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
   const roster = (await readTeam(chain.rpc, chain.addresses))?.people
   const endedInvitations = list.invitations.flatMap(({ id, key }) =>
-    role !== 'administrator' && roster?.invitation(key)?.by === account ? id : [],
+    role !== 'administrator' && roster?.memberOf(roster.invitation(key)?.by ?? '') === account ? id : [],
   )
   return { before, after: { ...before, role, sites, domains: [] }, endedInvitations, block: blockNumber }
 }

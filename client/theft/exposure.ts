@@ -78,13 +78,14 @@ export async function readExposure(
 export function admittedBy(roster: Roster, server: string): string[] {
   const [accounts, invitations] = [new Set([server]), new Set<string>()]
   for (const event of roster.history) {
-    if (event.kind === 'opened' && accounts.has(event.by)) invitations.add(event.key)
+    if (event.kind === 'opened' && accounts.has(roster.memberOf(event.by))) invitations.add(event.key)
     else if (event.kind === 'joined' && event.invitation !== undefined) {
       if (event.account === server) invitations.add(event.invitation)
       else if (invitations.has(event.invitation)) accounts.add(event.account)
-    } else if (event.kind === 'changed' && accounts.has(event.by)) {
+    } else if (event.kind === 'changed' && accounts.has(roster.memberOf(event.by))) {
       const { change } = event
       if (change.kind === 'role' || change.kind === 'granted') accounts.add(change.account)
+      if (change.kind === 'deviceLinkCreated') accounts.add(change.member)
       if (change.kind === 'founded') for (const account of change.administrators) accounts.add(account)
     }
   }

@@ -52,6 +52,14 @@ export function eventsForKeys(
   }
   for (const { account, sponsor } of [...roster.keys(), ...roster.deployKeys()])
     if (accounts.has(account)) accounts.add(sponsor)
+  for (const { account, member } of roster.devices.all()) if (accounts.has(account)) accounts.add(member)
+  const links = new Set(
+    events.flatMap(event =>
+      event.kind === 'changed' && event.change.kind === 'deviceAdded' && accounts.has(event.change.account)
+        ? event.change.key
+        : [],
+    ),
+  )
   const invitations = new Set(
     events.flatMap(event => (event.kind === 'joined' && accounts.has(event.account) ? event.invitation : [])),
   )
@@ -67,6 +75,9 @@ export function eventsForKeys(
     if (change.kind === 'keysRequired') return event
     if (change.kind === 'domainsAdded' || change.kind === 'domainsRemoved') return undefined
     if (change.kind === 'invited') return invitations.has(change.key) ? event : undefined
+    if (change.kind === 'deviceLinkCreated') return links.has(change.key) ? event : undefined
+    if (change.kind === 'deviceAdded')
+      return links.has(change.key) ? { ...event, change: { ...change, name: '' } } : undefined
     if (change.kind !== 'founded') return accounts.has(change.account) ? event : undefined
     const administrators = change.administrators.filter(account => accounts.has(account))
     return { ...event, change: { ...change, administrators } }

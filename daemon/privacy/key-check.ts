@@ -6,7 +6,15 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { proofField, proofsMax, proofText } from '../../base/io/key-proofs.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
-import { endOfKey, isPreviewKey, nameOf } from '../../registry-contract/names/rights.ts'
+import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
+import { endedLinkText, newLinkHint } from '../../registry-contract/names/devices.ts'
+import {
+  endOfKey,
+  endOfMember,
+  isPreviewKey,
+  isRevokedDevice,
+  nameOf,
+} from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { isSignedByKey } from '../../resolver/changes/change-key.ts'
@@ -51,6 +59,7 @@ const proofPattern = /^(?:0x[0-9a-f]{130}|([0-9a-f]{128}):([0-9a-f]{64}):(0x[0-9
 /** The first hint that applies to one of the caller's keys is the most useful. */
 const hints = {
   invitation: 'Ask for a new one: `inxt network invite` creates it.',
+  device: newLinkHint,
   domainKey: 'A member can create a new key with `inxt key dns add`.',
   key: 'A member can create a new key with `inxt key new`.',
   member: 'Ask an administrator for a new invitation.',
@@ -179,10 +188,11 @@ export class KeyCheck {
     ]
     if (member !== undefined) {
       if (!member.isRemoved) return undefined
+      if (isRevokedDevice(roster, account)) return { what: endOfMember(roster, account), hint: hints.device }
       const removal = roster.history.findLast(event => event.kind === 'removed' && event.account === account)
       const hasLeft = removal?.kind === 'removed' && removal.by === account
       if (hasLeft && Math.abs(now() - (removal.at ?? 0)) < leavingMs) return undefined
-      const what = `${nameOf(roster, account)} was removed from the team`
+      const what = endOfMember(roster, account)
       return { what, hint: hints.member, lastBlock: member.isEdge ? removal?.block : undefined }
     }
     if (key !== undefined) {
@@ -200,6 +210,8 @@ export class KeyCheck {
     const deployKeys = roster.deployKeys().filter(one => one.account === account)
     if (deployKeys.some(({ label, isRevoked }) => !isRevoked && delegatesOf(label).includes(account)))
       return undefined
+    if (roster.devices.link(account) !== undefined)
+      return isOpenLink(roster, account, now()) ? undefined : { what: endedLinkText, hint: hints.device }
     return deployKeys.length > 0
       ? { what: `${nameOf(roster, account)} was revoked, or its creator was removed`, hint: hints.key }
       : { what: `${account} is neither a member nor a key of the team`, hint: hints.stranger }

@@ -68,6 +68,8 @@ export interface TeamRights {
 export interface VisitorOverview {
   /** In lower case. */
   readonly address: string
+  /** For a device, the account of its member. Otherwise the same as `address`. */
+  readonly member: string
   readonly ethWei: string
   readonly inxtWei: string
   /** Addresses of the edges that the account owns or runs. */
@@ -78,7 +80,7 @@ export interface VisitorOverview {
   readonly isLocal: boolean
   /** Member names of a private network, by account. */
   readonly members: Readonly<Record<string, string>>
-  /** Like `members`, plus former members and keys. */
+  /** Like `members`, plus former members, devices and keys. */
   readonly names: Readonly<Record<string, string>>
   /** Null unless the account is a member of a private network that is a team. */
   readonly rights: TeamRights | null

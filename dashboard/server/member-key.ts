@@ -1,13 +1,17 @@
-// Makes the key of a visitor a member of a private network, with an invitation.
+// Makes the key of a visitor a member of a private network with an invitation, or a member's device with a link.
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
 import { type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
 import type { OpenChain, OpenWallet } from '../../client/wallet/chain-access.ts'
+import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
 import { type Invitation, parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { invitationAddress, Members } from '../../registry-contract/built-in/io/members.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
+import { newLinkHint } from '../../registry-contract/names/devices.ts'
 import type { UnlockedWallet } from './local-wallet.ts'
 
 const guestSchema = v.object({
@@ -21,9 +25,9 @@ const hint = 'Ask an administrator for an invitation.'
 
 /** Faults: input/invalid, access/denied, chain/*. */
 export async function requireInvitation(
-  { reader, addresses }: OpenChain,
+  { rpc, reader, addresses }: OpenChain,
   typed: string,
-): Promise<Invitation> {
+): Promise<Invitation & { readonly isForDevice?: boolean }> {
   // The edges that the invitation names are not asked, because the visitor could have written them.
   const invitation = parseInvitation(typed)
   if (invitation.chainId !== addresses.chainId || invitation.role !== 'publisher') {
@@ -31,12 +35,19 @@ export async function requireInvitation(
     throw new Fault('input/invalid', `This invitation is for ${purpose}.`, { hint })
   }
   const wanted = invitationAddress(invitation)
+  const roster = (await readTeam(rpc, addresses))?.rosterOf()
+  if (roster?.devices.link(wanted) !== undefined) {
+    if (isOpenLink(roster, wanted, Date.now())) return { ...invitation, isForDevice: true }
+    throw new Fault('access/denied', 'This link was used, has expired, or was replaced by a newer one.', {
+      hint: newLinkHint,
+    })
+  }
   const open = await new Members(reader, addresses).invitations()
   if (open.some(({ key, usesLeft }) => key === wanted && usesLeft > 0)) return invitation
   throw new Fault('access/denied', 'This invitation is used up, revoked or expired.', { hint })
 }
 
-/** Returns the address in lower case. A member spends no invitation. Faults as `requireInvitation`. */
+/** Returns the address in lower case. A member or a device spends no invitation. Faults as `requireInvitation`. */
 export async function joinAsGuest(
   options: NetworkOptions,
   openWallet: OpenWallet,
@@ -49,12 +60,14 @@ export async function joinAsGuest(
   const wallet = await openWallet(rpc, addresses.chainId)
   const address = wallet.address.toLowerCase()
   if ((await members.list()).some(({ account }) => account === address)) return address
+  if ((await readTeam(rpc, addresses))?.rosterOf()?.member(address)?.isRemoved === false) return address
   if (typed === '')
     throw new Fault('access/denied', `This key is not a member of ${addresses.suffix}.`, { hint })
   const invitation = await requireInvitation(chain, typed)
   if (name === '')
     throw new Fault('input/invalid', 'Your name is missing.', { hint: 'Enter it, and join again.' })
-  await members.join(wallet, invitation, 'publisher', name)
+  if (invitation.isForDevice) await wallet.send(addDeviceCall(invitation, address, name))
+  else await members.join(wallet, invitation, 'publisher', name)
   return address
 }
 

@@ -4,12 +4,15 @@ import { findNetwork, type NetworkOptions, openChainFor } from '../../cli/open-c
 import { addressesOf } from '../../client/network-profile.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { isRevokedDevice } from '../../registry-contract/names/rights.ts'
 import type { TeamRights } from '../overviews/network-overview.ts'
 
-/** Accounts are in lower case. */
+/** Accounts are in lower case, and include those of devices. */
 export interface Membership {
   readonly members: readonly string[]
   readonly removed?: readonly string[]
+  /** The devices among `removed` whose member stays. */
+  readonly revokedDevices?: readonly string[]
   /** Set only for a team. */
   readonly rights?: ReadonlyMap<string, TeamRights>
 }
@@ -25,10 +28,16 @@ export async function readMembership(options: NetworkOptions): Promise<Membershi
     const list = await new Members(chain.reader, chain.addresses).list()
     return { members: list.map(({ account }) => account), removed }
   }
-  const keysOf = Map.groupBy([...roster.keys(), ...roster.deployKeys()], ({ sponsor }) => sponsor)
+  const keysOf = Map.groupBy([...roster.keys(), ...roster.deployKeys()], ({ sponsor }) =>
+    roster.memberOf(sponsor),
+  )
   const rights = new Map<string, TeamRights>()
   for (const { account, role, sites, isRemoved } of roster.members())
     if (!isRemoved)
       rights.set(account, { role, sites, keys: keysOf.get(account)?.map(key => key.account) ?? [] })
-  return { members: [...rights.keys()], removed, rights }
+  for (const { account, member, isRevoked } of roster.devices.all())
+    if (isRevoked) removed.push(account)
+    else rights.set(account, rights.get(member)!)
+  const revokedDevices = removed.filter(account => isRevokedDevice(roster, account))
+  return { members: [...rights.keys()], removed, revokedDevices, rights }
 }

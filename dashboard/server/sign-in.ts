@@ -14,6 +14,7 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
+import { newLinkHint } from '../../registry-contract/names/devices.ts'
 import { type CallView, isSignedBy } from '../../registry-contract/signed/contract-signature.ts'
 import type { TeamRights } from '../overviews/network-overview.ts'
 import type { Membership } from './membership.ts'
@@ -144,9 +145,11 @@ export class SignIn {
     const visitor = { address: prompt.address, hasPageKey }
     if (await this.#isMember(prompt.address, now, 0)) return this.admit(visitor, now)
     if (requireInvited === undefined)
-      throw new Fault('access/denied', `${prompt.address} is not a member of this network.`, {
-        hint: invitationHint,
-      })
+      throw this.#refusal(
+        'access/denied',
+        prompt.address,
+        `${prompt.address} is not a member of this network.`,
+      )
     await requireInvited()
     const isRemoved = this.#known?.members?.removed?.includes(prompt.address) === true
     return { ...this.admit(visitor, now), isRemoved }
@@ -156,9 +159,7 @@ export class SignIn {
   async requireNotRemoved(address: string, now: number): Promise<void> {
     const members = await this.#members(now, 0).catch(withoutFault)
     if (members?.removed?.includes(address))
-      throw new Fault('access/denied', 'The key of this computer was removed from the network.', {
-        hint: invitationHint,
-      })
+      throw this.#refusal('access/denied', address, 'The key of this computer was removed from the network.')
   }
 
   /** Returns a token for a visitor who has proved to have the account. */
@@ -192,10 +193,7 @@ export class SignIn {
     )
       return visitor
     this.signOut(authorization)
-    throw new Fault('wallet/refused', 'You are no longer a member of this network.', {
-      meaning: 'The request was not carried out.',
-      hint: invitationHint,
-    })
+    throw this.#refusal('wallet/refused', address, 'You are no longer a member of this network.')
   }
 
   /** Returns null outside a team. Faults as `memberOf`, whose check includes the key of this machine here. */
@@ -238,6 +236,14 @@ export class SignIn {
 
   signOut(authorization: string | undefined): void {
     this.#visitors.delete(tokenIn(authorization))
+  }
+
+  /** A revoked device gets its own words in place of `what`, because it needs no invitation. */
+  #refusal(code: 'access/denied' | 'wallet/refused', address: string, what: string): Fault {
+    const meaning = 'The request was not carried out.'
+    return this.#known?.members?.revokedDevices?.includes(address)
+      ? new Fault(code, 'This device was revoked.', { meaning, hint: newLinkHint })
+      : new Fault(code, what, { meaning, hint: invitationHint })
   }
 
   /** Admits from a cached list younger than `ageMaxMs`, but refuses only after a fresh read. */

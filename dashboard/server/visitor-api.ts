@@ -207,9 +207,12 @@ export class VisitorRoutes implements AsyncDisposable {
       readTeam(chain.rpc, addresses),
     ])
     const people = team?.people
-    const known = people ? [...people.members(), ...people.keys(), ...people.deployKeys()] : []
+    const known = people
+      ? [...people.members(), ...people.devices.all(), ...people.keys(), ...people.deployKeys()]
+      : []
     return {
       address,
+      member: people?.memberOf(address) ?? address,
       ethWei: `${eth}`,
       inxtWei: `${inxt}`,
       edges: edges.flatMap(({ addresses: [first] }) => first ?? []),

@@ -6,6 +6,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { changeRefusal } from '../names/change-refusal.ts'
+import { isDeviceChange, newLinkHint } from '../names/devices.ts'
 import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { isTaken, nameTaken } from '../names/member-names.ts'
 import { type Action, hintForEnded, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
@@ -57,10 +58,11 @@ function admitChange({ team, sequencer, now }: Admission, { from, data }: Messag
   }
   const refusal = changeRefusal(team, from, from, change, now)
   if (refusal === undefined) return from
+  if (change.kind === 'deviceAdded') throw denied(refusal, { hint: newLinkHint })
+  const lists = isDeviceChange(change) ? '`inxt network device list` the devices' : '`inxt key list` the keys'
   throw denied(refusal, {
     hint:
-      hintForEnded(team.rosterOf(), from, now) ??
-      '`inxt network members` lists the roles, and `inxt key list` the keys.',
+      hintForEnded(team.rosterOf(), from, now) ?? `\`inxt network members\` lists the roles, and ${lists}.`,
   })
 }
 
@@ -114,12 +116,18 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
     throw denied('this network has roles and keys, which an edge of release 0.3.0 cannot verify', {
       hint: installHint,
     })
+  if (roster.devices.get(call.from) !== undefined)
+    throw denied('this key is or was a device of a member', { hint: 'Join with a new key.' })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
   // The contract refuses a stranger, who must not learn which names exist.
   if (invitation === undefined) return undefined
   if (!invitation.isEnded) {
     if (isEdge && !call.data.includes(addedDomainsMark) && admission.team.claims().some(one => one.isAdded))
       throw denied('this network has domains that an edge of release 0.5.0 or earlier would deny', {
+        hint: installHint,
+      })
+    if (isEdge && !call.data.includes(addedDomainsMark) && roster.devices.all().length > 0)
+      throw denied('this network has devices that an edge of release 0.5.0 or earlier would refuse', {
         hint: installHint,
       })
     const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)

@@ -90,9 +90,12 @@ export function formatInvitation({
   return invitationPrefix + Buffer.concat([body, checksumOf(body)]).toString('base64url')
 }
 
-/** Ignores white space, which mail programs add. Throws Fault input/invalid, which never quotes the text. */
+/**
+ * Also reads the invitation in a link to the dashboard. Ignores white space, which mail programs add. Throws Fault
+ * input/invalid, which never quotes the text.
+ */
 export function parseInvitation(text: string): Invitation {
-  const word = text.replace(/\s/g, '')
+  const word = text.replace(/\s/g, '').replace(/^https?:[^#]*#(join|device)\//, '')
   const bytes = Buffer.from(word.slice(invitationPrefix.length), 'base64url')
   const body = bytes.subarray(0, -4)
   const [role, count = 0] = [roles[body[0] ?? 0], body[headBytes - 1]]

@@ -31,7 +31,7 @@ const remove = selector('remove(address)')
 export const inheritanceMark = hashOf('INXT inheritance')
 /** Appended to the arguments of `join` if the new edge can verify the blocks of a team. */
 export const teamEdgeMark = hashOf('INXT edge of a team')
-/** In a `join`, it precedes the other marks if the new edge answers for added domains and the shared name servers. */
+/** In a `join`, it precedes the other marks if the new edge knows added domains, shared name servers and devices. */
 export const addedDomainsMark = hashOf('INXT edge for added domains')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
 export const ghostMark = hashOf('INXT replaces an edge')

@@ -1,5 +1,7 @@
-// Says who may change the members, keys and domains of a team (team-change.ts).
+// Says who may change the members, devices, keys and domains of a team (team-change.ts).
 
+import { deviceRefusal } from './device-refusal.ts'
+import { isDeviceChange } from './devices.ts'
 import { nameOf, type Rights, refusalOf, stateOf } from './rights.ts'
 import type { Roster } from './roster.ts'
 import type { TeamChange } from './team-change.ts'
@@ -18,6 +20,7 @@ export function changeRefusal(
   const roster = team.rosterOf(owner)
   if (roster === undefined) return 'there is no team'
   if (change.kind === 'founded') return 'the network is a team already'
+  if (isDeviceChange(change)) return deviceRefusal(team, by, change, now)
   if (change.kind === 'key') return keyRefusal(team, owner, by, change, now)
   if (change.kind === 'domainsAdded' || change.kind === 'domainsRemoved')
     return change.domains
@@ -31,13 +34,16 @@ export function changeRefusal(
   const keys = [...roster.keys(), ...roster.deployKeys()].filter(key => key.account === account)
   if (keys.every(key => key.isRevoked))
     return keys.length === 0 ? 'there is no such key' : 'the key is no longer valid'
-  const isOwn = by === account || keys.every(key => key.sponsor === by)
+  const sender = roster.member(by)
+  const isSponsor =
+    sender?.isRemoved === false && keys.every(key => roster.memberOf(key.sponsor) === sender.account)
+  const isOwn = by === account || isSponsor
   return change.kind === 'revoked' && isOwn ? undefined : unlessAdministrator
 }
 
 function roleRefusal(roster: Roster, account: string): string | undefined {
   const member = roster.member(account)
-  if (member === undefined || member.isRemoved) return 'there is no such member'
+  if (member?.account !== account || member.isRemoved) return 'there is no such member'
   return member.isEdge ? `${nameOf(roster, account)} is an edge, and so always an administrator` : undefined
 }
 

@@ -2,6 +2,7 @@
 
 import { printableText } from '../../base/text/printable-text.ts'
 import type { Scope } from '../signed/access-rules.ts'
+import { newLinkHint } from './devices.ts'
 import type { Reach, Roster, TeamKey } from './roster.ts'
 import type { Team } from './team.ts'
 import type { KeyScope } from './team-change.ts'
@@ -85,6 +86,7 @@ export function refusalOf(
 /** Returns what to do if the member was removed or the key is no longer valid. No role helps then. */
 export function hintForEnded(roster: Roster | undefined, account: string, now: number): string | undefined {
   const [member, key] = [roster?.member(account), roster?.key(account)]
+  if (isRevokedDevice(roster, account)) return newLinkHint
   if (member !== undefined) return member.isRemoved ? 'Ask an administrator for a new invitation.' : undefined
   const hasEnded =
     key === undefined
@@ -126,14 +128,35 @@ export function belongTogether(
   return first.owner === second.owner || awaitsTurn(first, second) || awaitsTurn(second, first)
 }
 
-/** Returns "ada" for a member, "ada (0x1f2e3d4c5b6a)" for namesakes, "the key ci" for a key, or the address. */
+/** Returns "ada" for a member or its device, "ada (0x1f2e3d4c5b6a)" for namesakes, "the key ci", or the address. */
 export function nameOf(roster: Roster | undefined, account: string): string {
   const [member, key] = [roster?.member(account), roster?.key(account)]
   if (member?.name)
-    return printableText(member.name) + (roster!.isAmbiguous(member.name) ? ` (${account.slice(0, 14)})` : '')
+    return (
+      printableText(member.name) +
+      (roster!.isAmbiguous(member.name) ? ` (${member.account.slice(0, 14)})` : '')
+    )
   if (key !== undefined) return `the key ${key.name}`
   const deployKey = roster?.deployKeys().findLast(one => one.account === account)
   return deployKey === undefined ? account : `the deploy key of ${deployKey.label}`
+}
+
+/** Returns "the device phone of ada". */
+export function deviceNameOf(roster: Roster, account: string): string {
+  return `the device ${printableText(roster.devices.get(account)?.name ?? account)} of ${nameOf(roster, account)}`
+}
+
+/** Whether the account is a device that has ended while its member stays. */
+export function isRevokedDevice(roster: Roster | undefined, account: string): boolean {
+  const device = roster?.devices.get(account)
+  return device?.isRevoked === true && !roster!.member(device.member)?.isRemoved
+}
+
+/** Says why a member or a device no longer acts. */
+export function endOfMember(roster: Roster, account: string): string {
+  return isRevokedDevice(roster, account)
+    ? `${deviceNameOf(roster, account)} was revoked`
+    : `${nameOf(roster, account)} was removed from the team`
 }
 
 /** Whether the account is a key whose scopes concern only previews. */
@@ -152,6 +175,8 @@ export function endOfKey(roster: Roster, key: TeamKey, now: number): string | un
   const who = `the key ${key.name}`
   const state = stateOf(key, now)
   if (state === 'expired') return `${who} expired on ${new Date(key.untilAt!).toISOString().slice(0, 10)}`
+  if (state === 'revoked' && isRevokedDevice(roster, key.sponsor))
+    return `${who} is no longer valid, and ${endOfMember(roster, key.sponsor)}`
   if (state === 'revoked')
     return roster.member(key.sponsor)?.isRemoved
       ? `${who} is no longer valid, and ${nameOf(roster, key.sponsor)} was removed`
@@ -203,7 +228,7 @@ function memberRefusal(roster: Roster, account: string, action: Action, target: 
   if (member === undefined) return `${account} is neither a member nor a key of the team`
   if (!member.isRemoved && member.role === 'administrator') return undefined
   const who = (): string => nameOf(roster, account)
-  if (member.isRemoved) return `${who()} was removed from the team`
+  if (member.isRemoved) return endOfMember(roster, account)
   if (action === 'administer') return `${who()} is not an administrator`
   if (member.role === 'viewer' && !viewerActions.includes(action))
     return `${who()} is a viewer, and may not ${actionTexts[action]} ${subjectOf(target)}`

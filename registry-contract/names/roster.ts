@@ -2,6 +2,7 @@
 //
 // The chain has checked the author of each event. Nobody is forgotten, so that old changes keep their author's name.
 
+import { Devices } from './devices.ts'
 import { foldName, isMisleading } from './member-names.ts'
 import type { KeyScope, Sites, TeamChange, TeamRole } from './team-change.ts'
 
@@ -45,7 +46,7 @@ export interface TeamKey extends Reach {
   readonly untilAt?: number | undefined
   readonly madeBy: string
   readonly madeAt: number | undefined
-  /** Member whose current rights cap those of the key. Removing the member revokes the key. */
+  /** Member or device whose current rights cap those of the key. The key is revoked when its sponsor ends. */
   readonly sponsor: string
   readonly isRevoked: boolean
 }
@@ -63,6 +64,7 @@ export interface TeamInvitation {
 }
 
 export class Roster {
+  readonly devices = new Devices()
   readonly #members = new Map<string, TeamMember>()
   readonly #keys = new Map<string, TeamKey>()
   /** By label and account. */
@@ -92,8 +94,25 @@ export class Roster {
     return this.#history
   }
 
+  /** For a device, returns its member, which counts as removed once the device is revoked. */
   member(account: string): TeamMember | undefined {
-    return this.#members.get(account)
+    const device = this.devices.get(account)
+    if (device === undefined) return this.#members.get(account)
+    const member = this.#members.get(device.member)
+    return member && { ...member, isRemoved: device.isRevoked }
+  }
+
+  /** Returns the account of the member if this is a device, and else the same account. */
+  memberOf(account: string): string {
+    return this.devices.get(account)?.member ?? account
+  }
+
+  /** Returns the account of a member, and those of all devices that it has ever had. */
+  withDevices(account: string): string[] {
+    return [
+      account,
+      ...this.devices.all().flatMap(device => (device.member === account ? device.account : [])),
+    ]
   }
 
   /** Whether a name alone does not identify one member. Removed members count, because the history names them. */
@@ -128,10 +147,10 @@ export class Roster {
     return [...this.#deployKeys.values()]
   }
 
-  /** Returns the members and keys with this name or address, and the keys that they made. */
+  /** Returns the members and keys with this name or address, their devices, and the keys that they made. */
   accountsOf(typed: string): string[] {
     const named = [...this.members(), ...this.keys()].flatMap(({ name, account }) =>
-      name === typed || account === typed.toLowerCase() ? account : [],
+      name === typed || account === typed.toLowerCase() ? this.withDevices(account) : [],
     )
     const made = [...this.keys(), ...this.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
     // A colleague whom the member made the delegate of a site acts for itself.
@@ -167,12 +186,12 @@ export class Roster {
     account: string,
     { sites, domains }: { sites: readonly string[]; domains: readonly string[] },
   ): void {
-    const member = this.#members.get(account)
+    const member = this.#members.get(this.memberOf(account))
     if (member?.role !== 'publisher' || member.sites === 'all') return
     // Each registration comes here, and a set of all earlier names would be too slow for thousands.
     const joined = (all: readonly string[], more: readonly string[]): string[] =>
       all.concat([...new Set(more)].filter(one => !all.includes(one)))
-    this.#members.set(account, {
+    this.#members.set(member.account, {
       ...member,
       sites: joined(member.sites, sites),
       domains: joined(member.domains, domains),
@@ -200,13 +219,19 @@ export class Roster {
   #remove(account: string): void {
     const member = this.#members.get(account)
     if (member !== undefined) this.#members.set(account, { ...member, isRemoved: true })
-    this.#changeKeys(key => key.sponsor === account, { isRevoked: true })
-    this.#endInvitations(account)
+    this.#end(this.withDevices(account))
   }
 
-  #endInvitations(by: string): void {
+  /** Ends the devices among the accounts, and the keys, invitations and links that any of them made. */
+  #end(accounts: readonly string[]): void {
+    this.devices.end(accounts)
+    this.#changeKeys(key => accounts.includes(key.sponsor), { isRevoked: true })
+    this.#endInvitations(accounts)
+  }
+
+  #endInvitations(makers: readonly string[]): void {
     for (const [key, invitation] of this.#invitations)
-      if (invitation.by === by) this.#invitations.set(key, { ...invitation, isEnded: true })
+      if (makers.includes(invitation.by)) this.#invitations.set(key, { ...invitation, isEnded: true })
   }
 
   #setRole(account: string, role: TeamRole, sites: Sites): void {
@@ -237,10 +262,17 @@ export class Roster {
         break
       case 'role':
         this.#setRole(change.account, change.role, change.sites)
-        if (change.role !== 'administrator') this.#endInvitations(change.account)
+        if (change.role !== 'administrator') this.#endInvitations(this.withDevices(change.account))
         break
       case 'granted':
         this.extend(change.account, change)
+        break
+      case 'deviceLinkCreated':
+      case 'deviceAdded':
+        this.devices.apply(change, by, at ?? 0)
+        break
+      case 'deviceRevoked':
+        this.#end([change.account])
         break
       case 'key': {
         const { kind: _, ...fields } = change

@@ -27,6 +27,7 @@ export type KeyScope = keyof typeof keyScopeTexts
 export const keyScopes = Object.keys(keyScopeTexts) as readonly KeyScope[]
 
 export const listMax = 100
+export const deviceNameLengthMax = 40
 const account = hex(20)
 const labels = v.pipe(v.array(v.pipe(v.string(), v.check(isLabel))), v.maxLength(listMax))
 const sites = v.union([v.literal('all'), labels])
@@ -78,5 +79,16 @@ export const teamChangeSchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('revoked'), account }),
   /** The sender becomes the sponsor of a key or a deploy key, which then outlasts its maker. */
   v.strictObject({ kind: v.literal('adopted'), account }),
+  /** Whoever has the private key of `key` can add one device of the member. */
+  v.strictObject({ kind: v.literal('deviceLinkCreated'), key: account, member: account }),
+  /** The device is the sender, and the key of the link has signed its account. */
+  v.strictObject({
+    kind: v.literal('deviceAdded'),
+    account,
+    key: account,
+    name: v.pipe(v.string(), v.maxLength(deviceNameLengthMax)),
+    signature: hex(65),
+  }),
+  v.strictObject({ kind: v.literal('deviceRevoked'), account }),
 ])
 export type TeamChange = Infer<typeof teamChangeSchema>

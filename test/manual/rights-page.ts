@@ -46,6 +46,7 @@ ${table(verdicts)}
 - A key with only the scope \`publish-previews\` sees its own previews, and the live and earlier versions of its sites.
 - A key has at most the present rights of its maker. Its maker, administrators and the key itself can revoke it.
 - A key that has expired, was revoked or whose maker was removed has no right. Nor has a removed member.
+- A [linked device](../operating/private-network.md#devices) has the present rights of its member, until it is revoked.
 - Root on any edge is an administrator.
 - Whoever can publish a function can read the site's secrets and stored values with it.
 

@@ -1,4 +1,4 @@
-// Makes a member for each role, and a key for each scope and state, with the commands of the manual.
+// Makes a member for each role, some devices, and a key for each scope and state, with the commands of the manual.
 
 import { globSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -65,6 +65,10 @@ export class Callers implements Disposable {
     await this.#member('viewer', 'viewer', ofRole('viewer'))
     await this.#member('viewer-of-another-site', 'viewer --site blog', never)
     await this.#member('demoted', 'publisher', ofRole('viewer'))
+    await this.#device('publisher-of-the-site', 'device', ofRole('publisher'))
+    await this.#device('administrator', 'revoked-device', never)
+    await this.#device('demoted', 'device-of-a-demoted-member', ofRole('viewer'))
+    await this.#device('founder', 'device-of-a-removed-member', never)
     for (const scope of keyScopes)
       await this.#key('publisher', `scope-${scope}`, `${sites} --scope ${scope}`, ({ scopes }) =>
         scopes.includes(scope),
@@ -80,6 +84,7 @@ export class Callers implements Disposable {
       { name: 'stranger', token: this.#token(newPrivateKey()), isMember: false, has: never },
     )
     await this.json('publisher', 'key revoke revoked --yes')
+    await this.json('administrator', 'network device revoke revoked-device')
     await this.json('administrator', 'network role demoted viewer')
     await this.json('administrator', 'network remove founder --yes')
     await until('the key has expired', 20_000, async () => Date.now() > expiresAt! || undefined)
@@ -102,6 +107,12 @@ export class Callers implements Disposable {
 
   async #member(name: string, role: string, has: Caller['has']): Promise<void> {
     await this.invite(name, role)
+    this.all.push({ name, token: await this.#tokenOf(name), isMember: true, has })
+  }
+
+  async #device(member: string, name: string, has: Caller['has']): Promise<void> {
+    const { link } = await this.json<{ link: string }>(member, 'network device link')
+    await this.json(name, `network join ${link} --as ${name}`)
     this.all.push({ name, token: await this.#tokenOf(name), isMember: true, has })
   }
 

@@ -280,6 +280,11 @@ export const otherCommands = {
     'network members',
     'network history',
   ],
+  'Every member can do this for their own devices, and an administrator for those of colleagues.': [
+    'network device link',
+    'network device list',
+    'network device revoke',
+  ],
   'Every publisher can add a name, and a key can add those that it is for.': ['name register'],
   'This needs the right to change domains for all sites, or for the new domain.': ['domain add'],
   'These publish, and also need the right to their subject.': [

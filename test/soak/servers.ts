@@ -43,7 +43,7 @@ export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
   end()
   await updateDelegation(soak)
   // A laptop learns of new edges when it is used.
-  for (const member of soak.team.active) await soak.as(member, 'sites')
+  for (const member of [...soak.team.active, ...soak.team.validDevices]) await soak.as(member, 'sites')
   return server
 }
 

@@ -99,7 +99,7 @@ export class Soak {
 
   /** Returns a member or a key that may change the site. */
   actorFor({ name }: Pick<Site, 'name'>): Actor {
-    return this.pick([...this.team.members, ...this.team.keys].filter(actor => mayChange(actor, name)))!
+    return this.pick(this.team.actors.filter(actor => mayChange(actor, name)))!
   }
 
   actorForAllSites(): Actor {

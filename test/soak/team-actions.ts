@@ -1,4 +1,4 @@
-// What administrators do with members and keys, and what those try who lack a right.
+// What administrators do with members, devices and keys, and what those try who lack a right.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,13 +7,22 @@ import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { Outcome } from './commands.ts'
 import { type Credential, probe, revocationMs } from './ended-keys.ts'
 import { Violation } from './model.ts'
-import { type Actor, covers, isKey, type Member, mayChange, type Role } from './people.ts'
+import {
+  type Actor,
+  covers,
+  type Device,
+  isKey,
+  type Member,
+  mayChange,
+  memberOf,
+  type Role,
+} from './people.ts'
 import { requireSteady } from './served.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { writeVersion } from './team.ts'
 import { absence } from './troubles.ts'
 
-const [membersMax, keysMax] = [5, 3]
+const [membersMax, keysMax, devicesMax] = [5, 3, 2]
 const roles: readonly Role[] = ['administrator', 'publisher', 'publisher', 'viewer']
 const scopes = 'publish,secrets,values,dns,purge,statistics'
 
@@ -69,17 +78,41 @@ export const teamActions: Steps = {
       return end(soak, key, () => soak.as(member, `key revoke ${key.name}`))
     },
   },
+  'link a device': {
+    weight: 3,
+    async run(soak) {
+      const { team } = soak
+      const maker = soak.pick(team.active)
+      if (maker === undefined || team.validDevices.length >= devicesMax) return impossible
+      const created = await soak.as<{ link: string }>(maker, 'network device link')
+      if (created.result !== 'confirmed') return undefined
+      const join = (device: Device) => `network join '${created.json.link}' --as ${device.name}`
+      const device: Device = { name: soak.unique('device'), state: 'active', sites: 'all', maker }
+      if ((await soak.as(device, join(device))).result !== 'confirmed') return undefined
+      team.devices.push(device)
+      const second = { ...device, name: soak.unique('device') }
+      if ((await soak.as(second, join(second), { expected: ['access/denied'] })).result === 'confirmed')
+        throw new Violation(6, `the link of ${device.name} has also admitted ${second.name}`)
+      return undefined
+    },
+  },
+  'revoke a device': {
+    weight: 2,
+    async run(soak) {
+      const device = soak.pick(soak.team.validDevices)
+      if (device === undefined || soak.team.isChanging) return impossible
+      const member = soak.pick([device.maker, ...soak.team.administrators])!
+      return end(soak, device, () => soak.as(member, `network device revoke ${device.name}`))
+    },
+  },
   'try a change without the right': {
     weight: 4,
     async run(soak) {
       const { team } = soak
       const site = soak.pick(team.sitesOf('app'))
       const isSettled = (actor: Actor): boolean =>
-        actor.state === 'ended' ||
-        ((isKey(actor) ? isSettled(actor.maker) : true) && actor.state === 'active')
-      const all = [...team.members, ...team.keys].filter(
-        one => site && isSettled(one) && !mayChange(one, site.name),
-      )
+        actor.state === 'ended' || (actor.state === 'active' && memberOf(actor).state !== 'changing')
+      const all = team.actors.filter(one => site && isSettled(one) && !mayChange(one, site.name))
       // After a rollback, the last end is the one that edges may have lost.
       const actor = team.lastEnded !== undefined && soak.chance(0.5) ? team.lastEnded : soak.pick(all)
       if (site === undefined || actor === undefined) return impossible
@@ -161,10 +194,11 @@ async function changeRights(
   return soak.later(() => soak.insist(command).then(finish))
 }
 
-/** Removes a member with its keys, or revokes a key. Without a fault, readers check all answers meanwhile. */
+/** Removes a member with its keys and devices, or revokes one. Without a fault, readers check all answers meanwhile. */
 async function end(soak: Soak, actor: Actor, command: () => Promise<Outcome>): Promise<void> {
   const { team, network, endedKeys } = soak
-  const ending = [...team.validKeys.filter(({ maker }) => maker === actor), actor]
+  const ending: Actor[] = [...team.validKeys, ...team.validDevices].filter(({ maker }) => maker === actor)
+  ending.push(actor)
   const credentials = ending.flatMap((one): Credential[] => {
     const site = team.sites.find(({ name, versions }) => versions.length > 0 && covers(one, name))
     return site === undefined

@@ -10,7 +10,7 @@ import { dataText } from '../../resolver/wire/presentation.ts'
 import { type Browser, lookUp, type Page, pageText } from '../harness/reader.ts'
 import { absent, Fact } from './model.ts'
 import { suffix } from './network.ts'
-import { type Actor, isKey, type Key, type Member } from './people.ts'
+import { type Actor, type Device, type Key, type Member, memberOf } from './people.ts'
 
 /** An `app` has a function that shows its secrets, values and rows. A `page` is one file. */
 export type SiteKind = 'files' | 'app' | 'proxy' | 'page'
@@ -127,6 +127,7 @@ export async function askEdge(server: string, name: string, type: 'A' | 'TXT'): 
 export class Team {
   readonly members: Member[] = []
   readonly keys: Key[] = []
+  readonly devices: Device[] = []
   readonly sites: Site[] = []
   readonly domains: Domain[] = []
   readonly zones: Zone[] = []
@@ -158,16 +159,23 @@ export class Team {
     return this.keys.filter(({ state, maker }) => state === 'active' && maker.state === 'active')
   }
 
+  get validDevices(): Device[] {
+    return this.devices.filter(({ state, maker }) => state === 'active' && maker.state === 'active')
+  }
+
+  get actors(): Actor[] {
+    return [...this.members, ...this.keys, ...this.devices]
+  }
+
   /** Whether a change of rights waits for its repetition. */
   get isChanging(): boolean {
-    return [...this.members, ...this.keys].some(({ state }) => state === 'changing')
+    return this.actors.some(({ state }) => state === 'changing')
   }
 
   /** A preview ends with the rights of its author. Without an actor, all are forgotten. */
   forgetPreviewsOf(actor?: Actor): void {
     for (const [name, author] of this.previews)
-      if (actor === undefined || author === actor || (isKey(author) && author.maker === actor))
-        this.facts.delete(name)
+      if (actor === undefined || author === actor || memberOf(author) === actor) this.facts.delete(name)
   }
 
   /** Upper bound on what edges store of the large files. */

@@ -82,7 +82,7 @@ async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise
   for (const actor of actors) await set(actor)
   const { address } = network.sequencer
   const { rpc } = await callEdge({ address, httpPort: 80 }, chainApi.profile)
-  for (const member of team.active)
+  for (const member of [...team.active, ...team.validDevices])
     await soak.insist(() => soak.as(member, `network add '${rpc.split(',')[0]}'`))
   await soak.insist(() => set(team.administrators[0]!))
 }

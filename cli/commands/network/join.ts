@@ -18,13 +18,27 @@ interface JoinOptions {
 export async function networkJoin(typed: string, options: JoinOptions): Promise<void> {
   const request = { invitation: await invitationText(typed), name: options.name, member: options.as }
   const { name, suffix, keyFile, edges, membership, invitedAs } = await joinNetwork(request)
-  const { account, isNew, rights } = membership
+  const { account, isNew, rights, device } = membership
   await useNetwork(name)
   for (const warning of joinWarnings(membership, invitedAs, options.as)) printWarning(warning)
   if (options.json)
-    return printJson({ name, suffix, account, keyFile, isNew, role: rights?.role, sites: rights?.sites })
+    return printJson({
+      name,
+      suffix,
+      account,
+      keyFile,
+      isNew,
+      role: rights?.role,
+      sites: rights?.sites,
+      device,
+    })
   const { line, paint } = createTerminal()
-  line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${membership.name}.`)
+  if (device === undefined)
+    line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${membership.name}.`)
+  else
+    line(
+      `\n  This machine is signed in to ${suffix} as ${membership.name}, and listed as the device ${device}.`,
+    )
   if (rights === undefined) line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
   else line(`  You are ${roleText(rights)}. Your key is in ${keyFile}.`)
   if (rights?.role === 'viewer') return line()

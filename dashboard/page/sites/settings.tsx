@@ -69,9 +69,9 @@ function Renew({ site: { name } }: SiteProps) {
 
 function Transfer({ site: { name } }: SiteProps) {
   const { isPrivate = false } = useNetwork()
-  const { address, members } = useVisitor().visitor!
+  const { member, members } = useVisitor().visitor!
   const nameOf = useAccountName()
-  const others = Object.keys(members).filter(account => account !== address)
+  const others = Object.keys(members).filter(account => account !== member)
   const commands = ({ to = '', data }: FormValues) => {
     const given = [name, to.trim()]
     const transfer = { command: 'name transfer', arguments: given }

@@ -11,6 +11,7 @@ import { Badge } from '../controls/states.tsx'
 import { accountText, countText, timeText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
+import { Devices } from './devices.tsx'
 import { outcomeOf, textIf } from './outcome.tsx'
 import { RemoveMember } from './remove-member.tsx'
 import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.tsx'
@@ -51,6 +52,7 @@ export function Members() {
             <Card class="wide" title="People and servers">
               <MemberTable {...found} {...powers} />
             </Card>
+            {rights !== null && <Devices members={found.members} />}
             <Card class="wide" title="Open invitations">
               <Invitations {...found} {...powers} />
             </Card>
@@ -152,7 +154,7 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
 }
 
 function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProps) {
-  const own = useVisitor().visitor!.address
+  const own = useVisitor().visitor!.member
   return (
     <Table class="rows" heads={['Name', 'Role', ...(isTeam ? ['Sites'] : []), 'Key:optional', 'Actions']}>
       {members.map(member => {

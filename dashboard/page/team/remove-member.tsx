@@ -149,7 +149,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
     member: { account, name },
     sites,
   } = removal
-  const isSelf = useVisitor().visitor!.address === account
+  const isSelf = useVisitor().visitor!.member === account
   const keys = [
     ...removal.keys.map(key => `The key ${key.name}`),
     ...removal.deployKeys.map(({ site }) => `The deploy key of ${site}`),
@@ -162,7 +162,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
       <Ends
         named={[...keys, ...removal.services.map(service => `The service ${service}`)]}
         general={[
-          isSelf ? 'Your sign-ins' : `The sign-ins of ${name}`,
+          isSelf ? 'Your sign-ins and devices' : `The sign-ins and devices of ${name}`,
           `${isSelf ? 'Your' : 'Their'} ${signatures}`,
         ]}
       />

@@ -1,4 +1,4 @@
-// The key of a member of a private network who joined on this page. Only the storage of the browser has it.
+// The key of a member who joined on this page, or of a linked device. Only the storage of the browser has it.
 
 import { hexOf } from '../format-text.ts'
 
@@ -24,6 +24,18 @@ export function openMemberKey(suffix: string): MemberKey {
 }
 
 export const forgetMemberKey = (suffix: string): void => localStorage.removeItem(itemOf(suffix))
+
+/** Names the suffix whose key signs in by itself, until the member signs out. */
+const stayItem = 'inxt-stay-signed-in'
+
+export const staySignedIn = (suffix: string): void => localStorage.setItem(stayItem, suffix)
+
+export const staySignedOut = (): void => localStorage.removeItem(stayItem)
+
+export function keyToResume(): MemberKey | undefined {
+  const suffix = localStorage.getItem(stayItem)
+  return suffix === null ? undefined : readMemberKey(suffix)
+}
 
 /** Reads the format of `inxt network join`. Returns undefined for any other text. */
 export function parseMemberKey(text: string): MemberKey | undefined {

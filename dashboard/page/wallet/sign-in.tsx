@@ -1,19 +1,21 @@
 // The ways to sign in, and the account in the header of the page.
 
 import type { ComponentChildren } from 'preact'
-import { useContext, useState } from 'preact/hooks'
+import { useContext, useEffect, useState } from 'preact/hooks'
 import type { LocalWallet } from '../../overviews/network-overview.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
-import { Copyable, download, Field, submitting } from '../controls/fields.tsx'
+import { Copyable, download, Field, submitting, valuesOf } from '../controls/fields.tsx'
 import { Loading, Problem } from '../controls/states.tsx'
+import { toast } from '../controls/toasts.tsx'
 import { accountText, suffixText } from '../format-text.ts'
 import { NetworkContext, type NetworkState, useNetwork } from '../network/network-state.tsx'
 import { isTeamAddress } from '../network-source.ts'
 import { useRoute, useTitle } from '../route.tsx'
+import { LinkDevice, SignOutDevice } from '../team/devices.tsx'
 import { roleText } from '../team/role-fields.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { walletError } from './browser-wallets.ts'
-import { forgetMemberKey, parseMemberKey, readMemberKey } from './member-key.ts'
+import { forgetMemberKey, parseMemberKey, readMemberKey, staySignedIn } from './member-key.ts'
 import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
 
 type Attempt = (signIn: () => Promise<void>) => void
@@ -108,8 +110,14 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
   const { suffix } = useSuffix()
   const { signInLocally, signInWithKey, join } = useVisitor()
   const [place, word] = useRoute()
-  const linked = place === 'join' ? word : undefined
+  const linked = place === 'join' || place === 'device' ? word : undefined
+  const [typed, setTyped] = useState('')
+  const isForDevice = linked === undefined ? typed.includes('#device/') : place === 'device'
   const known = readMemberKey(suffix)
+  const useOwnKey = async (): Promise<void> => {
+    await signInWithKey('member', known!)
+    staySignedIn(suffix)
+  }
   const useFile = async (file: File): Promise<void> => {
     const key = parseMemberKey(await file.slice(0, 4096).text())
     if (key === undefined) throw new Error(`${file.name} is not the key of a member.`)
@@ -123,35 +131,41 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
         </button>
       )}
       {known && (
-        <button type="button" class="main" onClick={() => attempt(() => signInWithKey('member', known))}>
+        <button type="button" class={linked ? '' : 'main'} onClick={() => attempt(useOwnKey)}>
           Use the key of this browser
         </button>
       )}
       <form
         class="stack"
+        onInput={({ currentTarget }) => setTyped(valuesOf(currentTarget)['invitation'] ?? '')}
         onSubmit={submitting(({ invitation = linked ?? '', name = '' }) =>
-          attempt(async () => {
-            await join(suffix, invitation.replace(/^.*#join\//, ''), name)
-            if (linked) location.replace('#sites')
-          }),
+          attempt(() => join(suffix, invitation, name)),
         )}
       >
-        {!linked && <Field label="Invitation" name="invitation" placeholder="inxt1_…" required />}
-        <Field label="Your name" name="name" hint="The other members see it." required />
-        <button type="submit" class={known ? '' : 'main'}>
-          Join
+        {!linked && <Field label="Invitation or link" name="invitation" placeholder="inxt1_…" required />}
+        {isForDevice ? (
+          <Field
+            label="Name of this device"
+            name="name"
+            placeholder="phone"
+            hint="This browser stays signed in as the member whose link this is."
+            required
+          />
+        ) : (
+          <Field label="Your name" name="name" hint="The other members see it." required />
+        )}
+        <button type="submit" class={known && !linked ? '' : 'main'}>
+          {isForDevice ? 'Sign in' : 'Join'}
         </button>
       </form>
       <small>
-        Are you a member already?{' '}
-        {isTeamAddress ? (
-          'Use the browser in which you joined'
-        ) : (
+        <b>Already a member?</b> Create a link where you are signed in, and open it here: choose your name and
+        "Link a device", or run <code>inxt network device link</code>. You can also{' '}
+        {!isTeamAddress && (
           <>
-            Open the address that <code>inxt dashboard</code> prints
+            open the address that <code>inxt dashboard</code> prints, or{' '}
           </>
         )}
-        , or{' '}
         <label class="file">
           choose your key file
           <input
@@ -161,15 +175,27 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
         </label>
         .
       </small>
+      <small>
+        <b>Signed in nowhere, or lost the browser's data?</b> Ask an administrator to link a device for you.
+        You keep your name and role.
+      </small>
     </>
   )
 }
 
 export function VisitorAccount() {
   const { visitor, signOut } = useVisitor()
+  const { suffix } = useSuffix()
   const nameOf = useAccountName()
+  const [place] = useRoute()
   const [opened, open] = useState<'account' | 'sign-in'>()
   const close = (): void => open(undefined)
+  const hasUnusedLink = visitor !== undefined && place === 'device'
+  useEffect(() => {
+    if (!hasUnusedLink) return
+    toast(`This browser is already signed in as ${nameOf(visitor.address)}, so the link was not used.`)
+    location.replace('#sites')
+  }, [hasUnusedLink])
   if (visitor === undefined)
     return (
       <div class="account">
@@ -183,25 +209,36 @@ export function VisitorAccount() {
         )}
       </div>
     )
+  const leave = (): void => {
+    close()
+    signOut()
+  }
+  const forget = (): void => {
+    forgetMemberKey(suffix)
+    leave()
+  }
   return (
     <div class="account">
       <button type="button" class="name" title={visitor.address} onClick={() => open('account')}>
         {nameOf(visitor.address)}
       </button>
-      <button
-        type="button"
-        onClick={() => {
-          close()
-          signOut()
-        }}
-      >
-        Sign out
-      </button>
+      {signedInWith() === 'member' && visitor.member !== visitor.address ? (
+        <SignOutDevice onRevoked={forget} />
+      ) : (
+        <button type="button" onClick={leave}>
+          Sign out
+        </button>
+      )}
       {opened === 'account' && (
         <PlainDialog title="Your account" onClose={close}>
           {visitor.rights && <p>You are {roleText(visitor.rights)}.</p>}
           <Copyable text={visitor.address} />
-          <MemberKeyNotice canForget />
+          {visitor.rights && (
+            <div>
+              <LinkDevice /> <span class="soft">"Members" lists your devices.</span>
+            </div>
+          )}
+          <MemberKeyNotice onForget={forget} />
         </PlainDialog>
       )}
     </div>
@@ -209,33 +246,30 @@ export function VisitorAccount() {
 }
 
 /** Reminds a member who joined on this page that the browser has the only copy of the key. */
-export function MemberKeyNotice({ canForget = false }: { readonly canForget?: boolean }) {
+export function MemberKeyNotice({ onForget }: { readonly onForget?: () => void }) {
   const { suffix } = useNetwork()
-  const { signOut } = useVisitor()
-  const key = signedInWith() === 'member' ? readMemberKey(suffix) : undefined
+  const { visitor } = useVisitor()
+  const key =
+    signedInWith() === 'member' && visitor?.member === visitor?.address ? readMemberKey(suffix) : undefined
   const savedItem = `inxt-saved-${key?.privateKey.slice(-4)}`
   const [isSaved, setSaved] = useState(localStorage.getItem(savedItem) !== null)
-  if (key === undefined || (isSaved && !canForget)) return null
+  if (key === undefined || (isSaved && !onForget)) return null
   const save = (): void => {
     download(`${suffix}.key.json`, `${JSON.stringify(key)}\n`)
     localStorage.setItem(savedItem, '')
     setSaved(true)
   }
-  const forget = (): void => {
-    forgetMemberKey(suffix)
-    signOut()
-  }
   return (
     <div class="notice banner">
       <p>
-        This browser keeps the key with which you sign in. It is lost with the browser's data. With a copy,
-        you can sign in elsewhere and use commands (<code>--wallet FILE</code>). Keep the copy secret.
+        Your key is lost with this browser's data. To keep a way in, link a second device under your name, or
+        download the key and keep it secret.
       </p>
       <button type="button" onClick={save}>
         Download the key
       </button>
-      {canForget && isSaved && (
-        <button type="button" class="danger" onClick={forget}>
+      {onForget && isSaved && (
+        <button type="button" class="danger" onClick={onForget}>
           Remove it from this browser
         </button>
       )}

@@ -8,7 +8,14 @@ import { accountText, hexOf } from '../format-text.ts'
 import { isSite, isTeamAddress } from '../network-source.ts'
 import { useRound } from '../use-polling.tsx'
 import { type BrowserWallet, watchWallets } from './browser-wallets.ts'
-import { forgetMemberKey, type MemberKey, openMemberKey } from './member-key.ts'
+import {
+  forgetMemberKey,
+  keyToResume,
+  type MemberKey,
+  openMemberKey,
+  staySignedIn,
+  staySignedOut,
+} from './member-key.ts'
 import { type ActionListeners, runAction } from './run-action.ts'
 import { endSessions, keepSession, readSession, takeSessionOfOtherTab } from './session.ts'
 
@@ -69,7 +76,7 @@ export function useVisitorState() {
   }
 
   // In a private network, an administrator can remove the visitor or change its role at any time.
-  const isMember = visitor !== undefined && Object.hasOwn(visitor.members, visitor.address)
+  const isMember = visitor !== undefined && Object.hasOwn(visitor.members, visitor.member)
   const rightsText = JSON.stringify(visitor?.rights ?? null)
   const [rightsRound, reloadSites] = useRound()
   const lastRights = useRef<string>(undefined)
@@ -126,6 +133,8 @@ export function useVisitorState() {
     }
     keepSession({ ...pass, source: 'member', key })
     await runAction('join', { invitation, name })
+    staySignedIn(suffix)
+    if (location.hash.includes(invitation)) location.replace('#sites')
     setVisitor(await ask<VisitorOverview>('/visitor'))
   }
 
@@ -134,6 +143,8 @@ export function useVisitorState() {
       if (newCode !== null) return signInLocally(newCode)
       if (readSession().token === undefined) await takeSessionOfOtherTab()
       await refresh()
+      const key = readSession().token === undefined ? keyToResume() : undefined
+      if (key !== undefined) await signInWithKey('member', key)
     }
     const end = (): void => setResuming(false)
     if (!isSite) resume().then(end, end)
@@ -141,6 +152,7 @@ export function useVisitorState() {
 
   const signOut = (): void => {
     send('/sign-out').catch(() => {})
+    staySignedOut()
     endSessions()
     setVisitor(undefined)
   }

@@ -6,6 +6,7 @@ import { findNetwork } from '../../../cli/open-chain.ts'
 import { edgeAccount, edgeSettings } from '../../../cli/read-edge-settings.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
+import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
 import {
   previewRemoval,
   type RemovalRequest,
@@ -95,6 +96,15 @@ export const memberOperations = {
   'member.remove': operation({
     input: removal,
     run: (input, { request }) => removeAsShown({ ...input, ...request }),
+  }),
+  'device.link': operation({
+    input: { member: v.optional(name) },
+    run: (input, { request }) => createDeviceLink({ ...input, ...request }),
+  }),
+  'device.list': operation({ input: {}, run: (_, { request }) => listDevices(request) }),
+  'device.revoke': operation({
+    input: { device: name },
+    run: (input, { request }) => revokeDevice({ ...input, ...request }),
   }),
   'sequencer.invite': serverOperation({
     input: invitation,

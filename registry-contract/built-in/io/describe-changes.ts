@@ -8,7 +8,7 @@ import type { Rpc } from '../../io/rpc-endpoint.ts'
 import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
 import { domainHash, noSite } from '../../names/domain-claims.ts'
 import { domainOfSpelling } from '../../names/domain-spelling.ts'
-import { nameOf } from '../../names/rights.ts'
+import { deviceNameOf, nameOf } from '../../names/rights.ts'
 import type { RosterEvent } from '../../names/roster.ts'
 import { Team, type TeamEvent } from '../../names/team.ts'
 import type { Sites, TeamChange, TeamRole } from '../../names/team-change.ts'
@@ -183,6 +183,12 @@ export class ChainHistory {
         return `made ${name} ${roleText(change.role, change.sites)}`
       case 'granted':
         return `gave ${name} a right to ${sitesText([...change.sites, ...change.domains])}`
+      case 'deviceLinkCreated':
+        return `created a link for a device of ${this.#nameOf(change.member)}`
+      case 'deviceAdded':
+        return `signed in on the device ${this.team.people.devices.get(change.account)?.name}`
+      case 'deviceRevoked':
+        return `revoked ${deviceNameOf(this.team.people, change.account)}`
       case 'key': {
         const reach = change.sites === 'all' ? change.sites : [...change.sites, ...change.domains]
         return `made ${name} for ${sitesText(reach)}, with the scopes ${change.scopes.join(', ')}`
