@@ -13,6 +13,8 @@ const plan: RemovalPlan = {
   deployKeys: [],
   dnsKeys: [],
   limitedKeys: [],
+  accounts: [],
+  linkedDevices: [],
   signedDomains: [],
   unreadDomains: [],
   expiringZones: [],
