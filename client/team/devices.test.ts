@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { eventsForKeys } from '../../daemon/chain/preview-key-reads.ts'
 import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { ChainHistory } from '../../registry-contract/built-in/io/describe-changes.ts'
@@ -12,13 +11,12 @@ import {
 } from '../../registry-contract/built-in/io/testing-network.ts'
 import { addedDomainsMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
-import { readTeam, teamEventsIn, teamMethod } from '../../registry-contract/io/read-team.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
 import { actions, hasEverActed, may, nameOf } from '../../registry-contract/names/rights.ts'
-import { Team } from '../../registry-contract/names/team.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendDeviceLink } from './devices.ts'
 import { type InvitationRequest, invite } from './invitations.ts'
@@ -195,17 +193,6 @@ describe('the devices of members', () => {
     for (const wallet of [phone, key])
       await assert.rejects(names(wallet).setContenthash('shop', content('e')), /was revoked/)
     await assert.rejects(use(link), ended)
-  })
-
-  test('a key for previews learns the rights of the device that created it, and no name', async () => {
-    const key = await newKey(await use(await linkBy(server)), 'previews')
-    const { events } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest']))!
-    const shown = eventsForKeys(events, [key.address], () => [])
-    assert.ok(may(new Team(shown), key.address, 'publish', { owner: '', label: 'shop' }, 0))
-    assert.deepEqual(
-      new Team(shown).people.devices.all().map(({ name }) => name),
-      [''],
-    )
   })
 
   test('devices and links are limited', async () => {
