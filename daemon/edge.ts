@@ -8,6 +8,7 @@
 // registered on chain when its listeners are open.
 
 import { resolve } from 'node:path'
+import type { EdgeStatus } from '../base/api/edge.ts'
 import { toHex } from '../base/bytes.ts'
 import { isFault, withoutFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
@@ -114,6 +115,7 @@ export interface Edge {
   readonly peer: string
   /** `reload` changes this object. */
   readonly settings: Settings
+  status(): EdgeStatus
   /**
    * Hands the data of services over, leaves the network, serves on for `edge.shutdownDelayMs` or until `hurry`,
    * finishes running requests, and writes its state. The last serving edge skips the delay.
@@ -127,12 +129,14 @@ export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 
   /** Handles the requests for which the admin interface has no route. */
   readonly dashboard?: Dashboard
   readonly checkSuffix?: CheckSuffix
+  /** Runs when the edge listens, before it counts as ready. If it throws, the edge stops. */
+  readonly test?: ((status: Edge['status']) => Promise<void>) | undefined
 }
 
 export const handoverMsMax = 60_000
 
 /** Throws the Faults of every part; nothing is left open then. */
-export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptions): Promise<Edge> {
+export async function startEdge({ dashboard, checkSuffix, test, ...given }: StartOptions): Promise<Edge> {
   ignoreProxy()
   const options = { ...given, folder: resolve(given.folder) }
   const stack = new AsyncDisposableStack()
@@ -174,10 +178,10 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
     lifecycle.collect = waitMs => collectMeters(context, waitMs)
     await openAdmin(context, lifecycle, dashboard)
     const { peer, ...leaving } = await start(context, lifecycle, files, checkSuffix, dashboard)
-    lifecycle.phase = 'serving'
-    return {
+    const edge: Edge = {
       peer,
       settings,
+      status: lifecycle.status!,
       async stop(hurry) {
         lifecycle.phase = 'stopping'
         const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
@@ -202,6 +206,12 @@ export async function startEdge({ dashboard, checkSuffix, ...given }: StartOptio
         }
       },
     }
+    await test?.(edge.status).catch(async error => {
+      await edge.stop(AbortSignal.abort())
+      throw error
+    })
+    lifecycle.phase = 'serving'
+    return edge
   } catch (error) {
     await stack.disposeAsync()
     // The error tells the operator to delete the identity of a copy.

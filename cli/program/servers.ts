@@ -329,6 +329,7 @@ function addBackup(edge: Command): void {
       '--original-is-gone',
       'confirm that this is not a test restore; without a file, for an earlier restore',
     )
+    .option('--before-upgrade', 'put back the data that the stopped edge in --data saved before its upgrade')
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')
     .option(
       '--config <file>',
@@ -338,7 +339,10 @@ function addBackup(edge: Command): void {
     .option('--listen <ips>', 'addresses where the edge listens, behind NAT')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine')
     .option('--no-start', 'write the files, and do not start the service')
-    .action(async (file, options) => (await import('../commands/edge/restore.ts')).edgeRestore(file, options))
+    .action(async (file, options) => {
+      if (options.beforeUpgrade) return (await import('../commands/upgrade/go-back.ts')).goBack(file, options)
+      return (await import('../commands/edge/restore.ts')).edgeRestore(file, options)
+    })
 }
 
 /** Commands with which other wallets than the one on the server own or take the stake of an edge. */

@@ -152,6 +152,7 @@ const leftOut = [
   'blocks/flushed',
   'gateway/ipfs',
   'values.imported',
+  // Includes the data from before an upgrade (cli/commands/upgrade/upgrade-note.ts)
   '.backup-*',
   '.restore',
   // Temporary bodies, and the saved cache (decision 0100)

@@ -33,8 +33,7 @@ export async function earlierFormatOf(folder: string): Promise<number> {
 }
 
 /**
- * Writes the mark if it is missing or older. A folder of a newer version is also used, since a start should never
- * fail for the format of a file: what cannot be read is fetched again.
+ * Writes the mark if it is missing or older. `inxt edge` has saved older data by then, and has refused newer data.
  */
 export async function markFolder(folder: string, log: Pick<Log, 'warn'>): Promise<void> {
   const file = join(folder, 'format.json')

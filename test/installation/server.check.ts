@@ -143,16 +143,16 @@ describe(`a server with the archive of release ${oldFormat.version}`, () => {
   })
   after(() => guest?.[Symbol.asyncDispose]())
 
-  test('is upgraded, and goes back only with its backup', async () => {
+  test('is upgraded, and goes back only with its saved data', async () => {
     const backedUp = [...notes]
-    await follow('From release 0.4.0', guest.run, /^tar/)
-    await follow('From release 0.4.0', line => checksApplications(guest, line), /edge upgrade/)
+    await follow('From release 0.5.0 or earlier', guest.run, /^tar/)
+    await follow('From release 0.5.0 or earlier', line => checksApplications(guest, line), /edge upgrade/)
     assert.equal((await status()).version, next)
     await keepsNotes(notes)
     await refuses('inxt edge upgrade /opt/inxt/previous', /cannot open the newer data/)
     await follow('Go back', guest.run)
     assert.ok(oldFormat.commit.startsWith((await status()).commit))
-    await guest.run('test -s /var/lib/after-upgrade/inxt/stores.sqlite')
+    await guest.run('test -s /var/lib/inxt/.backup-upgrade/after-*/stores.sqlite')
     notes = backedUp
     await keepsNotes(notes)
   })

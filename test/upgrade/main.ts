@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util'
 import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { useBuild } from '../use-build.ts'
+import { changeTag, changeTagWithConversion } from './changed-tag.ts'
 import { upgradeOpenNetwork } from './open-network.ts'
 import { upgradePrivateNetwork } from './private-network.ts'
 import { convertToTeam, releaseWithoutTeams } from './team-conversion.ts'
@@ -21,8 +22,10 @@ const parts = [
   { name: 'open network', from: values.from, run: upgradeOpenNetwork },
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
   { name: 'conversion to a team', from: releaseWithoutTeams, run: convertToTeam },
+  { name: 'changed tag', from: values.from, run: changeTag },
+  { name: 'changed tag and format', from: releaseWithoutTeams, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
-assert.ok(parts.length > 0, '--only matches none of open, private and conversion.')
+assert.ok(parts.length > 0, '--only matches none of open, private, conversion and tag.')
 
 describe('an upgrade', () => {
   for (const { name, from, run } of parts)

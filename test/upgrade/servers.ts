@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { writeStorage } from '../e2e/container-image.ts'
-import { type Launch, startPrivateEdge } from '../harness/launcher.ts'
+import { type Launch, startInxt } from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { outputOf, type Ran, type Started } from '../harness/processes.ts'
 import { Publisher } from './publisher.ts'
@@ -33,8 +33,15 @@ export class Servers {
     return servers
   }
 
+  /** Waits until the edge serves. */
+  async startEdge(program: string, address: string, words: string): Promise<Started> {
+    const edge = await this.launchEdge(program, address, words)
+    await edge.printed(/the edge serves/)
+    return edge
+  }
+
   /** Stops an edge that runs at the address first. */
-  async startEdge(program: string, address: string, words: string): Promise<void> {
+  async launchEdge(program: string, address: string, words: string): Promise<Started> {
     await this.#running.get(address)?.stop()
     const set = [
       `domains.roots=${rootServer}`,
@@ -42,8 +49,11 @@ export class Servers {
       `dns.addressTtlS=${ttlS}s`,
       `edge.shutdownDelayMs=${ttlS}s`,
     ]
-    const edge = { ...this.launchOf(program, address), address, data: address, set }
-    this.#running.set(address, await startPrivateEdge(`${words} ${flagsOf(address)}`, edge))
+    const place = `--address ${address} --listen ${address} --data ${address} --foreground`
+    const command = `${words} ${flagsOf(address)} ${place}`
+    const edge = startInxt(command.split(' '), { ...this.launchOf(program, address), set })
+    this.#running.set(address, edge)
+    return edge
   }
 
   async stopAll(): Promise<void> {

@@ -16,12 +16,20 @@ import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
 import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
+import { printWarning } from '../../terminal.ts'
+import { beginUpgrade, noteRelease, type Upgrade } from '../upgrade/first-start.ts'
 import { checkSuffix } from './check-suffix.ts'
 
 /** Time for closing files and connections after the delay and the drain that the settings state. */
 const closeMs = 10_000
 
-export async function edge(options: EdgeOptions): Promise<void> {
+/** What the set-up has done and needs, when it runs the edge in its own process. */
+interface AfterSetup {
+  readonly upgrade: Upgrade | undefined
+  onReady(): void
+}
+
+export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<void> {
   prepareHeap()
   const { data, settings, renamed } = await edgeSettings(options)
   await checkFilesOf('log.file', settings)
@@ -34,6 +42,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
   logRenamed(renamed, log)
   const stopped = shutdownSignal()
   try {
+    const upgrade = setup ? setup.upgrade : await beginUpgrade(data, log)
     const unlock = await lockEdgeFolder(data)
     let started: Edge | undefined
     onReloadSignal(() => void reload(options, started, logging))
@@ -43,11 +52,17 @@ export async function edge(options: EdgeOptions): Promise<void> {
       log,
       checkSuffix,
       dashboard: dashboardOfEdge({ ...options, data }, settings),
+      // A devnet has no earlier release to go back to.
+      test: upgrade && options.preset !== 'devnet' ? status => upgrade.test(settings, status) : undefined,
     }).catch(async error => {
       await unlock()
+      if (upgrade && !isFault(error, 'edge/not-upgraded'))
+        printWarning(`the first start after the upgrade has failed. To go back: ${upgrade.wayBack}`)
       throw error
     })
     started = node
+    await noteRelease(data)
+    setup?.onReady()
     log.info({ peer: node.peer, data }, 'edge serves')
     notifyParent({ ready: true })
     notifySystemd('ready')
@@ -66,6 +81,7 @@ export async function edge(options: EdgeOptions): Promise<void> {
     })
     const immediate = new AbortController()
     realClock.after(duplicateMs, () => shutdownSignal().then(() => immediate.abort()))
+    await noteRelease(data, node.status().sandbox)
     await node.stop(immediate.signal)
     await unlock()
     log.info('edge stopped')

@@ -9,6 +9,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
+import { createLog } from '../../../base/io/log.ts'
 import { installForService } from '../../../base/io/optional-packages.ts'
 import { listNetworks } from '../../../client/io/network-list.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -24,6 +25,7 @@ import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts
 import { offerEdgeSecret } from '../../offer-edge-secret.ts'
 import { reportError } from '../../report-error.ts'
 import { printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
+import { beginUpgrade } from '../upgrade/first-start.ts'
 import { checkFirewall } from './check-firewall.ts'
 import { requireRecentPodman } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
@@ -177,12 +179,19 @@ export class ServerSetup {
   ): Promise<void> {
     const { settings } = prepared
     const paths = this.#paths
+    const { foreground, start, json, hosting = false } = this.#options
+    const upgrade = foreground
+      ? await beginUpgrade(this.data, createLog({ name: settings['edge.address'] }))
+      : undefined
     const hasNewFiles = (await writeServerFiles(paths, prepared, addresses)) || isNew || this.#hasInstalled
     if (this.#isService && (hasNewFiles || !(await listNetworks()).includes(addresses.suffix)))
       await rememberNetwork(profileIn(this.data, settings, addresses))
-    const { foreground, start, json, hosting = false } = this.#options
     const report = (isChanged: boolean, offer?: Offer): Promise<void> =>
-      reportSetup({ ...prepared, paths, addresses, isChanged, isRunning: start, offer }, additions, { json })
+      reportSetup(
+        { ...prepared, paths, addresses, isChanged, isRunning: start, offer, upgradedFrom: upgrade?.from },
+        additions,
+        { json },
+      )
     if (!start) return report(hasNewFiles)
     offerEdgeSecret(paths.data, settings)
     const serveAndReport = async (isChanged: boolean): Promise<void> => {
@@ -201,9 +210,12 @@ export class ServerSetup {
       await offered
     }
     if (foreground) {
-      serveAndReport(hasNewFiles).catch(error => reportError(error, []))
+      const ready = Promise.withResolvers<void>()
+      // After an upgrade, the edge may answer and still fail its smoke test.
+      if (upgrade === undefined) ready.resolve()
+      ready.promise.then(() => serveAndReport(hasNewFiles)).catch(error => reportError(error, []))
       const { edge } = await import('./edge.ts')
-      return edge({ ...paths, preset: 'internet', set: [] })
+      return edge({ ...paths, preset: 'internet', set: [] }, { upgrade, onReady: ready.resolve })
     }
     const hasNewRuntime = usesPodman(settings) && (await installHostingService(paths, hosting))
     // The edge would try its engine again only after a minute.

@@ -30,6 +30,8 @@ interface Outcome extends DerivedSettings {
   readonly addresses: Addresses
   readonly isChanged: boolean
   readonly isRunning: boolean
+  /** The release that has served from the folder until this start. */
+  readonly upgradedFrom: string | undefined
   /** With --hosting, the machine as publishers see it. */
   readonly offer: Offer | undefined
 }
@@ -76,7 +78,7 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
 const isSameIpv6 = (one: string, other: string): boolean => `${parseIpv6(one)}` === `${parseIpv6(other)}`
 
 export async function reportSetup(
-  { paths, addresses, settings, changes, last, isChanged, isRunning, offer }: Outcome,
+  { paths, addresses, settings, changes, last, isChanged, isRunning, offer, upgradedFrom }: Outcome,
   additions: Additions,
   { json }: { readonly json: boolean },
 ): Promise<void> {
@@ -88,12 +90,18 @@ export async function reportSetup(
   if (json) {
     const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
     const [address, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
-    const fields = { suffix, address, ipv6, statusUrl, ...paths, isChanged, changes, offer }
-    return printJson({ ...fields, ...records, ...additions.fields })
+    const fields = { suffix, address, ipv6, statusUrl, ...paths, changes, offer, upgradedFrom }
+    return printJson({
+      ...fields,
+      isChanged: isChanged || upgradedFrom !== undefined,
+      ...records,
+      ...additions.fields,
+    })
   }
   const terminal = createTerminal()
   const { line } = terminal
-  if (!isChanged) line(`\n  This server is an edge of ${suffix} already. Nothing was changed.`)
+  if (upgradedFrom !== undefined) line(`\n  This edge of ${suffix} was upgraded from inxt ${upgradedFrom}.`)
+  else if (!isChanged) line(`\n  This server is an edge of ${suffix} already. Nothing was changed.`)
   if (Object.keys(changes).length > 0) line()
   for (const [name, value] of Object.entries(changes)) line(`  ${name} is now ${value || 'empty'}`)
   if (isChanged && last['edge.ipv6']?.isFound && settings['edge.ipv6'] !== '')

@@ -11,7 +11,10 @@ const waiting: PollRules = { withinMs: 300_000, pauseMs: 1000 }
 const steadyCount = 15
 
 /** Returns what has stopped working, or undefined. */
-export function sandboxRegression(before: Health | undefined, now: Health | undefined): string | undefined {
+export function sandboxRegression(
+  before: Pick<Health, 'sandbox'> | undefined,
+  now: Health | undefined,
+): string | undefined {
   if (now === undefined) return 'the edge does not answer'
   for (const name of ['functions', 'stores'] as const)
     if (before?.sandbox?.[name].works && !now.sandbox?.[name].works)

@@ -30,13 +30,13 @@ interface Visits {
 }
 
 const firstVisitMs = 60_000
-const startMs = { functions: 45_000, applications: 180_000 }
+export const startMs = { functions: 45_000, applications: 180_000 }
 const pauseMs = 2000
 
 const keyOf = ({ host, path }: Page): string => host + path
 const isAmong = (pages: readonly Page[]) => (page: Page) => pages.some(one => keyOf(one) === keyOf(page))
 /** Any other failure that outlasts the way back may be damage that the new release has done. */
-const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
+export const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
   isLate === true || [502, 503, 504].includes(status ?? 0)
 
 export class EdgePages {

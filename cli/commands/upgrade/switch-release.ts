@@ -3,6 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { logHint } from '../edge/systemd-service.ts'
 import type { EdgePages } from './compare-pages.ts'
+import { goBackSection } from './upgrade-rules.ts'
 
 export interface Switch {
   /** Changes the link and the units, which the next start uses. */
@@ -14,7 +15,6 @@ export interface Switch {
   stop(): Promise<void>
   /** Whether the data has a format that the earlier release cannot open. */
   isConverted(): Promise<boolean>
-  readonly backup: string | undefined
 }
 
 const failureOf = (attempt: Promise<unknown>): Promise<string | undefined> =>
@@ -25,7 +25,7 @@ const failureOf = (attempt: Promise<unknown>): Promise<string | undefined> =>
 
 /** Fault edge/not-upgraded says which release is installed in the end. */
 export async function switchRelease(steps: Switch, isRepeated = false): Promise<void> {
-  const { select, restart, stop, isConverted, backup, pages } = steps
+  const { select, restart, stop, isConverted, pages } = steps
   const startNew = () => restart().then(() => pages?.requireWorking())
   const failure = await failureOf(select('new').then(startNew))
   if (failure === undefined) return
@@ -50,6 +50,6 @@ export async function switchRelease(steps: Switch, isRepeated = false): Promise<
   }
   throw fault(
     'The new release stays: it has converted the data, which the earlier release cannot open.',
-    `${repair} Restoring ${backup ?? 'a backup'} loses all later changes: see "Go back" in docs/installation.md.`,
+    `${repair} Going back loses all changes since the upgrade. ${goBackSection}`,
   )
 }

@@ -58,6 +58,7 @@ Description=Trial of a new INXT release
 [Service]
 ${serviceLines(`${shipped}\n${service.dropIns}`).join('\n')}
 ExecStart=${commandLine(words)}
+Environment=INXT_SKIP_BACKUP=on INXT_SKIP_TRIAL=on
 PrivateNetwork=yes
 ReadWritePaths=${trialFolder}
 ReadOnlyPaths=${quoted(service.data)}

@@ -14,7 +14,7 @@ describe('the switch to a new release', () => {
     ['goes back', [2], 9, 'new restart stop earlier restart', /earlier release runs again/],
     ['goes back if a unit cannot be written', [1], 9, 'new stop earlier restart', /runs again/],
     ['reports a failed way back', [2, 5], 9, 'new restart stop earlier restart', /failed too/],
-    ['stays with converted data', [2], 2, 'new restart', /stays.*old\.tar\.gz loses all later changes/],
+    ['stays with converted data', [2], 2, 'new restart', /stays.*Going back loses all changes/],
     ['stays with data that was converted during the stop', [2, 4], 3, 'new restart stop restart', /stays/],
     ['stays if the edge cannot be stopped', [2, 3], 9, 'new restart stop', /stays/],
   ] as const
@@ -30,7 +30,6 @@ describe('the switch to a new release', () => {
         restart: () => take('restart'),
         stop: () => take('stop'),
         isConverted: async () => steps.length >= converting,
-        backup: 'old.tar.gz',
       }).catch(({ meaning, hint }: Fault) => `${meaning} ${hint}`)
       assert.equal(steps.join(' '), expected)
       assert.match(told ?? '', message)

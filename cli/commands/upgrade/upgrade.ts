@@ -8,11 +8,19 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
+import {
+  isSystemError,
+  makeFolder,
+  readOptionalText,
+  unlessMissing,
+  unwritten,
+} from '../../../base/io/file.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
+import { parseYaml } from '../../../local-resolver/yaml-settings.ts'
+import { isUpTo050, lostIn050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
 import { offerEdgeSecret } from '../../offer-edge-secret.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { ownEndpoint, readSettingsFile } from '../edge/settings-file.ts'
@@ -41,12 +49,11 @@ import { propertyOf, runProgram, systemctl } from './run-program.ts'
 import { switchRelease } from './switch-release.ts'
 import { tryRelease } from './trial.ts'
 import { upgradeResolver } from './upgrade-resolver.ts'
+import { announceSwitch, lockedByUpgrade, newerDataFault, type SkippedSteps } from './upgrade-rules.ts'
 import { visitsToEdge } from './visits-to-edge.ts'
 
-interface UpgradeOptions {
+interface UpgradeOptions extends SkippedSteps {
   backupFolder: string
-  skipBackup: boolean
-  skipTrial: boolean
   json: boolean
 }
 
@@ -74,7 +81,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
   process.umask(0o022)
   const terminal = resultTerminal(options)
   await using stack = new AsyncDisposableStack()
-  stack.defer(await lockFolder('/run/inxt-upgrade'))
+  stack.defer(await lockFolder(lockedByUpgrade))
   try {
     const service = await findService()
     await mkdir(dirname(releaseLink), { recursive: true })
@@ -82,6 +89,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
     terminal.line()
     const release = await terminal.step('the release is unpacked', () => addRelease(file, home))
     stack.defer(() => tidyUp(home, release).catch(({ message }: Error) => printWarning(message)))
+    if (isUpTo050(release.version)) await checkGoingBack(service)
     let upgraded: Upgraded = { service: 'absent' }
     if (service === undefined) await linkRelease(release.folder)
     else upgraded = await upgradeService(release, service, options, terminal)
@@ -98,6 +106,13 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
   } catch (error) {
     throw isSystemError(error) ? unwritten(error.path ?? releaseLink, error) : error
   }
+}
+
+async function checkGoingBack(service: InstalledService | undefined): Promise<void> {
+  const { unit, configuration } = servicePaths
+  const text = existsSync(unit) ? await readOptionalText(configuration) : undefined
+  if (text !== undefined) requireResolverOf050(parseYaml(text, configuration), configuration)
+  if (service !== undefined) printWarning(lostIn050)
 }
 
 async function linkRelease(folder: string): Promise<void> {
@@ -126,14 +141,7 @@ async function upgradeService(
 ): Promise<Upgraded> {
   ignoreProxy()
   const format = await formatOfFolder(service.data)
-  if (release.dataFormat < format)
-    throw new Fault(
-      'edge/not-upgraded',
-      `inxt ${release.version} cannot open the newer data in ${service.data}`,
-      {
-        hint: 'That release needs a backup from before the upgrade. See "Go back" in docs/installation.md.',
-      },
-    )
+  if (release.dataFormat < format) throw newerDataFault(release.version, service.data)
   const { settings } = await readSettingsFile(service.config)
   const own = ownEndpoint(settings)
   offerEdgeSecret(service.data, settings)
@@ -195,6 +203,7 @@ async function upgradeService(
     await setLink(previousLink, previous)
   }
   outliveTerminal()
+  await using _announced = await announceSwitch(options)
   await step(isStopped ? 'the service uses it' : 'the edge restarts and is healthy', () => {
     if (isStopped) return select('new')
     // An earlier attempt has switched already, so there is nothing to go back to.
@@ -202,7 +211,6 @@ async function upgradeService(
     return switchRelease({
       select,
       restart,
-      backup,
       pages,
       stop: async () => void (await systemctl('stop', edgeUnit)),
       // An edge also starts if it cannot write the mark of the format.

@@ -1,0 +1,96 @@
+// test/upgrade/changed-tag.ts starts real releases.
+
+import assert from 'node:assert/strict'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { silentLog } from '../../../base/io/log.ts'
+import { folderFormat, formatOfFolder } from '../../../daemon/io/folder-format.ts'
+import { beginUpgrade, noteRelease } from './first-start.ts'
+import { restoreSavedData } from './saved-data.ts'
+import { upgradePaths, writeFailure } from './upgrade-note.ts'
+
+function openFolder(t: TestContext, format: number) {
+  const data = mkdtempSync(join(tmpdir(), 'inxt-first-start-'))
+  t.after(() => rmSync(data, { recursive: true }))
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(data, path)), { recursive: true })
+    writeFileSync(join(data, path), text)
+  }
+  write('format.json', JSON.stringify({ version: format }))
+  write('own.deny', 'first')
+  const paths = upgradePaths(data)
+  return {
+    data,
+    paths,
+    write,
+    read: (path: string) => readFileSync(join(data, path), 'utf8'),
+    saved: () => readFileSync(join(paths.saved, 'own.deny'), 'utf8'),
+    start: (release: string) => beginUpgrade(data, silentLog, release),
+  }
+}
+
+test('each release saves the data once, and neither a restart loop nor going back replaces the copy', async t => {
+  const { data, write, saved, start } = openFolder(t, folderFormat)
+  assert.match((await start('B'))!.wayBack, /^Start inxt 0\.5\.0 /)
+  write('own.deny', 'second')
+  assert.ok(await start('B'))
+  assert.equal(saved(), 'first')
+  await noteRelease(data, undefined, 'B')
+  assert.equal(await start('B'), undefined)
+
+  assert.equal((await start('C'))!.from, 'B')
+  await noteRelease(data, undefined, 'C')
+  write('own.deny', 'third')
+  assert.equal(await start('B'), undefined)
+  assert.equal(saved(), 'second')
+})
+
+test('a failed release is refused until another one has run, or the operator insists', async t => {
+  const { data, paths, start } = openFolder(t, folderFormat)
+  await start('B')
+  await writeFailure(data, { release: 'B', what: 'no HTTPS' })
+  await assert.rejects(start('B'), /inxt B has failed its smoke test: no HTTPS/)
+  assert.ok(await start('C'))
+  process.env['INXT_SKIP_TRIAL'] = 'on'
+  assert.ok(await start('B').finally(() => delete process.env['INXT_SKIP_TRIAL']))
+  rmSync(paths.failure)
+  assert.ok(await start('B'))
+})
+
+test('data is converted only when it is saved, and newer data is refused', async t => {
+  const { data, paths, write, saved, start } = openFolder(t, 1)
+  writeFileSync(paths.folder, 'a file in place of the folder')
+  await assert.rejects(start('B'), /cannot be saved before its conversion/)
+  assert.equal(await formatOfFolder(data), 1)
+  rmSync(paths.folder)
+  await start('B')
+  write('own.deny', 'converted')
+  for (const release of ['B', 'C']) assert.match((await start(release))!.wayBack, /--before-upgrade/)
+  assert.equal(saved(), 'first')
+  write('format.json', JSON.stringify({ version: folderFormat + 1 }))
+  await assert.rejects(start('B'), /cannot open the newer data/)
+})
+
+test('an interrupted restore keeps the edge down, and is completed without a loss', async t => {
+  const { data, paths, write, read, start } = openFolder(t, 1)
+  write('sites.json', '[]')
+  write('hosting/claims.json', 'first')
+  await start('B')
+  const staying = ['blocks/shards/ab/block', 'hosting/volumes/app/vote.json', 'hosting/volumes/app/disk.img']
+  const replaced = ['own.deny', 'sites.json', 'hosting/claims.json', 'stores.sqlite-wal']
+  for (const path of [...staying, ...replaced]) write(path, 'newer')
+  // The state after the first file was moved.
+  mkdirSync(paths.replaced)
+  renameSync(join(data, 'stores.sqlite-wal'), join(paths.replaced, 'stores.sqlite-wal'))
+  await assert.rejects(start('B'), /was interrupted/)
+
+  const newerData = await restoreSavedData(data)
+  assert.equal(await formatOfFolder(data), 1)
+  assert.deepEqual(['own.deny', 'hosting/claims.json'].map(read), ['first', 'first'])
+  for (const path of staying) assert.equal(read(path), 'newer')
+  for (const path of replaced) assert.equal(readFileSync(join(newerData, path), 'utf8'), 'newer')
+  assert.ok(existsSync(join(data, 'chain', 'from-backup')))
+  assert.ok(await start('B'))
+})

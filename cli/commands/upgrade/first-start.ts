@@ -1,0 +1,194 @@
+// The upgrade of an edge whose program was replaced while it was stopped, as in a container (decision 0079). The first
+// start of a release saves the data, and gets ready only after a smoke test.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { EdgeStatus } from '../../../base/api/edge.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
+import type { Log } from '../../../base/io/log.ts'
+import { versionText } from '../../../base/io/version.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { noteEarlierRelease } from '../../../daemon/earlier-releases/note-data-folder.ts'
+import { folderFormat, formatOfFolder, markFolder } from '../../../daemon/io/folder-format.ts'
+import { readEarlierRelease } from '../../../services/io/earlier-releases/folder-note.ts'
+import { release050 } from '../../earlier-releases/going-back.ts'
+import {
+  readFailure,
+  readNote,
+  type UpgradeNote,
+  upgradePaths,
+  writeFailure,
+  writeNote,
+} from './upgrade-note.ts'
+import { goBackSection, newerDataFault, restoreCommand, skippedAtStart } from './upgrade-rules.ts'
+
+type UpgradeLog = Pick<Log, 'info' | 'warn'>
+
+const earlierTag = 'for a container, use the earlier tag of the image'
+
+/**
+ * Call it before anything changes the folder. Returns undefined unless another release has served from it last. Faults:
+ * edge/not-upgraded, state/locked.
+ */
+export async function beginUpgrade(
+  data: string,
+  log: UpgradeLog,
+  release = versionText(),
+): Promise<Upgrade | undefined> {
+  const { replaced, restoring } = upgradePaths(data)
+  if (existsSync(replaced) || existsSync(restoring))
+    throw new Fault('edge/not-upgraded', 'the way back from an upgrade was interrupted', {
+      meaning: 'The data is a mix of two releases, so the edge does not start.',
+      hint: `Run \`${restoreCommand(data)}\` again.`,
+    })
+  if (!existsSync(join(data, 'format.json'))) return undefined
+  const format = (await formatOfFolder(data).catch(withoutFault)) ?? folderFormat
+  if (format > folderFormat) throw newerDataFault(release, data)
+  const isConverting = format < folderFormat
+  const note = (await readNote(data)) ?? noteOfEarlyRelease(data, format)
+  if (note === undefined) return undefined
+  // Going back needs no test, and must not replace the data from before a bad release.
+  if (!isConverting && [note.release, note.saved?.release].includes(release)) return undefined
+
+  const failure = await readFailure(data)
+  const { skipBackup, skipTrial } = skippedAtStart(isConverting)
+  const upgrade = new Upgrade({ data, release, note, log, skipTrial })
+  // Each further attempt would send visitors to a broken edge again.
+  if (failure?.release === release && !isConverting && !skipTrial) throw upgrade.failedFault(failure.what)
+  // A restart loop must not replace the copy with data that the new release has changed.
+  const isSaved =
+    note.saved?.release === note.release &&
+    !isConverting &&
+    (note.isConverted === true || note.starting === release || failure !== undefined)
+  await using stack = new AsyncDisposableStack()
+  stack.defer(await lockEdgeFolder(data))
+  await upgrade.begin(format, !skipBackup && !isSaved)
+  return upgrade
+}
+
+/** Releases up to 0.5.0 left no note. A later one has none after a restore, which is no upgrade. */
+function noteOfEarlyRelease(data: string, format: number): UpgradeNote | undefined {
+  if (format === 1) return { release: '0.4.0 or earlier' }
+  if (readEarlierRelease(data) === undefined) return { release: release050 }
+  return format < folderFormat ? { release: `with the data format ${format}` } : undefined
+}
+
+/** Notes that this release has served from the folder. A full disk only repeats the upgrade at the next start. */
+export async function noteRelease(
+  data: string,
+  sandbox?: EdgeStatus['sandbox'],
+  release = versionText(),
+): Promise<void> {
+  const note = await readNote(data)
+  if (note?.release === release && note.starting === undefined && sandbox === undefined) return
+  await writeNote(data, { release, sandbox, saved: note?.saved }).catch(withoutFault)
+}
+
+interface UpgradeParts {
+  readonly data: string
+  readonly release: string
+  readonly note: UpgradeNote
+  readonly log: UpgradeLog
+  readonly skipTrial: boolean
+}
+
+export class Upgrade {
+  readonly #parts: UpgradeParts
+  #note: UpgradeNote
+
+  constructor(parts: UpgradeParts) {
+    this.#parts = parts
+    this.#note = parts.note
+  }
+
+  /** The release that has served before. */
+  get from(): string {
+    return this.#note.release
+  }
+
+  /** Says how to return to the earlier release. */
+  get wayBack(): string {
+    const start = `inxt ${this.from} again: ${earlierTag}.`
+    if (!this.#note.isConverted) return `Start ${start}`
+    const restore = this.#hasSavedData
+      ? `run \`${restoreCommand(this.#parts.data)}\` with this release`
+      : 'restore a backup from before the upgrade'
+    return `Stop the edge, and ${restore}. Then start ${start} ${goBackSection}`
+  }
+
+  get #hasSavedData(): boolean {
+    return this.#note.saved?.release === this.from && this.#note.saved.format < folderFormat
+  }
+
+  async begin(format: number, savesData: boolean): Promise<void> {
+    const { data, release, log } = this.#parts
+    const isConverting = format < folderFormat
+    log.info({ from: this.from, to: release }, 'the edge is being upgraded')
+    try {
+      if (savesData) await this.#saveData(format)
+      this.#note = { ...this.#note, starting: release, ...(isConverting && { isConverted: true }) }
+      await writeNote(data, this.#note)
+      if (isConverting) await this.#markAsConverted()
+    } catch (error) {
+      if (!isFault(error)) throw error
+      // The earlier release can open this data anyway, and an edge also starts on a full disk.
+      if (!isConverting) return log.warn({ what: error.message }, 'the data is not saved before the upgrade')
+      throw new Fault(
+        'edge/not-upgraded',
+        `the data cannot be saved before its conversion: ${error.message}`,
+        {
+          meaning: `The edge does not start. Its data is unchanged, so inxt ${this.from} still runs on it.`,
+          hint: `Correct the cause, or go back: ${earlierTag}. If you have a recent backup, set INXT_SKIP_BACKUP=on.`,
+          cause: error,
+        },
+      )
+    }
+    if (this.#note.isConverted)
+      log.warn(
+        { wayBack: this.wayBack },
+        'the data is converted to a format that the earlier release cannot open',
+      )
+  }
+
+  async #saveData(format: number): Promise<void> {
+    const { data, log } = this.#parts
+    await (await import('./saved-data.ts')).saveData(data)
+    this.#note = { ...this.#note, saved: { release: this.from, format, createdAt: new Date().toISOString() } }
+    log.info({ folder: upgradePaths(data).saved }, 'the data of the earlier release is saved')
+  }
+
+  /** Without the mark, the next start would save converted data in place of the good copy. */
+  async #markAsConverted(): Promise<void> {
+    const { data, log } = this.#parts
+    await noteEarlierRelease(data, log)
+    await markFolder(data, log)
+    if ((await formatOfFolder(data)) !== folderFormat)
+      throw new Fault('state/unwritten', `${join(data, 'format.json')} cannot be written`)
+  }
+
+  /** Call it when the edge listens. Fault edge/not-upgraded, which the next starts of this release repeat. */
+  async test(settings: Settings, status: () => EdgeStatus): Promise<void> {
+    const { data, release, log, skipTrial } = this.#parts
+    if (skipTrial) return
+    const { findFailure, warnOfPages } = await import('./test-first-start.ts')
+    const started = { data, settings, status, log }
+    const what = await findFailure(started, this.#note.sandbox)
+    if (what === undefined) {
+      log.info({ from: this.from, to: release }, 'the upgrade has passed its smoke test')
+      warnOfPages(started, this.wayBack).catch(err => log.warn({ err }, 'the pages of sites were not loaded'))
+      return
+    }
+    await writeFailure(data, { release, what })
+      .then(() => writeNote(data, { ...this.#note, starting: undefined }))
+      .catch(withoutFault)
+    throw this.failedFault(what)
+  }
+
+  failedFault(what: string): Fault {
+    return new Fault('edge/not-upgraded', `inxt ${this.#parts.release} has failed its smoke test: ${what}`, {
+      meaning: `The edge does not serve. Its data was ${this.#note.isConverted ? '' : 'not '}converted.`,
+      hint: `${this.wayBack} To run this release anyway, set INXT_SKIP_TRIAL=on.`,
+    })
+  }
+}

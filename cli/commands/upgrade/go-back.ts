@@ -1,0 +1,53 @@
+// `inxt edge restore --before-upgrade`: puts back the data that an edge saved at the first start of its release.
+
+import { existsSync } from 'node:fs'
+import { lstat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
+import { isSystemError, unlessMissing, unreadable, unwritten } from '../../../base/io/file.ts'
+import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+import { requireStopped } from './require-stopped.ts'
+import { restoreSavedData } from './saved-data.ts'
+import { readNote, upgradePaths } from './upgrade-note.ts'
+
+export async function goBack(
+  file: string | undefined,
+  options: { data: string; json: boolean },
+): Promise<void> {
+  if (file !== undefined)
+    throw new Fault('input/invalid', `--before-upgrade conflicts with the file ${file}.`)
+  const data = resolve(options.data)
+  const paths = upgradePaths(data)
+  await becomeOwnerOf(paths.folder)
+  if (!existsSync(paths.saved) && !existsSync(paths.restoring))
+    throw new Fault('input/invalid', `${data} has no data from before an upgrade`, {
+      meaning: 'Nothing was changed.',
+      hint: 'Restore a backup instead. `inxt edge upgrade` has left one in /var/backups/inxt.',
+    })
+  await using stack = new AsyncDisposableStack()
+  requireStopped(data)
+  stack.defer(await lockEdgeFolder(data))
+  const { release, createdAt } = (await readNote(data))?.saved ?? {}
+  const newerData = await restoreSavedData(data).catch(error => {
+    throw isSystemError(error) ? unwritten(error.path ?? data, error) : error
+  })
+  if (options.json) return printJson({ data, release, createdAt, newerData })
+  const { line } = createTerminal()
+  line()
+  const time = createdAt === undefined ? '' : ` of ${createdAt.slice(0, 16).replace('T', ' ')} UTC`
+  line(printableText(`  The data${time} is back. Start inxt ${release ?? 'in its earlier release'} on it.`))
+  line(`  The newer data is in ${newerData}. Delete it when you no longer need it.\n`)
+}
+
+/** Root must not follow the links that the user of an edge can make, nor leave files of its own. */
+async function becomeOwnerOf(folder: string): Promise<void> {
+  const owner = await lstat(folder)
+    .catch(unlessMissing)
+    .catch(cause => Promise.reject(unreadable(folder, cause)))
+  if (owner === undefined || owner.uid === 0 || process.getuid?.() !== 0) return
+  process.setgroups?.([])
+  process.setgid?.(owner.gid)
+  process.setuid?.(owner.uid)
+}
