@@ -93,7 +93,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base', 'cli', 'client', 'config', 'content', 'daemon', 'registry-contract', 'services'],
   },
   upgrade: {
-    summary: 'networks of the previous release are upgraded under visitors; one of 0.3.0 becomes a team',
+    summary: 'earlier networks are upgraded under visitors, fail to upgrade, go back, and become a team',
     command: 'test/upgrade/main.ts',
     usualS: 713,
     covers: ['base', 'cli', 'client', 'config', 'daemon', 'overlay', 'registry-contract', 'services'],

@@ -1,4 +1,4 @@
-// A single edge is upgraded as a container is: it stops, and another release starts on its folder with the same command.
+// An edge is upgraded as a container is: it stops, and another release starts on its folder with the same command.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -17,7 +17,7 @@ const create = `network create --domain ${suffix} --authority local`
 
 export async function changeTag(earlier: string, stack: AsyncDisposableStack): Promise<void> {
   beginStage('the earlier release creates a network')
-  const servers = await openNetwork(earlier, 'administrator', stack)
+  const servers = await openNetwork(earlier, stack)
   const ada = await servers.publisher('ada', [address])
   await ada.changeSite(earlier, 'before')
 
@@ -52,7 +52,7 @@ export async function changeTag(earlier: string, stack: AsyncDisposableStack): P
 /** `earlier` has another data format. */
 export async function changeTagWithConversion(earlier: string, stack: AsyncDisposableStack): Promise<void> {
   beginStage('the earlier release creates a network on a small disk')
-  const servers = await openNetwork(earlier, 'publisher', stack, '400m')
+  const servers = await openNetwork(earlier, stack, '400m')
   const data = join(servers.folder, address)
   mkdirSync(join(servers.folder, 'site', 'functions'), { recursive: true })
   writeFileSync(join(servers.folder, 'site', 'index.html'), 'a page')
@@ -99,7 +99,7 @@ const readsWord = `export default { fetch: async (_, env) => new Response(await 
 const visit = (path: string) =>
   loadPage({ address, host: `shop.${suffix}`, path, scheme: 'https', rejectUnauthorized: false })
 
-async function openNetwork(earlier: string, role: string, stack: AsyncDisposableStack, diskSize?: string) {
+async function openNetwork(earlier: string, stack: AsyncDisposableStack, diskSize?: string) {
   const servers = await Servers.open(stack)
   if (diskSize !== undefined) {
     const data = join(servers.folder, address)
@@ -108,7 +108,8 @@ async function openNetwork(earlier: string, role: string, stack: AsyncDisposable
     stack.defer(() => servers.stopAll().then(() => void execFileSync('umount', ['--lazy', data])))
   }
   await servers.startEdge(earlier, address, create)
-  await servers.inxt(earlier, 'ada', `network join ${await servers.invite(earlier, address, role)} --as ada`)
+  const invitation = await servers.invite(earlier, address, 'administrator')
+  await servers.inxt(earlier, 'ada', `network join ${invitation} --as ada`)
   return servers
 }
 

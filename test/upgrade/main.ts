@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parseArgs } from 'node:util'
 import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
+import { oldFormat } from '../installation/releases.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { useBuild } from '../use-build.ts'
 import { changeTag, changeTagWithConversion } from './changed-tag.ts'
@@ -23,7 +24,7 @@ const parts = [
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
   { name: 'conversion to a team', from: releaseWithoutTeams, run: convertToTeam },
   { name: 'changed tag', from: values.from, run: changeTag },
-  { name: 'changed tag and format', from: releaseWithoutTeams, run: changeTagWithConversion },
+  { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
 assert.ok(parts.length > 0, '--only matches none of open, private, conversion and tag.')
 
