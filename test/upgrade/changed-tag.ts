@@ -56,11 +56,10 @@ export async function changeTagWithConversion(earlier: string, stack: AsyncDispo
   const data = join(servers.folder, address)
   mkdirSync(join(servers.folder, 'site', 'functions'), { recursive: true })
   writeFileSync(join(servers.folder, 'site', 'index.html'), 'a page')
+  writeFileSync(join(servers.folder, 'site', '_functions.json'), '{}')
   writeFileSync(join(servers.folder, 'site', 'functions', 'word.js'), readsWord)
   await servers.inxt(earlier, 'ada', 'publish site shop --yes')
   await servers.inxt(earlier, 'ada', 'kv put word shop', 'kept')
-  const showsWord = () =>
-    until('the value is there', 120_000, async () => `${(await visit('/word')).body}` === 'kept' || undefined)
   await showsWord()
 
   beginStage('a full disk prevents the conversion')
@@ -98,6 +97,13 @@ const readsWord = `export default { fetch: async (_, env) => new Response(await 
 
 const visit = (path: string) =>
   loadPage({ address, host: `shop.${suffix}`, path, scheme: 'https', rejectUnauthorized: false })
+
+function showsWord(): Promise<boolean> {
+  return until('the value is there', 120_000, async () => {
+    assert.equal(`${(await visit('/word')).body}`, 'kept')
+    return true
+  })
+}
 
 async function openNetwork(earlier: string, stack: AsyncDisposableStack, diskSize?: string) {
   const servers = await Servers.open(stack)
