@@ -36,7 +36,6 @@ const longest = [
   'hosting',
   'operating',
   'keys',
-  'ansible',
   'zones',
   'move-domain',
   'package',

@@ -37,7 +37,7 @@ function platform(check: string): Pick<Suite, 'command' | 'preparation'> {
 /** Files of `test/e2e/` that each run a whole network for minutes. CI has no time for them. */
 const networkTests = {
   faults: ['soak', 'sick-edge', 'neighbours', 'chaos', 'overlay'],
-  deployments: ['hosting', 'operating', 'ansible', 'container', 'home-edge', 'home-router'],
+  deployments: ['hosting', 'operating', 'container', 'home-edge', 'home-router'],
 }
 
 const e2eFile = (name: string): string => `test/e2e/${name}.test.ts`
@@ -67,6 +67,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     usualS: 1165,
     covers: [...installation, 'cli/commands/edge'],
     debian: ['mmdebstrap', 'systemd-container'],
+  },
+  'installation-ansible': {
+    summary: 'the Ansible role creates, joins and upgrades a private network under systemd, and an open one',
+    command: 'test/installation/ansible.check.ts',
+    preparation: 'test/installation/prepare.ts --earlier',
+    covers: [...archive, 'cli/commands/edge'],
+    debian: ['systemd-container'],
   },
   'installation-build': {
     summary: 'a release and the npm package are built from the last commit on an empty Debian 13',
@@ -138,7 +145,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base', 'content', 'daemon', 'edge', 'overlay', 'registry-contract'],
   },
   deployments: {
-    summary: "Ansible, the container image, applications, edges at home, and the operators' guides",
+    summary: "the container image, applications, edges at home, and the operators' guides",
     ...e2eTests(networkTests.deployments),
     covers: [...archive, ...hosting, 'cli', 'daemon', 'docs/operating', 'docs/open-networks'],
   },

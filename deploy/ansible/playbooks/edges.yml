@@ -1,11 +1,10 @@
 ---
-# Brings all edges to the wanted release and settings, a few at a time. It stops at the first host that does not serve.
+# Brings all edges to the wanted release and settings, one after the other. It stops at the first host that fails.
 - name: Edges
   hosts: edges
   become: true
-  # The role reads one fact only: whether the host has systemd.
-  gather_subset: ["!all", "!min", "service_mgr"]
-  serial: "{{ inxt_serial | default([1, '10%', '25%']) }}"
+  gather_facts: false
+  serial: "{{ inxt_serial | default(1) }}"
   max_fail_percentage: 0
   roles:
-    - role: "{{ playbook_dir }}/../roles/edge"
+    - role: "{{ playbook_dir }}/../roles/edge" # noqa: role-name[path]

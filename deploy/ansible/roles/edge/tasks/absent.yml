@@ -1,13 +1,37 @@
 ---
-- name: Remove the service
-  ansible.builtin.include_tasks: "service-{{ inxt_service }}.yml"
-  vars:
-    inxt_action: remove
+# `inxt edge uninstall` would also leave the network and delete the data.
+- name: Stop the edge without systemd
+  ansible.builtin.command:
+    argv: ["{{ inxt_home }}/inxt-edge", stop]
+    removes: "{{ inxt_home }}/inxt-edge"
 
-- name: Remove the releases
-  ansible.builtin.file:
-    path: "{{ inxt_home }}"
-    state: absent
+- name: Remove the units
+  ansible.builtin.shell: # noqa: command-instead-of-module
+    cmd: |
+      set -e
+      cd /etc/systemd/system
+      systemctl disable --now inxt-edge
+      if test -e inxt-hosting.service; then
+        systemctl disable --now inxt-hosting
+        {{ inxt_current | quote }}/bin/inxt edge runtime --end-all
+      fi
+      rm -f inxt-edge.service inxt-hosting.service
+      systemctl daemon-reload
+    removes: /etc/systemd/system/inxt-edge.service
+  when: inxt_service == 'systemd'
+
+- name: Unload and delete the AppArmor profile
+  ansible.builtin.shell:
+    cmd: apparmor_parser --remove /etc/apparmor.d/inxt-edge; rm /etc/apparmor.d/inxt-edge
+    removes: /etc/apparmor.d/inxt-edge
+
+- name: Remove the releases and the command
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      if test /usr/local/bin/inxt -ef {{ inxt_current | quote }}/bin/inxt; then rm /usr/local/bin/inxt; fi
+      rm -rf {{ inxt_home | quote }}
+    removes: "{{ inxt_home }}"
 
 - name: Remove identity, content and settings
   ansible.builtin.file:

@@ -7,16 +7,13 @@
     owner: root
     group: root
     mode: "0755"
-  register: inxt_unit
-  when: inxt_action == 'install'
+  register: inxt_script
 
-- name: Restart the edge
-  ansible.builtin.command: "{{ inxt_home }}/inxt-edge restart"
-  changed_when: true
-  when: inxt_action == 'restart' and not ansible_check_mode
-
-- name: Stop the edge
-  ansible.builtin.command: "{{ inxt_home }}/inxt-edge stop"
-  changed_when: true
-  failed_when: false
-  when: inxt_action == 'remove' and not ansible_check_mode
+# The exit code 1 means that the edge runs already.
+- name: Start the edge
+  ansible.builtin.command:
+    argv: ["{{ inxt_home }}/inxt-edge", "{{ 'restart' if inxt_is_outdated or inxt_script.changed else 'start' }}"]
+  register: inxt_start
+  changed_when: inxt_start.rc == 0
+  failed_when: inxt_start.rc > 1
+  when: not ansible_check_mode

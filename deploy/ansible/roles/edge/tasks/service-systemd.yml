@@ -1,63 +1,24 @@
 ---
-- name: Install the unit
-  when: inxt_action == 'install'
-  block:
-    - name: Find out whether AppArmor restricts user namespaces
-      ansible.builtin.command: grep -qsx 1 /proc/sys/kernel/apparmor_restrict_unprivileged_userns
-      register: inxt_restriction
-      changed_when: false
-      failed_when: false
-      check_mode: false
-    - name: Write the AppArmor profile
-      ansible.builtin.copy:
-        src: "{{ role_path }}/../../../apparmor/inxt-edge"
-        dest: /etc/apparmor.d/inxt-edge
-        owner: root
-        group: root
-        mode: "0644"
-      register: inxt_profile
-      when: inxt_restriction.rc == 0
-    - name: Load the AppArmor profile
-      ansible.builtin.shell: |
-        {{ 'false' if inxt_profile.changed else 'grep -q "^inxt-edge " /sys/kernel/security/apparmor/profiles' }} && exit
-        apparmor_parser --replace /etc/apparmor.d/inxt-edge && echo loaded
-      register: inxt_loaded
-      changed_when: inxt_loaded.stdout != ''
-      when: inxt_restriction.rc == 0
-    - name: Write the unit
-      ansible.builtin.copy:
-        src: "{{ role_path }}/../../../systemd/inxt-edge.service"
-        dest: /etc/systemd/system/inxt-edge.service
-        owner: root
-        group: root
-        mode: "0644"
-      register: inxt_unit
-    - name: Enable the unit
-      ansible.builtin.systemd:
-        name: inxt-edge
-        enabled: true
-        daemon_reload: "{{ inxt_unit.changed }}"
+# The role installs these files once, and `inxt edge upgrade` replaces them with those of each release.
+- name: Install the AppArmor profile
+  ansible.builtin.shell:
+    cmd: >-
+      apparmor_parser --replace {{ inxt_shipped }}/apparmor/inxt-edge &&
+      install -m 644 {{ inxt_shipped }}/apparmor/inxt-edge /etc/apparmor.d/
+    creates: /etc/apparmor.d/inxt-edge
+  register: inxt_profile
+  when: "'apparmor' in inxt_host.stdout_lines"
 
-- name: Restart the unit
+- name: Install the unit
+  ansible.builtin.command:
+    cmd: install -m 644 {{ inxt_shipped }}/systemd/inxt-edge.service /etc/systemd/system/
+    creates: /etc/systemd/system/inxt-edge.service
+  register: inxt_unit
+
+- name: Start the edge
   ansible.builtin.systemd:
     name: inxt-edge
-    state: restarted
-  when: inxt_action == 'restart'
-
-- name: Remove the unit
-  when: inxt_action == 'remove'
-  block:
-    - name: Stop the unit
-      ansible.builtin.systemd:
-        name: inxt-edge
-        state: stopped
-        enabled: false
-      failed_when: false
-    - name: Unload and delete the AppArmor profile
-      ansible.builtin.shell:
-        cmd: apparmor_parser --remove /etc/apparmor.d/inxt-edge; rm /etc/apparmor.d/inxt-edge
-        removes: /etc/apparmor.d/inxt-edge
-    - name: Delete the unit
-      ansible.builtin.file:
-        path: /etc/systemd/system/inxt-edge.service
-        state: absent
+    enabled: true
+    daemon_reload: "{{ inxt_unit.changed }}"
+    state: "{{ 'restarted' if inxt_is_outdated or inxt_profile.changed else 'started' }}"
+  when: not (ansible_check_mode and inxt_unit is changed)

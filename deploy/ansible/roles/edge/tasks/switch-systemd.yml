@@ -1,0 +1,21 @@
+---
+# The command of the new release runs, as under apt. On a new host, it only installs the release and links `inxt`.
+- name: Run inxt edge upgrade
+  ansible.builtin.shell: |
+    set -e
+    release={{ inxt_unpacked | quote }}
+    "$release/bin/inxt" edge upgrade "$release" {{ inxt_upgrade_options | map('quote') | join(' ') }} 2>&1
+    ln -sfn "$(readlink -f {{ inxt_current | quote }})" "$release/installed"
+  environment:
+    NO_COLOR: "1"
+    TERM: dumb
+  register: inxt_upgrade
+  changed_when: inxt_upgrade.rc == 0
+  failed_when: false
+
+# On a new host, the command would advise a set-up that the role is about to make.
+- name: Show the result of the upgrade
+  ansible.builtin.debug:
+    msg: "{{ (inxt_upgrade.stdout_lines + inxt_upgrade.stderr_lines) | select | list }}"
+  failed_when: inxt_upgrade.rc != 0
+  when: inxt_upgrade.rc != 0 or 'configured' in inxt_host.stdout_lines
