@@ -4,7 +4,8 @@
 // project (inxt.json), the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs
 // elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
 
-import { Fault, isFault } from '../base/fault.ts'
+import { basename, dirname } from 'node:path'
+import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
 import {
@@ -60,7 +61,15 @@ export async function findNetwork(
 ): Promise<Network> {
   const network = await withOptions(options)
   await offerWalletFile(network.addresses, walletFileOf(options, network))
+  await findOwnEdge(network)
   return network
+}
+
+/** The profile of a server names the key in its data folder. Other machines do not load the settings of edges. */
+async function findOwnEdge({ walletFile }: Network): Promise<void> {
+  if (basename(walletFile) !== 'operator.json') return
+  const { ownSettings } = await import('./commands/network/own-edge.ts')
+  await ownSettings({ data: dirname(walletFile), json: false }).catch(withoutFault)
 }
 
 async function withOptions(options: NetworkOptions): Promise<Network> {

@@ -3,10 +3,12 @@
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../base/fault.ts'
 import { measureMachine } from '../base/io/measure-machine.ts'
+import { useOwnEdge } from '../base/io/own-edge.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
 import { privateDefaults } from '../config/private-defaults.ts'
 import { earlierFormatOf } from '../daemon/io/folder-format.ts'
+import { ownEdgeOf } from '../daemon/own-edge.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
@@ -20,7 +22,10 @@ export interface EdgeOptions extends PrintOptions {
   set: string[]
 }
 
-/** Also offers the edge its local secret. Faults: input/invalid without a folder, config/invalid, config/unreadable. */
+/**
+ * Also makes this process call the edge at its listeners, with its local secret. Faults: input/invalid without a
+ * folder, config/invalid, config/unreadable.
+ */
 export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings & { data: string }> {
   const { data } = options
   if (data === undefined) {
@@ -41,6 +46,7 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       },
     )
   }
+  useOwnEdge(ownEdgeOf(given.settings))
   offerEdgeSecret(data, given.settings)
   return { data, ...given }
 }

@@ -3,11 +3,9 @@
 import { type Fault, isFault, withoutFault } from '../base/fault.ts'
 import type { NetworkCheckOptions } from '../client/checks/check-network.ts'
 import { chainOrFault, usualRoots } from '../client/checks/diagnose.ts'
-import { reachedAt, type Viewpoint } from '../client/checks/zone-path.ts'
+import type { Viewpoint } from '../client/checks/zone-path.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
 import type { Settings } from '../config/all-settings.ts'
-import { overlayListenAddress } from '../daemon/edge-context.ts'
-import { edgeUrls, isEdgeUrls, parseEdgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { withUsualPaths } from './commands/edge/settings-file.ts'
 import {
   type AccountOptions,
@@ -28,7 +26,7 @@ export async function openForChecks(
   options: Options,
   stack: AsyncDisposableStack,
 ): Promise<NetworkCheckOptions> {
-  const { suffix, rpc } = await findNetwork(options)
+  const { suffix } = await findNetwork(options)
   const server = await edgeSettings(withUsualPaths({ preset: 'internet', set: [], ...options })).catch(
     withoutFault,
   )
@@ -36,8 +34,7 @@ export async function openForChecks(
     server?.settings['edge.suffix'] === suffix
       ? viewpointOf(server.settings, options.roots)
       : { roots: options.roots?.split(',') ?? usualRoots }
-  const endpoints = endpointsFrom(viewpoint, rpc)
-  const reached = { ...options, patience, ...(endpoints !== rpc && { rpc: endpoints }) }
+  const reached = { ...options, patience }
   // A profile may have no endpoint, and its edges can be checked all the same.
   const chain = tryChain(reached, stack).catch(error => {
     if (isFault(error, 'input/invalid')) return error
@@ -48,15 +45,7 @@ export async function openForChecks(
 }
 
 export function viewpointOf(settings: Settings, roots = settings['domains.roots']): Viewpoint {
-  const listening = overlayListenAddress(settings)
-  const listensAt = listening === '0.0.0.0' ? '127.0.0.1' : listening
-  return { roots: roots.split(','), own: { address: settings['edge.address'], listensAt } }
-}
-
-/** Returns the endpoints with the address at which this machine reaches its own edge. */
-export function endpointsFrom(viewpoint: Viewpoint, rpc: string): string {
-  if (!isEdgeUrls(rpc)) return rpc
-  return edgeUrls(parseEdgeUrls(rpc).map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) })))
+  return { roots: roots.split(','), ownAddress: settings['edge.address'] }
 }
 
 export function tryChain(options: AccountOptions, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {

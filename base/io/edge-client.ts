@@ -20,7 +20,7 @@ import {
 import { upgrade } from './http-upgrade.ts'
 import { proofHeaders } from './key-proofs.ts'
 import { secretHeaders } from './local-secret.ts'
-import { dialEdge, type EdgePlace, edgeOrigin } from './pinned/dial.ts'
+import { dialEdge, type EdgePlace, edgeOrigin, reachedPlace } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { graceMs, MultiplexedConnection } from './pinned/multiplexed-connection.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
@@ -70,7 +70,7 @@ export async function callEdge<R extends JsonRoute>(
     target: targetOf(route, call),
     headers: {
       ...(await proofHeaders(edge)),
-      ...(await secretHeaders(edge, route.path)),
+      ...(await secretHeaders(reachedPlace(edge), route.path)),
       ...(authorization !== undefined && { authorization }),
       ...(isJson && { 'content-type': 'application/json' }),
     },
@@ -197,7 +197,12 @@ export async function requestEdge(
   const isPrivate = options.body?.length || options.headers?.['authorization'] || options.headers?.['cookie']
   if (edge.lacksKey && peerKey === undefined && edge.connect === undefined && isPrivate)
     throw new Error('the key of this edge is unknown, because the registry could not be read')
-  return through.request(url, { ...options, stream: options.stream ?? (await edge.connect?.()) })
+  const stream = options.stream ?? (await edge.connect?.())
+  const hasOwnConnection = stream !== undefined || options.connect !== undefined
+  return through.request(hasOwnConnection ? url : edgeOrigin(reachedPlace(edge)) + target, {
+    ...options,
+    stream,
+  })
 }
 
 /** False means that the edge has proved its key in a handshake. Fault net/unreachable. */
@@ -217,7 +222,8 @@ export async function upgradeAt(
   timeoutMs = dialMs,
 ): Promise<Duplex> {
   try {
-    const socket = (await openPinned(edge, timeoutMs)) ?? createConnection(edge.httpPort, edge.address)
+    const { address, httpPort } = reachedPlace(edge)
+    const socket = (await openPinned(edge, timeoutMs)) ?? createConnection(httpPort, address)
     const fields = { ...headers, upgrade: protocol }
     return await upgrade(socket, edgeOrigin(edge) + target, fields, AbortSignal.timeout(timeoutMs))
   } catch (cause) {

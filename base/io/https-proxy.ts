@@ -14,6 +14,7 @@ import { entriesUpTo } from '../cache-bound.ts'
 import { isInNetworks, parseIpNetwork } from '../ip-address.ts'
 import { listenAddressText } from './listen.ts'
 import { http } from './node-http.ts'
+import { isOwnEdge } from './own-edge.ts'
 import { reportBypass } from './proxy-warning.ts'
 
 const loopback = ['localhost', '127.0.0.0/8', '::1']
@@ -36,7 +37,8 @@ export function ignoreProxy(): void {
 /** Returns the proxy as the environment spells it. Lower case wins, as in curl. */
 export function proxyFor(host: string, port: number, env = process.env): string | undefined {
   const proxy = (env['https_proxy'] || env['HTTPS_PROXY'])?.trim()
-  if (isIgnored || !proxy || bypassed.has(`${proxy} ${host} ${port}`)) return undefined
+  if (isIgnored || !proxy || isOwnEdge(host, port) || bypassed.has(`${proxy} ${host} ${port}`))
+    return undefined
   const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/)
   return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port))
     ? undefined

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
+import { useOwnEdge } from '../../base/io/own-edge.ts'
 import { checkCertificate, checkPages, visitHost } from '../../client/checks/visit-host.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
 
@@ -24,7 +25,9 @@ test('a visit judges the certificate and the page that the server sends', async 
     overlayPort: 0,
     pid: 0,
   }
-  const visit = (name = host) => visitHost(name, edge, '127.0.0.1')
+  const ports = [{ registered: httpsPort, listening: httpsPort }]
+  useOwnEdge({ address: edge.address, hasAddress: false, listensAt: '127.0.0.1', ports })
+  const visit = (name = host) => visitHost(name, edge)
   const states = () => [false, true].map(needsPage => checkPages([seen], () => needsPage)[0]!.state)
   let seen = await visit()
   assert.match(seen.certificate!.what, /does not trust the issuer/)

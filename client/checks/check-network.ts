@@ -22,7 +22,7 @@ import { agreedServing } from './named-edges.ts'
 import { checkPrivacy } from './privacy.ts'
 import { ReaderPath } from './reader-path.ts'
 import { changesFail, unknown } from './verdict.ts'
-import { reachedAt, type Viewpoint, ZonePath } from './zone-path.ts'
+import { type Viewpoint, ZonePath } from './zone-path.ts'
 
 export interface NetworkCheckOptions {
   readonly network: Network
@@ -49,11 +49,10 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const { network, chain, viewpoint, site, domain } = options
   const { suffix, edges } = network
   using path = new ZonePath(viewpoint)
-  const reporting = reportsFrom(viewpoint, network)
+  const reporting = reportsOf(network)
   const helping = reporting.then(reports => {
     const live = reports.filter(({ status }) => status !== undefined)
-    const { edge } = live.find(({ edge, status }) => status!.serving.includes(edge.address)) ?? live[0] ?? {}
-    return edge && { ...edge, address: reachedAt(viewpoint, edge.address) }
+    return (live.find(({ edge, status }) => status!.serving.includes(edge.address)) ?? live[0])?.edge
   })
   const [reports, helper, parent, hosts, frozen] = await Promise.all([
     reporting,
@@ -87,7 +86,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const ofEdges = checkEdges(
     reports,
     isDevnet(network),
-    isWhole ? viewpoint.own?.address : undefined,
+    isWhole ? viewpoint.ownAddress : undefined,
     covered,
     site,
   )
@@ -116,16 +115,12 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
 
 const withOnly = (site: string | undefined): ChosenHosts => ({ ...noHosts, sites: site ? [site] : [] })
 
-async function reportsFrom(viewpoint: Viewpoint, { edges }: Network): Promise<EdgeReport[]> {
-  const ask = async (asked: Network['edges']): Promise<EdgeReport[]> => {
-    const reached = asked.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
-    return (await edgeReports({ edges: reached })).map(({ status }, i) => ({ edge: asked[i]!, status }))
-  }
-  const first = await ask(edges)
+async function reportsOf({ edges }: Network): Promise<readonly EdgeReport[]> {
+  const first = await edgeReports({ edges })
   const live = first.flatMap(({ edge, status }) => (status === undefined ? [] : edge))
   if (live.length === edges.length) return first
   // The others may have noticed the silent edge while it was awaited.
-  const later = await ask(live)
+  const later = await edgeReports({ edges: live })
   return first.map(report => later.find(({ edge, status }) => edge === report.edge && status) ?? report)
 }
 

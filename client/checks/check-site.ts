@@ -22,14 +22,13 @@ import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
 import { findUnnamed } from './named-edges.ts'
 import { affecting } from './verdict.ts'
-import { reachedAt } from './zone-path.ts'
 
 const dayMs = 86_400_000
 const refusalHint = "The site is on the operator's deny list there. Only the operator can change that."
 
 export async function checkSite(options: NetworkCheckOptions, site: string): Promise<CheckResult[]> {
-  const { network, chain, viewpoint } = options
-  const edges = network.edges.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
+  const { network, chain } = options
+  const { edges } = network
   const [own, { checks, reports }] = await Promise.all([
     isFault(chain) ? [] : checkName(chain, edges, site),
     checkNetwork({ ...options, site }),

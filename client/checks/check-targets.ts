@@ -13,11 +13,9 @@ import { PrivateEdges } from '../io/private-edges.ts'
 import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { readersFail } from './verdict.ts'
-import { reachedAt, type Viewpoint } from './zone-path.ts'
 
 interface TargetSource extends HealthFilter {
   readonly chain: OpenChain
-  readonly viewpoint: Viewpoint
   readonly reports: readonly EdgeReport[]
   /** Domains whose records are read if there is no key to sign with. */
   readonly domains: readonly string[]
@@ -28,27 +26,21 @@ const changesShown = 4
 
 /** Returns no results for edges of an earlier release. Never asks for a passphrase. */
 export async function checkTargets(source: TargetSource): Promise<CheckResult[]> {
-  const { chain, viewpoint, reports, site, domain, domains } = source
+  const { chain, reports, site, domain, domains } = source
   const able = reports.flatMap(({ edge, status }) =>
     status?.features?.includes('health-checks') ? edge : [],
   )
   if (able.length === 0) return []
-  const reached = <Edge extends { readonly address: string }>(edges: readonly Edge[]): Edge[] =>
-    edges.map(edge => ({ ...edge, address: reachedAt(viewpoint, edge.address) }))
   const isWhole = site === undefined && domain === undefined
   try {
     if (domain !== undefined || !(await signsSilently(chain))) {
-      const ofDomains = await Promise.all(domains.map(one => readDomainHealth(reached(able), one)))
+      const ofDomains = await Promise.all(domains.map(one => readDomainHealth(able, one)))
       const unread = site === undefined ? [] : unreadFailures(reports)
       return [...targetResults(ofDomains.flat(), isWhole), ...unread]
     }
     await using channel = await PrivateEdges.open(chain)
     const { edges, holder } = channel.wayTo(able)
-    const { targets } = await surveyHealth({
-      wallet: await chain.usedWallet(),
-      edges: reached(edges),
-      holder,
-    })
+    const { targets } = await surveyHealth({ wallet: await chain.usedWallet(), edges, holder })
     return targetResults(
       targets.filter(one => isWhole || one.site === site),
       isWhole,

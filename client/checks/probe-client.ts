@@ -5,6 +5,7 @@ import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node
 import { probePaddingBytes, probePath } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../base/io/http-client.ts'
+import { visitedAt } from '../../base/io/own-edge.ts'
 
 export interface ProbeTarget {
   readonly address: string
@@ -117,7 +118,7 @@ export class ProbeClient {
     if (port === 0) return undefined
     const startedAt = realClock.now()
     return new Promise(resolve => {
-      const socket = connect({ host: this.#target().address, port, timeout: timeoutMs })
+      const socket = connect({ ...visitedAt(this.#target().address, port), timeout: timeoutMs })
       socket.on('connect', () => {
         this.#handshakesMs = [realClock.now() - startedAt, ...this.#handshakesMs].slice(0, handshakesMax)
         resolve(socket.setTimeout(0))

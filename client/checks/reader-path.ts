@@ -5,6 +5,7 @@ import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isBehindNat } from '../../base/io/own-edge.ts'
 import { isServerOfSuffix, pairHosts } from '../../base/name-server-pair.ts'
 import { needsGlue } from '../../registry-contract/names/name-servers.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
@@ -28,13 +29,7 @@ import { findFrontFault } from './front-fault.ts'
 import { glueAdvice, glueChanges } from './glue.ts'
 import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
 import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
-import {
-  type NameServerAddress,
-  reachedAt,
-  type Viewpoint,
-  type ZoneAnswers,
-  type ZonePath,
-} from './zone-path.ts'
+import type { NameServerAddress, Viewpoint, ZoneAnswers, ZonePath } from './zone-path.ts'
 
 export interface ReaderPathOptions {
   readonly suffix: string
@@ -122,7 +117,7 @@ export class ReaderPath {
 
   #zoneResults(): CheckResult[] {
     const { path, helper, viewpoint } = this.#options
-    const isTrusted = path.reachesRoots || helper === undefined || viewpoint.own !== undefined
+    const isTrusted = path.reachesRoots || helper === undefined || viewpoint.ownAddress !== undefined
     if (this.#reachesDns || isTrusted || this.#zones.length === 0) return this.#zones
     const what = 'this machine cannot reach any name server, not even the root servers'
     const hint = 'Its network may block port 53. Run this command elsewhere.'
@@ -258,7 +253,7 @@ export class ReaderPath {
   }
 
   async #visit({ host, site }: Target, zone: ZoneAnswers): Promise<Visit[]> {
-    const { edges, serving, helper, viewpoint, needsPage, suffix } = this.#options
+    const { edges, serving, helper, needsPage, suffix } = this.#options
     const call = { query: { name: site ? `${site}.${suffix}` : host }, timeoutMs: 2000 }
     const { candidates = [] } =
       (helper && (await callEdge(helper, edgeApi.why, call).catch(withoutFault))) ?? {}
@@ -288,12 +283,10 @@ export class ReaderPath {
     const visited = (chosen.length > 0 ? chosen : at(serving)).slice(0, edgesMax)
     const fronts = atBrowserPorts(edges)
     const visits = visited.map(async edge => {
-      const address = reachedAt(viewpoint, edge.address)
-      // Behind NAT, a server reaches its own edge only at the listen address.
-      const front = address === edge.address ? fronts[edges.indexOf(edge)]! : edge
-      const visit = await visitHost(host, front, address)
+      const front = isBehindNat(edge.address, edge.httpPort) ? edge : fronts[edges.indexOf(edge)]!
+      const visit = await visitHost(host, front)
       if (site === undefined || !visit.page?.status) return visit
-      const fault = await findFrontFault({ ...edge, address }, { ...front, address }, site, suffix, host)
+      const fault = await findFrontFault(edge, front, site, suffix, host)
       return { ...visit, isStale: fault === 'stale' }
     })
     return Promise.all(visits)

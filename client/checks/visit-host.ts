@@ -3,6 +3,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
+import { isBehindNat, visitedAt } from '../../base/io/own-edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -32,12 +33,8 @@ const pageMs = 5000
 const lastShare = 1 / 6
 
 /** `address` is where this machine reaches the edge. Never throws. */
-export async function visitHost(
-  host: string,
-  edge: NetworkEdge,
-  address = edge.address,
-  totalMs = pageMs,
-): Promise<Visit> {
+export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageMs): Promise<Visit> {
+  const { address } = edge
   const request = async (stream?: TLSSocket) => {
     const startedAt = performance.now()
     const unused = stream ? [stream] : []
@@ -47,7 +44,8 @@ export async function visitHost(
       return next
     }
     const limits = { totalMs, connectMs, ...(stream && { connect }) }
-    const page = await requestPage({ ...edge, address, peerKey: undefined }, host, '/', '', limits)
+    const isFromOutside = !isBehindNat(address, edge.httpPort)
+    const page = await requestPage({ ...edge, peerKey: undefined, isFromOutside }, host, '/', '', limits)
     return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }
@@ -93,7 +91,8 @@ async function shakeHands(
 ): Promise<TLSSocket | { why: string; isConnected: boolean }> {
   let isConnected = false
   try {
-    const socket = await openTcp(host, port, AbortSignal.timeout(connectMs))
+    const visited = visitedAt(host, port)
+    const socket = await openTcp(visited.host, visited.port, AbortSignal.timeout(connectMs))
     isConnected = true
     // The certificate is judged afterwards, so that the result can say what is wrong with it.
     const options = { host, servername, ALPNProtocols: ['http/1.1'], rejectUnauthorized: false }

@@ -27,12 +27,8 @@ import { asWarning, readersFail } from './verdict.ts'
 /** The machine from which the checks are made. */
 export interface Viewpoint {
   readonly roots: readonly string[]
-  /** Local edge. Behind NAT, it may be reachable only at its listen address. */
-  readonly own?: { readonly address: string; readonly listensAt: string } | undefined
-}
-
-export function reachedAt({ own }: Viewpoint, address: string): string {
-  return address === own?.address ? own.listensAt : address
+  /** Public address of the edge on this machine. */
+  readonly ownAddress?: string | undefined
 }
 
 export interface ZoneAnswers {
@@ -193,9 +189,8 @@ export class ZonePath implements Disposable {
     isSigned: boolean,
   ): Promise<ServerAnswers | ServerFault | undefined> {
     const { address, port } = at
-    const server = reachedAt(this.#viewpoint, address)
     const query = (name: string, type: number): Promise<Message> =>
-      queryDns({ server, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned })
+      queryDns({ server: address, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned })
     try {
       const [soa, keys, caa, ...found] = await Promise.all([
         query(zone, types.SOA),

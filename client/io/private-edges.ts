@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream'
 import { fromHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type EdgeEndpoint, endpointOf, isEarlierEdge } from '../../base/io/edge-client.ts'
+import { reachedAt } from '../../base/io/own-edge.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
@@ -92,7 +93,7 @@ export class PrivateEdges implements AsyncDisposable {
       import('../../overlay/io/peer-channel.ts'),
     ])
     const addresses = new Map(
-      this.#registered.map(edge => [peerOf(edge.peerKey), { host: edge.address, port: edge.overlayPort }]),
+      this.#registered.map(edge => [peerOf(edge.peerKey), reachedAt(edge.address, edge.overlayPort)]),
     )
     const channel = new PeerChannel({ addressOf: peer => addresses.get(peer), onBug() {} })
     await channel.attach(

@@ -77,7 +77,7 @@ async function warnOfFailure(
   const { hostname } = new URL(url)
   const plain = await requestPage(edge, hostname)
   // The edge redirects to HTTPS without contacting the origin.
-  const page = plain.status === 308 ? (await visitHost(hostname, edge, edge.address, pageMs)).page : plain
+  const page = plain.status === 308 ? (await visitHost(hostname, edge, pageMs)).page : plain
   if (page === undefined)
     return onWarning?.(
       `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,

@@ -4,6 +4,7 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, DeadlineError, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
+import { visitedAt } from '../../base/io/own-edge.ts'
 import { sendAsSmokeTest } from '../../base/smoke-test-paths.ts'
 
 export interface PageAnswer {
@@ -72,7 +73,8 @@ async function requestOnce(
     // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
     if (response.status === 421 && edge.peerKey !== undefined) {
       const signal = AbortSignal.timeout(request.totalMs)
-      const socket = await openTcp(edge.address, edge.httpsPort || 443, signal)
+      const visited = visitedAt(edge.address, edge.httpsPort || 443)
+      const socket = await openTcp(visited.host, visited.port, signal)
       const stream = await startTls(socket, { servername: host }, signal)
       response = await client.request(`http://${host}${path}`, { ...request, stream })
     }

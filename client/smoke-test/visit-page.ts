@@ -2,6 +2,7 @@
 
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
+import { visitedAt } from '../../base/io/own-edge.ts'
 import { redirectToFollow } from '../../base/smoke-test-paths.ts'
 import type { Page } from './choose-pages.ts'
 import { type PageAnswer, pageMs, requestPage } from './request-page.ts'
@@ -57,7 +58,8 @@ function requestOverHttps(
   const connect = async () => {
     const signal = AbortSignal.timeout(totalMs)
     try {
-      return await startTls(await openTcp(address, httpsPort, signal), options, signal)
+      const visited = visitedAt(address, httpsPort)
+      return await startTls(await openTcp(visited.host, visited.port, signal), options, signal)
     } catch (error) {
       throw new Error(`HTTPS fails: ${(error as Error).message}`)
     }

@@ -50,9 +50,10 @@ import {
 import { expiryOfInvitation, ghostMark } from '../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
-import { overlayListenAddress, type StorageContext } from '../edge-context.ts'
+import type { StorageContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
 import { needsPlainCalls } from '../http/plain-calls.ts'
+import { ownEndpoint } from '../own-edge.ts'
 import type { Caller } from '../privacy/key-check.ts'
 import { answerRead, type ReadParts } from './client-reads.ts'
 import { chainFile, checkChainFiles, watchChainFiles } from './damaged-chain.ts'
@@ -170,11 +171,7 @@ export class BuiltIn implements Rpc {
   /** URLs of the chain for other processes on this machine. */
   get url(): string {
     const { settings } = this.#parts.context
-    const own = {
-      peerKey: this.#self,
-      address: overlayListenAddress(settings),
-      httpPort: settings['http.port'],
-    }
+    const own = { ...ownEndpoint(settings), peerKey: this.#self }
     return edgeUrls(distinctPeers([own, ...this.#parts.copy.confirmed.edges]))
   }
 

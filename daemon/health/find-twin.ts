@@ -72,7 +72,7 @@ export async function findAnswering(
   others: readonly EdgeEndpoint[],
 ): Promise<string | undefined> {
   const ask = ({ address, httpPort }: EdgeEndpoint) =>
-    callEdge({ address, httpPort }, edgeApi.status, { timeoutMs }).catch(withoutFault)
+    callEdge({ address, httpPort, isFromOutside: true }, edgeApi.status, { timeoutMs }).catch(withoutFault)
   const [own, ...views] = await Promise.all([last, ...sample(realRandom, others, witnessesMax)].map(ask))
   if (own?.peer === peer) return own.address
   const moved = views

@@ -24,7 +24,7 @@ export function needsPlainCalls(context: Context): Promise<boolean> {
 async function tryOwnAddress({ settings, log }: Context): Promise<boolean> {
   const own = { address: settings['edge.address'], ...publicPorts(settings) }
   try {
-    ;(await dialEdge(own, AbortSignal.timeout(3000)))?.destroy()
+    ;(await dialEdge({ ...own, isFromOutside: true }, AbortSignal.timeout(3000)))?.destroy()
     return false
   } catch (error) {
     // Only this status shows that the request arrived without its Upgrade. A stranger could cause a timeout.

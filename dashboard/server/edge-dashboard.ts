@@ -4,6 +4,7 @@
 import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { publicPorts } from '../../config/public-ports.ts'
+import { ownEdgeOf } from '../../daemon/own-edge.ts'
 import type { Dashboard } from './dashboard-api.ts'
 import { TeamProcess } from './team-process.ts'
 
@@ -35,7 +36,7 @@ export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: 
     return createDashboard(() => findEdges(options), options, await readPageFiles())
   }
   let opened: Promise<Dashboard> | undefined
-  const team = new TeamProcess({ ...options, servers: [], isTeamAddress: true })
+  const team = new TeamProcess({ ...options, servers: [], isTeamAddress: true, ownEdge: ownEdgeOf(settings) })
   return {
     forTeam: request => team.answer(request),
     async handler(request) {

@@ -2,16 +2,19 @@
 
 import { once } from 'node:events'
 import { ignoreProxy } from '../../base/io/https-proxy.ts'
+import { useOwnEdge } from '../../base/io/own-edge.ts'
+import { reachedPlace } from '../../base/io/pinned/dial.ts'
 import { offerEdgeSecretAt } from '../../cli/offer-edge-secret.ts'
 import { findEdges } from '../../cli/open-chain.ts'
-import type { DashboardOptions } from './dashboard-options.ts'
 import { startDashboard } from './start.ts'
+import type { TeamOptions } from './team-process.ts'
 
 ignoreProxy()
 const ended = Promise.race(['disconnect', 'SIGINT', 'SIGTERM'].map(event => once(process, event)))
-const [options] = (await once(process, 'message')) as [DashboardOptions]
+const [options] = (await once(process, 'message')) as [TeamOptions]
+useOwnEdge(options.ownEdge)
 const [own] = options.knownEdges ?? []
-if (own !== undefined && options.data !== undefined) offerEdgeSecretAt(options.data, own)
+if (own !== undefined && options.data !== undefined) offerEdgeSecretAt(options.data, reachedPlace(own))
 const server = await startDashboard({ address: '127.0.0.1', port: 0 }, () => findEdges(options), options)
 process.send!(server.port)
 await ended

@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../base/fault.ts'
 import { envWithCompileCache } from '../../base/io/compile-cache.ts'
+import type { OwnEdge } from '../../base/io/own-edge.ts'
 import { notSignedIn } from '../../daemon/http/team-dashboard.ts'
 import { forwardRequest } from '../../edge/io/forward-request.ts'
 import type { StreamRequest } from '../../edge/io/serve-stream.ts'
@@ -17,6 +18,10 @@ const program = fileURLToPath(new URL('./team-main.ts', import.meta.url))
 /** An open page sends a request at least once a minute, also in the background. */
 const idleMs = 10 * 60_000
 
+export interface TeamOptions extends DashboardOptions {
+  readonly ownEdge: OwnEdge
+}
+
 interface Running {
   readonly child: ChildProcess
   readonly port: Promise<number>
@@ -24,11 +29,11 @@ interface Running {
 }
 
 export class TeamProcess {
-  readonly #options: DashboardOptions
+  readonly #options: TeamOptions
   #files: PageFiles | undefined
   #running: Running | undefined
 
-  constructor(options: DashboardOptions) {
+  constructor(options: TeamOptions) {
     this.#options = options
   }
 

@@ -8,6 +8,7 @@ import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { createConnection, isIPv6 } from 'node:net'
 import { Fault, isFault } from '../../base/fault.ts'
+import { reachedAt } from '../../base/io/own-edge.ts'
 import { checkUdpBytesMax } from '../authoritative/own-checks.ts'
 import { classes, typeText } from '../wire/codes.ts'
 import { optRecord } from '../wire/edns.ts'
@@ -34,7 +35,9 @@ export interface DnsQuery {
 const sendsMax = 3
 
 /** Returns the answer, whatever its rcode. Throws Fault `net/unreachable` without one, `name/invalid` for the name. */
-export async function queryDns(options: DnsQuery): Promise<Message> {
+export async function queryDns(asked: DnsQuery): Promise<Message> {
+  const { host: server, port } = reachedAt(asked.server, asked.port)
+  const options = { ...asked, server, port }
   const deadline = AbortSignal.timeout(options.timeoutMs)
   const query = queryFor(options)
   const answer = await queryUdp(options, query, deadline)

@@ -10,6 +10,7 @@ import { entriesUpTo } from '../../cache-bound.ts'
 import { upgrade } from '../http-upgrade.ts'
 import { openTcp, startTls } from '../https-proxy.ts'
 import { listenAddressText } from '../listen.ts'
+import { reachedAt } from '../own-edge.ts'
 import {
   isPinned,
   pinnedOptions,
@@ -31,6 +32,8 @@ export interface EdgePlace {
   readonly ownKey?: KeyObject | undefined
   /** Lets the edge choose HTTP/2, which `alpnProtocol` of the connection then shows. */
   readonly offersHttp2?: boolean
+  /** Calls the public address even on the edge's own server, where a proxy or another machine may answer. */
+  readonly isFromOutside?: boolean
 }
 
 type Attempt<T> = (signal: AbortSignal) => Promise<T>
@@ -41,6 +44,13 @@ const workingPorts = new LRUCache<string, number>(entriesUpTo(10_000))
 
 export function edgeOrigin({ address, httpPort }: EdgePlace): string {
   return `http://${listenAddressText({ address, port: httpPort })}`
+}
+
+/** Returns the place to which this process connects. It differs only on the server of the edge. */
+export function reachedPlace(edge: EdgePlace, port = edge.httpPort): Pick<EdgePlace, 'address' | 'httpPort'> {
+  if (edge.isFromOutside) return { address: edge.address, httpPort: port }
+  const reached = reachedAt(edge.address, port)
+  return { address: reached.host, httpPort: reached.port }
 }
 
 class WrongKey extends Error {
@@ -114,15 +124,16 @@ async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Pro
   const offered = edge.offersHttp2 ? pinnedProtocols : [pinnedProtocol]
   // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
   const ALPNProtocols = port === edge.httpPort ? [...offered, '\r\n\r\n\n\n'] : offered
+  const reached = reachedPlace(edge, port)
   let socket = await startTls(
-    await openTcp(address, port, signal),
+    await openTcp(reached.address, reached.httpPort, signal),
     { ...options, ALPNProtocols },
     signal,
   ).catch(() => undefined)
   if (socket === undefined || !isPinned(socket)) {
     socket?.destroy()
     if (signal.aborted) throw new Error('the handshake timed out')
-    const tcp = await openTcp(address, port, signal)
+    const tcp = await openTcp(reached.address, reached.httpPort, signal)
     try {
       // The outer layer protects nothing, so any certificate will do.
       const outer = port === edge.httpPort ? tcp : await startTls(tcp, { rejectUnauthorized: false }, signal)

@@ -10,7 +10,7 @@ import { readResponse } from '../../api/response.ts'
 import { entriesUpTo } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 import { createHttpClient } from '../http-client.ts'
-import { type EdgePlace, edgeOrigin, UnprovenEdge } from './dial.ts'
+import { type EdgePlace, edgeOrigin, reachedPlace, UnprovenEdge } from './dial.ts'
 
 /** The parameter of the request for the chain, and the name of the service on the channel. */
 export const plainQuestion = 'plain-http'
@@ -39,7 +39,7 @@ export async function requirePlainConsent(
 ): Promise<undefined> {
   if (consents.has(peerKey)) return
   const question = { id: randomUUID(), method: 'inxt_addresses', params: [plainQuestion] }
-  const { status, body } = await client.request(edgeOrigin(edge) + chainApi.rpc.path, {
+  const { status, body } = await client.request(edgeOrigin(reachedPlace(edge)) + chainApi.rpc.path, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(question),

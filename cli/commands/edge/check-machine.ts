@@ -23,9 +23,10 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { contentSettings } from '../../../config/content-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import { isWithdrawn, requireNotWithdrawn } from '../../../daemon/chain/withdrawal-mark.ts'
-import { listenAddresses, overlayListenAddress } from '../../../daemon/edge-context.ts'
+import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { compareClocks } from '../../../daemon/health/compare-clocks.ts'
 import { lostIpv6Hint } from '../../../daemon/health/problems.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
@@ -75,7 +76,7 @@ export class MachineCheck {
   /** Runs all checks, in the order in which an operator would fix their problems. */
   async run(): Promise<CheckResult[]> {
     const { settings, others } = this.#edge
-    const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+    const own = ownEndpoint(settings)
     const status = await callEdge(own, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)
     const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
     const checks = [

@@ -14,7 +14,7 @@ import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { findEdges } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { endpointsFrom, patience, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { patience, tryChain, viewpointOf } from '../../viewpoint.ts'
 import { checkBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
@@ -66,11 +66,7 @@ async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
   ignoreProxy()
   const { data, settings } = await edgeSettings(options)
   const viewpoint = viewpointOf(settings, options.roots)
-  const account = {
-    ...edgeAccount(data, settings),
-    patience,
-    rpc: endpointsFrom(viewpoint, settings['chain.rpc']),
-  }
+  const account = { ...edgeAccount(data, settings), patience }
   const address = settings['edge.address']
   const own = {
     number: 1,

@@ -15,6 +15,7 @@ import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { publicPlace } from '../../../config/public-ports.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,
@@ -29,7 +30,6 @@ import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
 import { usualOffer } from './hosting-offer.ts'
 import { inspectMachine } from './own-addresses.ts'
-import { ownEndpoint } from './settings-file.ts'
 
 export interface SettingOptions {
   address?: string | undefined

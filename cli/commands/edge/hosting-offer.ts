@@ -8,7 +8,7 @@ import type { Machine } from '../../../base/io/measure-machine.ts'
 import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
-import { ownEndpoint } from './settings-file.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 
 export type Offer = MachinesResponse['machines'][number]
 

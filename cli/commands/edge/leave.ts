@@ -20,6 +20,7 @@ import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { isWithdrawn, returnHint, withdrawalMarkIn } from '../../../daemon/chain/withdrawal-mark.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -35,7 +36,7 @@ import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-set
 import { chainRequestFor, printerFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { requireNoCopy, requireOriginalGone } from './find-original.ts'
-import { ownEndpoint, withUsualPaths } from './settings-file.ts'
+import { withUsualPaths } from './settings-file.ts'
 
 interface LeaveOptions extends EdgeOptions {
   json: boolean

@@ -4,14 +4,12 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, chown, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { overlayListenAddress } from '../../../daemon/edge-context.ts'
 import type { EdgeOptions } from '../../read-edge-settings.ts'
 import { createTerminal } from '../../terminal.ts'
 
@@ -32,11 +30,6 @@ export function withUsualPaths<Options extends EdgeOptions>(options: Options): O
   if (data !== undefined) candidates.push(join(data, 'edge.json'))
   const config = options.config ?? candidates.find(file => existsSync(file))
   return Object.assign({}, options, data && { data }, config && { config })
-}
-
-/** Returns the endpoint at which commands on a server call its edge, because NAT may not support hairpinning. */
-export function ownEndpoint(settings: Settings): EdgeEndpoint {
-  return { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
 }
 
 export interface SettingsFile {

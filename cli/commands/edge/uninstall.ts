@@ -15,6 +15,7 @@ import { publicPlace } from '../../../config/public-ports.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { readAccess } from '../../../registry-contract/built-in/public-methods.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -34,7 +35,7 @@ import { removeHostingService } from './hosting-service.ts'
 import { requireNotSequencer } from './leave.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
 import { keyFileIn } from './server-files.ts'
-import { ownEndpoint, readSettingsFile, service, withUsualPaths } from './settings-file.ts'
+import { readSettingsFile, service, withUsualPaths } from './settings-file.ts'
 
 interface UninstallOptions {
   data: string

@@ -4,7 +4,7 @@ import type { Envelope } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
-import { overlayListenAddress } from '../../../daemon/edge-context.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { sealEnvelope } from '../../../registry-contract/built-in/signatures.ts'
 import { movedHint, ownAddresses } from '../edge/own-addresses.ts'
@@ -21,7 +21,7 @@ export async function askOwnEdge<T>(
   if (!isEdgeUrls(settings['chain.rpc']))
     throw new Fault('input/invalid', `${settings['edge.suffix']} is an open network, which has no sequencer`)
   const body = sealEnvelope((await identityIn(data)).key, purpose, { at: Date.now(), ...message })
-  const own = { address: overlayListenAddress(settings), httpPort: settings['http.port'] }
+  const own = ownEndpoint(settings)
   if (!/^(127|0)\./.test(own.address) && !ownAddresses().includes(own.address))
     throw new Fault('config/invalid', `this machine does not have the address ${own.address}`, {
       hint: movedHint,

@@ -11,7 +11,7 @@ export interface OwnEdgeOptions {
 }
 
 /** Faults: input/invalid on a machine without an edge, config/*. */
-export function ownSettings(options: OwnEdgeOptions): ReturnType<typeof edgeSettings> {
+export async function ownSettings(options: OwnEdgeOptions): ReturnType<typeof edgeSettings> {
   const found = withUsualPaths({ ...options, preset: 'internet', set: [] })
   if (found.config !== undefined) return edgeSettings(found)
   throw new Fault(

@@ -34,7 +34,7 @@ export interface Outgoing {
   readonly routeToSites?: (
     address: string,
     port: number,
-  ) => { host: string; localAddress?: string } | undefined
+  ) => { host: string; port?: number; localAddress?: string } | undefined
   /** Returns addresses in the form of `dns.getServers`. */
   readonly nameServers: () => readonly string[]
 }

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
+import { useOwnEdge } from '../../../base/io/own-edge.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { decodeMessage } from '../../../resolver/wire/message.ts'
 import { encodeDestination } from '../outgoing-rules.ts'
@@ -133,7 +134,9 @@ test('only the ports of sites are open at edges, and the own edge recognises an 
     createServer(socket => socket.end(socket.remoteAddress!)),
   )
   const edges = [1, 2].map(peer => ({ peer, address: `192.0.2.${peer}`, httpPort, httpsPort: 0 }))
-  const host = { peers: { self: 1, members: () => edges }, addresses: { listening: ['0.0.0.0'] } } as never
+  const host = { peers: { members: () => edges } } as never
+  const ports = [{ registered: httpPort, listening: httpPort }]
+  useOwnEdge({ address: '192.0.2.1', hasAddress: false, listensAt: '127.0.0.1', ports })
   const routeToSites = siteRoutesOf(host, () => false)
   assert.deepEqual(routeToSites('192.0.2.2', 443), { host: '192.0.2.2' })
   assert.deepEqual([routeToSites('192.0.2.1', 6379), routeToSites('192.0.2.3', 80)], [undefined, undefined])

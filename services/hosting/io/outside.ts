@@ -1,9 +1,9 @@
 // Decides what the applications of this machine may reach, and what it grants them.
 
 import { getServers } from 'node:dns'
-import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { MachineTerms } from '../../../base/api/hosting.ts'
+import { isOwnEdge, reachedAt } from '../../../base/io/own-edge.ts'
 import { createGuard, lookupBy } from '../../../base/io/public-address.ts'
 import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Host } from '../../host.ts'
@@ -39,7 +39,7 @@ export function outsideOf(host: Host, links: Links): Outside {
 
 /** Applications call their own public URL, as WordPress does for scheduled tasks. They count as ordinary visitors. */
 export function siteRoutesOf(
-  { peers, addresses }: Pick<Host, 'peers' | 'addresses'>,
+  { peers }: Pick<Host, 'peers'>,
   isLocal = (address: string) =>
     Object.values(networkInterfaces())
       .flat()
@@ -51,10 +51,8 @@ export function siteRoutesOf(
     // A proxy in front of an edge has the ports of browsers.
     if (edges.length === 0 || (listener === undefined && port !== 80 && port !== 443)) return undefined
     if (isLocal(address)) return { host: address, localAddress: applicationSource }
-    // Behind NAT, a machine often cannot reach its own public address.
-    const own = listener?.peer === peers.self ? addresses.listening.find(isIPv4) : undefined
-    if (own === undefined) return { host: address }
-    return { host: own === '0.0.0.0' ? '127.0.0.1' : own, localAddress: applicationSource }
+    if (!isOwnEdge(address, port)) return { host: address }
+    return { ...reachedAt(address, port), localAddress: applicationSource }
   }
 }
 

@@ -1,0 +1,48 @@
+// How a process on a server reaches the edge of that server. The registry has the edge's public address and ports, and
+// many routers and clouds do not translate those for packets from the inside (no hairpin NAT, RFC 4787 §6).
+//
+// Only the destination of a socket changes. Keys are checked, and results are named, as for any other edge.
+
+export interface OwnEdge {
+  /** As registered. */
+  readonly address: string
+  /** Whether this machine has `address`, and so reaches a reverse proxy in front of the edge. */
+  readonly hasAddress: boolean
+  readonly listensAt: string
+  readonly ports: readonly { readonly registered: number; readonly listening: number }[]
+}
+
+interface Destination {
+  readonly host: string
+  readonly port: number
+}
+
+const listeners = new Map<string, Destination & Pick<OwnEdge, 'hasAddress'>>()
+
+/** Makes the later connections of this process to the edge go to its listeners. */
+export function useOwnEdge({ address, hasAddress, listensAt, ports }: OwnEdge): void {
+  for (const { listening } of ports)
+    listeners.set(`${listensAt} ${listening}`, { host: listensAt, port: listening, hasAddress: true })
+  for (const { registered, listening } of ports)
+    listeners.set(`${address} ${registered}`, { host: listensAt, port: listening, hasAddress })
+}
+
+/** Returns where to connect for a public address and port. Those of other servers stay as they are. */
+export function reachedAt(host: string, port: number): Destination {
+  const listener = listeners.get(`${host} ${port}`)
+  return listener === undefined ? { host, port } : { host: listener.host, port: listener.port }
+}
+
+/** Like `reachedAt`, but a visit passes the reverse proxy on this machine, as those of browsers do. */
+export function visitedAt(host: string, port: number): Destination {
+  return isBehindNat(host, port) ? reachedAt(host, port) : { host, port }
+}
+
+export function isOwnEdge(host: string, port: number): boolean {
+  return listeners.has(`${host} ${port}`)
+}
+
+/** Whether this is the own edge, at an address that the machine does not have. */
+export function isBehindNat(host: string, port: number): boolean {
+  return listeners.get(`${host} ${port}`)?.hasAddress === false
+}
