@@ -1,6 +1,7 @@
 // Turns the error that ends a command into text, JSON and an exit code (docs/reference/errors.md).
 
-import { type FaultCode, isFault } from '../base/fault.ts'
+import { Fault, type FaultCode, isFault } from '../base/fault.ts'
+import { takeProxyFailure } from '../base/io/proxy-warning.ts'
 import { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
 import { printTransactions } from './print-transactions.ts'
 import { faultLines, printFault, printJson } from './terminal.ts'
@@ -20,7 +21,8 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
 }
 
 /** Prints the error, and returns the exit code. `words` are the arguments of the program. */
-export function reportError(error: unknown, words: readonly string[]): number {
+export function reportError(thrown: unknown, words: readonly string[]): number {
+  const error = withProxyFailure(thrown)
   if (error instanceof UnsentTransactions) {
     printTransactions(error)
     return 0
@@ -31,6 +33,14 @@ export function reportError(error: unknown, words: readonly string[]): number {
   }
   printFault(error)
   return (isFault(error) ? exitCodes[error.code] : undefined) ?? 1
+}
+
+function withProxyFailure(error: unknown): unknown {
+  const reason = takeProxyFailure()
+  const isUnreachable = isFault(error, 'net/unreachable') || isFault(error, 'chain/unreachable')
+  if (reason === undefined || !isUnreachable || error.message.includes(reason)) return error
+  const [what, meaning, hint] = error.lines()
+  return new Fault(error.code, `${what}\nWith HTTPS_PROXY, ${reason}`, { meaning, hint })
 }
 
 /** Scans the raw arguments, because a usage error leaves no parsed options. */

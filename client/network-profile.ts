@@ -8,6 +8,7 @@ import * as v from 'valibot'
 import { Fault, isFault } from '../base/fault.ts'
 import type { Modes } from '../base/io/file.ts'
 import { readOptionalText, writeWhole } from '../base/io/file.ts'
+import { noteSuffix } from '../base/io/pinned/edge-hosts.ts'
 import { askOpenEdgesWith } from '../base/io/pinned/plain-consent.ts'
 import type { Infer } from '../base/schema.ts'
 import { hex, parse, wholeNumber } from '../base/schema.ts'
@@ -145,6 +146,7 @@ export function parseProfile(text: string, source: string): Network {
     text,
     `${source} is not a network profile`,
   )
+  noteSuffix(common.suffix)
   return {
     ...common,
     ...(addresses !== undefined && { addresses: parseAddresses(addresses, source) }),

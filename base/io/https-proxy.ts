@@ -28,6 +28,8 @@ const firstTroubles = new LRUCache<string, Promise<string | undefined>>({
   ...entriesUpTo(10_000),
   ttl: 60_000,
 })
+/** Host names by address, where the proxy has passed only the name. */
+const passedNames = new LRUCache<string, string>(entriesUpTo(10_000))
 
 /** For an edge, its child processes, its set-up and its checks: other edges must see the server's own address. */
 export function ignoreProxy(): void {
@@ -55,13 +57,31 @@ function covers(entry: string, host: string, port: number): boolean {
   return network !== undefined && isInNetworks(host, [network])
 }
 
+/** Returns the host and port of a proxy, without its password. */
+export function proxyName(proxy: string): string {
+  return urlOf(proxy)?.host ?? 'in HTTPS_PROXY'
+}
+
+function urlOf(proxy: string): URL | null {
+  return URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
+}
+
+export function passedName(address: string): string | undefined {
+  return passedNames.get(address)
+}
+
+/** Makes later tunnels to `address` ask the proxy for `name`. Undefined undoes that. */
+export function setPassedName(address: string, name: string | undefined): void {
+  passedNames.set(address, name)
+}
+
 /** `signal` aborts only the attempt. Errors never contain the proxy's password. */
 export async function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const proxy = proxyFor(host, port)
   if (proxy === undefined) return connectDirectly(host, port, signal)
   const decided = new AbortController()
   const stop = AbortSignal.any([signal, decided.signal])
-  const tunnel = openTunnel(proxy, host, port, stop)
+  const tunnel = openTunnel(proxy, passedName(host) ?? host, port, stop)
   const trouble = troubleOf(tunnel)
   const route = `${proxy} ${host}`
   if (!firstTroubles.has(route)) firstTroubles.set(route, trouble)
@@ -105,8 +125,14 @@ function connectDirectly(host: string, port: number, signal: AbortSignal): Promi
   return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
 }
 
-async function openTunnel(proxy: string, host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const url = URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
+/** Unlike `openTcp`, never connects directly. */
+export async function openTunnel(
+  proxy: string,
+  host: string,
+  port: number,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const url = urlOf(proxy)
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new Error('HTTPS_PROXY is not an http or https URL')
   const path = listenAddressText({ address: host, port })

@@ -5,6 +5,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { withdrawKeys } from '../../base/io/key-proofs.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
+import { noteSuffix } from '../../base/io/pinned/edge-hosts.ts'
 import type { ChainPeer } from '../../registry-contract/built-in/blocks.ts'
 import { distinctPeers, edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type Invitation, invitationKey, type Role } from '../../registry-contract/built-in/invitation.ts'
@@ -88,6 +89,7 @@ export class InvitingNetwork implements AsyncDisposable {
   /** `known` edges are asked beside those of the invitation. Faults: chain/unreachable, chain/mismatch. */
   static async open(invitation: Invitation, known: readonly ChainPeer[] = []): Promise<InvitingNetwork> {
     offerWalletKey({ privateKey: invitationKey(invitation) })
+    if (invitation.chain !== undefined) noteSuffix(invitation.chain.suffix)
     const edges = distinctPeers([...invitation.edges, ...known])
     let rpc = new EdgeRpc(edgeUrls(edges))
     const answer = await rpc.call('inxt_addresses', []).catch(async error => {

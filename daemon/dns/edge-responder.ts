@@ -1,6 +1,7 @@
 // The responder of an edge. The DNS thread runs it on its replica, and the main thread on the original data.
 
 import { memoize } from '../../base/memoize.ts'
+import { serverName } from '../../base/text/server-host.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import {
   createResponder,
@@ -8,7 +9,7 @@ import {
   type ResponderOptions,
 } from '../../resolver/authoritative/responder.ts'
 import type { EdgeSelection } from '../../resolver/authoritative/site-addresses.ts'
-import { type EdgeAddress, type Servers, serverName } from '../../resolver/zone/edge-name-servers.ts'
+import type { EdgeAddress, Servers } from '../../resolver/zone/edge-name-servers.ts'
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
 import { createSuffixZone, defaultTtls, type Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'

@@ -16,10 +16,13 @@ import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-cli
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { openTcp } from '../../base/io/https-proxy.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { useOwnEdge } from '../../base/io/own-edge.ts'
 import { dialEdge, edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
+import { noteSuffix } from '../../base/io/pinned/edge-hosts.ts'
 import { keyCertificate, keyText, processKey, remoteKeyOf } from '../../base/io/pinned/key-certificate.ts'
 import { onProxyBypass } from '../../base/io/proxy-warning.ts'
 import { createMeter } from '../../base/meter.ts'
+import { serverHost } from '../../base/text/server-host.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
@@ -49,7 +52,8 @@ const api = defineRoutes({
 const who = (edge: EdgeEndpoint, body = secret) => callEdge(edge, api.who, { body, timeoutMs: 60_000 })
 
 async function startEdge(t: TestContext, isEarlier = false) {
-  const [key, meter, ownHosts] = [newKey(), createMeter(), [address, distant]]
+  const [key, meter] = [newKey(), createMeter()]
+  const ownHosts = [address, distant, proxied, serverHost(keyText(key), 'cdn.example')]
   const routes = {
     ...serve(api.who, ({ peer = 'in clear' }) => peer),
     ...serve(chainApi.rpc, ({ body }) => {
@@ -242,6 +246,57 @@ test('a proxy that reaches a host is not bypassed for a port that it refuses', a
   assert.equal(await outcomes[0], 'connected')
   assert.match(await outcomes[1]!, /refused/)
   assert.deepEqual(warnings, [])
+})
+
+test('a proxy that inspects TLS and allows only names carries the API, but cannot read it', async t => {
+  const [edge, seen] = [await startEdge(t), [] as string[]]
+  const host = serverHost(edge.peerKey, 'cdn.example')
+  const { chain: cert, key } = keyCertificate(newKey())
+  let refusal: number | undefined = 503
+  const inspector = createTlsServer({ cert, key }, socket => {
+    const status = socket.servername === host ? refusal : 403
+    if (status === undefined) return relayTo(edge.httpPort, seen)(socket)
+    socket.on('error', () => {}).once('data', () => socket.end(`HTTP/1.1 ${status} \r\n\r\n`))
+  })
+  const httpsPort = await listen(t, inspector)
+  const proxy = createHttpServer().on('connect', ({ url }, socket) => {
+    if (!url!.includes('.ns.cdn.example:'))
+      return void socket.on('error', () => {}).end('HTTP/1.1 403 \r\n\r\n')
+    socket.write('HTTP/1.1 200 \r\n\r\n')
+    relayTo(httpsPort, [])(socket as Socket)
+  })
+  const proxyAt = `${address}:${await listen(t, proxy)}`
+  const { env, warnings } = useProxy(t, `ada:secret@${proxyAt}`)
+  noteSuffix('cdn.example')
+  const walled = { ...edge, address: proxied, httpPort: await closedPort(t), httpsPort: await closedPort(t) }
+  await assert.rejects(
+    who(walled),
+    new RegExp(`the proxy ${proxyAt} answered for ${host}:\\d+ with status 503`),
+  )
+  refusal = undefined
+  const socket = await dialEdge(walled, t.signal)
+  assert.equal(remoteKeyOf(socket!), edge.peerKey)
+  socket!.destroy()
+  const impostor = `${edge.peerKey.slice(0, 10)}${keyText(newKey()).slice(10)}`
+  await assert.rejects(who({ ...walled, peerKey: impostor }), /does not have the expected key/)
+  assert.deepEqual(warnings, [])
+
+  env.https_proxy = ''
+  assert.equal(await who({ ...walled, address, httpsPort }), peerOf(), 'the same without HTTPS_PROXY')
+  assert.ok(seen.join('').includes(`Host: ${host}`) && !seen.join('').includes(secret))
+})
+
+test('a server calls its own edge at the listener, and without the proxy', async t => {
+  const edge = await startEdge(t)
+  const [registered, listening] = [await closedPort(t), edge.httpPort]
+  const outside = { ...edge, address: proxied, httpPort: registered, httpsPort: 0 }
+  const { env, warnings } = useProxy(t, `${address}:${await closedPort(t)}`)
+  useOwnEdge({ address: proxied, hasAddress: false, listensAt: address, ports: [{ registered, listening }] })
+  assert.equal(await who(outside), peerOf())
+  assert.equal(await who({ ...outside, peerKey: undefined }), 'in clear')
+  assert.deepEqual(warnings, [])
+  env.https_proxy = ''
+  await assert.rejects(who({ ...outside, peerKey: undefined, isFromOutside: true }), unreachable)
 })
 
 test('the URL of an edge is valid for both kinds of addresses', () => {

@@ -8,12 +8,12 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
+import { serverHost } from '../../base/text/server-host.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { namesWithoutImplied } from '../../resolver/changes/implied-records.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
-import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { siteHostsOf } from '../../resolver/zone/site-hosts.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'

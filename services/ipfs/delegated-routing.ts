@@ -3,11 +3,11 @@
 
 import { base58btc } from 'multiformats/bases/base58'
 import { isFault } from '../../base/fault.ts'
+import { serverHost } from '../../base/text/server-host.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { ipnsKeyOf } from '../../content/ipfs/content-path.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { serverHost } from '../../resolver/zone/edge-name-servers.ts'
 import type { Host, Peer } from '../host.ts'
 import { ipfsApi } from './api.ts'
 

@@ -3,14 +3,25 @@
 // Both ports of an edge take it. Where a front or a company's proxy answers instead, it runs inside an upgrade.
 
 import type { KeyObject } from 'node:crypto'
+import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { LRUCache } from 'lru-cache'
 import { transportApi } from '../../api/transport.ts'
 import { entriesUpTo } from '../../cache-bound.ts'
-import { upgrade } from '../http-upgrade.ts'
-import { openTcp, startTls } from '../https-proxy.ts'
+import { UpgradeRefused, upgrade } from '../http-upgrade.ts'
+import {
+  openTcp,
+  openTunnel,
+  passedName,
+  proxyFor,
+  proxyName,
+  setPassedName,
+  startTls,
+} from '../https-proxy.ts'
 import { listenAddressText } from '../listen.ts'
 import { reachedAt } from '../own-edge.ts'
+import { noteProxyFailure } from '../proxy-warning.ts'
+import { hostsOfEdge } from './edge-hosts.ts'
 import {
   isPinned,
   pinnedOptions,
@@ -65,6 +76,9 @@ class WrongKey extends Error {
 /** A failure of the last resort that says more than the failed handshake. */
 export class UnprovenEdge extends Error {}
 
+/** Many proxies refuse every address, so their answer for a name says more. */
+class FailureByName extends Error {}
+
 /** Returns the key that answered in place of the expected one, if that made a call fail. */
 export function otherKeyIn({ cause }: Error): string | undefined {
   return cause instanceof DialError ? cause.errors.find(error => error instanceof WrongKey)?.key : undefined
@@ -78,6 +92,7 @@ export class DialError extends AggregateError {
     const telling: NodeJS.ErrnoException =
       errors.find(error => error instanceof WrongKey) ??
       errors.find(error => error instanceof UnprovenEdge) ??
+      errors.find(error => error instanceof FailureByName) ??
       errors.find(({ code }) => code !== 'ECONNREFUSED') ??
       errors[0]!
     super(errors, telling.message)
@@ -96,15 +111,32 @@ export function dialEdge(
   // A port that has been closed since then loses its head start.
   workingPorts.delete(edgeOrigin(edge))
   const ports = new Set([known, httpsPort, httpPort === 80 && httpsPort === undefined && 443, httpPort, 443])
+  const hosts = hostsOfEdge(edge.peerKey)
+  const tlsPort = httpsPort || 443
+  const hasProxy = proxyFor(edge.address, tlsPort) !== undefined
+  const byName = (stop: AbortSignal) => dialByName(edge, tlsPort, hosts, stop)
   const attemptAt = (port: number) => (stop: AbortSignal) =>
     dialPort(edge, port, stop).catch(error => {
+      // A firewall may inspect TLS without being named in HTTPS_PROXY.
+      if (!hasProxy && port === tlsPort && hosts.length > 0 && isIntercepted(error)) return byName(stop)
       const isFinal =
         port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
       if (isFinal || lastResort === undefined) throw error
       return lastResort(stop).catch(cause => Promise.reject(cause instanceof UnprovenEdge ? cause : error))
     })
   const attempts = [...ports].flatMap(port => (port ? attemptAt(port) : []))
-  return race(attempts, headStartMs[known ? 'known' : 'unknown'], signal)
+  if (hasProxy && hosts.length > 0) attempts.splice(passedName(edge.address) ? 0 : 1, 0, byName)
+  return race(attempts, headStartMs[known ? 'known' : 'unknown'], signal).catch((error: DialError) => {
+    if (!hasProxy) throw error
+    setPassedName(edge.address, undefined)
+    noteProxyFailure(error.message)
+    throw error
+  })
+}
+
+/** An edge answers with 426 if the Upgrade was dropped, and one of 0.4.0 with 404. A name changes neither. */
+function isIntercepted({ cause }: Error): boolean {
+  return cause instanceof UpgradeRefused && ![404, 426].includes(cause.status)
 }
 
 /** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
@@ -118,29 +150,57 @@ export async function keyAt(
   return key
 }
 
-async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Promise<TLSSocket> {
+/** Tries the hosts of the edge in turn, and reports the failure of the most likely one. */
+async function dialByName(edge: EdgePlace, port: number, hosts: readonly string[], signal: AbortSignal) {
+  let failure: Error | undefined
+  for (const host of hosts) {
+    try {
+      return await dialPort(edge, port, signal, host)
+    } catch (error) {
+      if (error instanceof WrongKey) throw error
+      failure ??= error as Error
+    }
+  }
+  throw new FailureByName(failure!.message, { cause: failure })
+}
+
+/** With `host`, a proxy sees that name in CONNECT, in the outer handshake and in the upgrade. */
+async function dialPort(
+  edge: EdgePlace,
+  port: number,
+  signal: AbortSignal,
+  host?: string,
+): Promise<TLSSocket> {
   const { address, peerKey, ownKey = processKey() } = edge
   const options = pinnedOptions(ownKey)
   const offered = edge.offersHttp2 ? pinnedProtocols : [pinnedProtocol]
   // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
   const ALPNProtocols = port === edge.httpPort ? [...offered, '\r\n\r\n\n\n'] : offered
   const reached = reachedPlace(edge, port)
-  let socket = await startTls(
-    await openTcp(reached.address, reached.httpPort, signal),
-    { ...options, ALPNProtocols },
-    signal,
-  ).catch(() => undefined)
+  const proxy = proxyFor(reached.address, reached.httpPort)
+  const open = (): Promise<Socket> =>
+    host !== undefined && proxy !== undefined
+      ? openTunnel(proxy, host, port, signal)
+      : openTcp(reached.address, reached.httpPort, signal)
+  const named = host === undefined ? {} : { servername: host }
+  let socket = await startTls(await open(), { ...options, ...named, ALPNProtocols }, signal).catch(
+    () => undefined,
+  )
   if (socket === undefined || !isPinned(socket)) {
     socket?.destroy()
     if (signal.aborted) throw new Error('the handshake timed out')
-    const tcp = await openTcp(reached.address, reached.httpPort, signal)
+    const tcp = await open()
+    const place = { address: host ?? address, httpPort: port }
     try {
       // The outer layer protects nothing, so any certificate will do.
-      const outer = port === edge.httpPort ? tcp : await startTls(tcp, { rejectUnauthorized: false }, signal)
-      const url = edgeOrigin({ address, httpPort: port }) + transportApi.pinned.path
+      const outer =
+        port === edge.httpPort ? tcp : await startTls(tcp, { ...named, rejectUnauthorized: false }, signal)
+      const url = edgeOrigin(place) + transportApi.pinned.path
       socket = await startTls(await upgrade(outer, url, { upgrade: pinnedProtocol }, signal), options, signal)
     } catch (cause) {
-      throw new Error(`the server at port ${port} did not prove the key of the edge`, { cause })
+      throw new Error(unprovenText(place, proxyFor(reached.address, reached.httpPort), cause as Error), {
+        cause,
+      })
     }
   }
   const shown = remoteKeyOf(socket)
@@ -149,7 +209,26 @@ async function dialPort(edge: EdgePlace, port: number, signal: AbortSignal): Pro
     throw new WrongKey(shown)
   }
   workingPorts.set(edgeOrigin(edge), port)
+  if (host !== undefined) setPassedName(address, host)
   return socket
+}
+
+function unprovenText(
+  { address, httpPort: port }: EdgePlace,
+  proxy: string | undefined,
+  cause: Error,
+): string {
+  const status = cause instanceof UpgradeRefused ? cause.status : undefined
+  if (proxy === undefined)
+    return `the server at port ${port} did not prove the key of the edge${status ? ` (status ${status})` : ''}`
+  const way = `the proxy ${proxyName(proxy)}`
+  const target = listenAddressText({ address, port })
+  if (status === undefined)
+    return `the handshake with ${target} through ${way} failed: ${cause.message.trim()}`
+  return (
+    `${way} answered for ${target} with status ${status}: if it inspects TLS, it must trust the certificate of ` +
+    `that host, and allow "Upgrade: ${pinnedProtocol}"`
+  )
 }
 
 function race(attempts: readonly Attempt<TLSSocket | undefined>[], pauseMs: number, signal: AbortSignal) {

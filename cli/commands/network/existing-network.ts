@@ -3,11 +3,11 @@
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { isServerHost } from '../../../base/text/server-host.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { createDelegationLookup } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../../resolver/wire/name.ts'
-import { isServerHost } from '../../../resolver/zone/edge-name-servers.ts'
 import { printWarning } from '../../terminal.ts'
 
 const askedMax = 13

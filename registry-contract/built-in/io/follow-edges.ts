@@ -3,6 +3,7 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { shareConnection } from '../../../base/io/edge-client.ts'
+import { noteSuffix } from '../../../base/io/pinned/edge-hosts.ts'
 import type { ChainPeer } from '../blocks.ts'
 import { distinctPeers, edgeUrls, parseEdgeUrls } from '../edge-urls.ts'
 import {
@@ -46,6 +47,7 @@ const results = new Map<string, Result>()
 
 /** Returns the URLs of the edges, the best first, or undefined if none answers. Fault chain/disputed. */
 export async function followEdges(following: Following): Promise<string | undefined> {
+  noteSuffix(following.suffix)
   const known = edgeUrls(following.known)
   const last = results.get(known)
   if (last?.hasWaited && isFresh(last)) return last.urls
