@@ -12,7 +12,6 @@ import { ownEdgeOf } from '../daemon/own-edge.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
-import type { AccountOptions } from './open-chain.ts'
 import type { PrintOptions } from './print-transactions.ts'
 
 export interface EdgeOptions extends PrintOptions {
@@ -68,7 +67,7 @@ export function edgeAccount(
   data: string,
   settings: Settings,
   { print, account }: PrintOptions = {},
-): AccountOptions & { wallet: string } {
+): PrintOptions & Readonly<Record<'data' | 'rpc' | 'addresses' | 'wallet' | 'passphraseFile', string>> {
   return {
     print,
     account,
