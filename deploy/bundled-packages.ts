@@ -21,13 +21,39 @@ export function bundledPackages(program: BundledProgram, pages: readonly Metafil
   return [...new Set(folders), solidityLibrary].sort()
 }
 
+/** Files with the unchanged text of each licence, for the packages that only name theirs. */
+const standardTexts: Readonly<Record<string, string>> = {
+  'Apache-2.0': 'node_modules/@kubernetes/client-node/LICENSE',
+  MIT: 'LICENSE',
+  'MPL-2.0': 'node_modules/@ethereumjs/block/LICENSE',
+}
+/** Shorter files only link to a licence. */
+const textLengthMin = 400
+/** Not bundled, but installed for functions, and without a licence file of its own. */
+const runtime = 'node_modules/workerd'
+
+/** Throws if a package has neither a text nor a licence of `standardTexts`. */
 export function licenceTexts(root: string, folders: readonly string[]): string {
-  return folders.map(folder => licenceText(join(root, folder))).join('\n\n')
+  const ofPackages = [...folders, runtime].map(folder => licenceText(join(root, folder)))
+  const standard = Object.entries(standardTexts).map(([id, file]) => {
+    const text = readFileSync(join(root, file), 'utf8').replace(/^Copyright \(c\) .*/m, 'Copyright as stated above')
+    return `Standard text of ${id}\n\n${text.trimEnd()}`
+  })
+  return `${[...ofPackages, ...standard].join('\n\n')}\n`
 }
 
 function licenceText(folder: string): string {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const { name, version, license, author, repository } = JSON.parse(
+    readFileSync(join(folder, 'package.json'), 'utf8'),
+  )
   const files = readdirSync(folder).filter(file => /^(licen[cs]e|copying|notice)/i.test(file))
   const texts = files.map(file => readFileSync(join(folder, file), 'utf8').trim())
-  return [`${name} ${version} (${license})`, ...texts].join('\n\n')
+  const parts = [`${name} ${version} (${license})`, ...texts]
+  if (texts.join('').length >= textLengthMin) return parts.join('\n\n')
+  if (!`${license}`.split(' OR ').every(id => id in standardTexts))
+    throw new Error(`${name} has no text of its licence ${license}: add one to deploy/bundled-packages.ts`)
+  const holder = author ? `${author.name ?? author} and the other authors` : 'the authors'
+  const source = repository ? `, ${repository.url ?? repository}` : ''
+  const notice = `Copyright (c) ${holder} of ${name}${source}\nThe text of ${license} is at the end of this file.`
+  return [...parts, notice].join('\n\n')
 }
