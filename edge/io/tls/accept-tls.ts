@@ -31,7 +31,7 @@ export interface SecureOptions {
 type OnSecured = (secured: TLSSocket, rttMs: number) => void
 
 const challengeProtocol = 'acme-tls/1'
-const protocols = ['h2', 'http/1.1']
+const protocols = ['h2', 'http/1.1', 'http/1.0']
 
 export class TlsAcceptor {
   readonly #context: ServerContext
