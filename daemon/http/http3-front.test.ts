@@ -12,6 +12,7 @@ import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, type Handler } from '../../edge/semantics/message.ts'
+import { faultOfCaddy } from './caddy-version.ts'
 import { HttpListeners } from './http-listeners.ts'
 
 test('the front gets its way to the edge and to the certificates, and is started again', async t => {
@@ -19,9 +20,9 @@ test('the front gets its way to the edge and to the certificates, and is started
   t.after(() => rm(folder, { recursive: true }))
   const program = join(folder, 'the front')
   const ready = `echo '{"msg":"serving initial configuration"}' >&2`
-  await writeFile(program, `#!/bin/sh\ncat >"$0.json"; echo $$ >"$0.pid"; ${ready}; exec sleep 600\n`, {
-    mode: 0o755,
-  })
+  const run = `cat >"$0.json"; echo $$ >"$0.pid"; ${ready}; exec sleep 600`
+  const install = (version: string) =>
+    writeFile(program, `#!/bin/sh\n[ "$1" = version ] && exec echo '${version}'\n${run}\n`, { mode: 0o755 })
   const pid = async (): Promise<number> => Number(await readFile(`${program}.pid`, 'utf8'))
   await using stack = new AsyncDisposableStack()
   const settings = { ...settingsFrom([]), 'http.http3Front': program }
@@ -34,6 +35,15 @@ test('the front gets its way to the edge and to the certificates, and is started
   const find = (name?: string) => (name === 'shop.example' ? { chain: 'CHAIN\n', key: 'KEY' } : undefined)
   const { port } = await listeners.open({ address: '127.0.0.1', port: 0 }, { certificates: { find } })
   const states: boolean[] = []
+  for (const version of ['2.6.2', 'v2.11.2 h1:abc=', '(devel)']) {
+    await install(version)
+    assert.match((await faultOfCaddy(program))!, /needs Caddy 2\.11\.3/)
+    await listeners.openHttp3(() => assert.fail(`${version} was started`))
+  }
+  for (const version of ['v2.11.10', 'v3.0.0', 'v2.11.3 h1:abc=']) {
+    await install(version)
+    assert.equal(await faultOfCaddy(program), undefined)
+  }
   await listeners.openHttp3(isRunning => states.push(isRunning))
   await eventually('the front runs', () => states.length === 1)
 

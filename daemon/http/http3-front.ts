@@ -24,6 +24,7 @@ import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, emptyResponse, type Handler } from '../../edge/semantics/message.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { faultOfCaddy } from './caddy-version.ts'
 
 export interface FrontOptions {
   readonly program: string
@@ -47,6 +48,9 @@ const supervised = '(read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$0" r
 /** A front that fails is logged and started again. The edge serves over TCP meanwhile. */
 export async function openHttp3Front(context: Context, options: FrontOptions): Promise<void> {
   const { log, stack } = context
+  const fault = await faultOfCaddy(options.program)
+  if (fault !== undefined)
+    return log.error({ what: fault }, 'HTTP/3 is off until its proxy is replaced and the edge is restarted')
   const trustedProxies = [parseIpNetwork(loopback.address)!]
   const upstream = await options.serve(loopback, { trustedProxies, usesProxyProtocol: false, http3Port: 0 })
   const secret = randomBytes(32).toString('hex')

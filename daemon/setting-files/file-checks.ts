@@ -14,6 +14,7 @@ import { checkWalletFile } from '../../registry-contract/io/wallet/wallet-file.t
 import { readServersFile } from '../../services/key-value/io/servers-file.ts'
 import { checkChainFile, checkKeyFile, readTrustFile } from '../certificates/certificate-files.ts'
 import { addDenyFile } from '../content/load-deny-list.ts'
+import { faultOfCaddy } from '../http/caddy-version.ts'
 import { readClientMap } from '../selection/open-client-map.ts'
 import { readCountryFile } from '../usage/io/country-file.ts'
 
@@ -69,7 +70,13 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
   },
   // The edge creates the folder.
   'certificates.localFolder': { check: reading(folder => requireFolder(folder).catch(unlessAbsent)) },
-  'http.http3Front': { check: reading(requireProgram), filesIn: ifPath },
+  'http.http3Front': {
+    async check(program) {
+      if (program.includes('/')) await requireProgram(program)
+      const fault = await faultOfCaddy(program)
+      return fault === undefined ? [] : [fault]
+    },
+  },
   'redis.engine': { check: reading(requireProgram), filesIn: ifPath },
   'functions.storage': { check: reading(requireProgram), filesIn: ifPath },
   'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
