@@ -73,6 +73,7 @@ export const problemKinds = [
   'space',
   'limit',
   'certificate',
+  'account',
   'signature',
   'credential',
   'delegation',

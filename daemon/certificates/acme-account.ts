@@ -2,9 +2,10 @@
 //
 // This file loads a large X.509 library, so it is imported only on demand.
 
+import { usualAuthority } from '../../config/certificate-settings.ts'
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import { join } from 'node:path'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
@@ -115,9 +116,11 @@ export class AcmeAccount {
     const check = async (): Promise<void> => {
       manager.reconcile()
       onCheck?.()
+      void this.#checkAccounts().catch(logBug)
     }
     const logBug = (err: unknown): void => log.error({ err }, 'checking certificates failed because of a bug')
     stack.defer(startInterval(() => settings['certificates.checkIntervalMs'], check, logBug))
+    void this.#checkAccounts().catch(logBug)
     return manager
   }
 
@@ -135,6 +138,25 @@ export class AcmeAccount {
 
   outageOf(host: string): Promise<string | undefined> {
     return this.#orders!.outageOf(host)
+  }
+
+  /** Returns the answers of the authorities that refuse the account. */
+  refusals(): string[] {
+    return [...this.#sessions.values()].flatMap(session => session.accountRefusal() ?? [])
+  }
+
+  /**
+   * Binds an external account before the first order, because its key may expire within days, and so that a refusal is
+   * known before a visitor waits. Also finds the end of a refusal.
+   */
+  async #checkAccounts(): Promise<void> {
+    if (this.#options.mayBeTrial?.()) return
+    const check = async (session: Session, authority: string): Promise<void> => {
+      const mayRequire = authority !== usualAuthority
+      if (session.accountRefusal() || (mayRequire && (await session.requiresExternalAccount())))
+        await session.register()
+    }
+    await Promise.all([...this.#sessions].map(([url, session]) => check(session, url).catch(withoutFault)))
   }
 
   /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */

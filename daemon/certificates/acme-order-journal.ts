@@ -70,7 +70,7 @@ interface JournalEntry {
 
 interface Failure {
   readonly reason: string
-  /** Authorities that were reachable and had not asked for a pause. */
+  /** Authorities that were reachable, and had neither refused the account nor asked for a pause. */
   readonly available: readonly string[]
   readonly dns: HostInDns | undefined
 }
@@ -169,8 +169,13 @@ export class AcmeOrders {
     return returned.length > 0 || hasImproved(failure.dns, seen)
   }
 
-  /** Returns why the last order failed, if no authority answered then and none does now. */
+  /**
+   * Returns why this edge cannot order, although others may: all authorities refuse its account, or none answered the
+   * last order and none does now.
+   */
   async outageOf(host: string): Promise<string | undefined> {
+    const refusals = [...this.#options.sessions.values()].map(session => session.accountRefusal())
+    if (refusals.every(Boolean)) return refusals.join('; ')
     const failure = this.#entries.get(host)?.failure
     if (failure?.available.length !== 0 || this.#pausesOf(host).length > 0) return undefined
     const authorities = this.#unpaused(host)
@@ -226,7 +231,7 @@ export class AcmeOrders {
   async #answering(authorities: readonly string[]): Promise<string[]> {
     const { sessions } = this.#options
     const answers = await Promise.all(authorities.map(url => sessions.get(url)!.get(url).catch(withoutFault)))
-    return authorities.filter((_, index) => answers[index] !== undefined)
+    return authorities.filter((url, index) => answers[index] && !sessions.get(url)!.accountRefusal())
   }
 
   /** Returns the names by which CAA records refer to an authority (RFC 8555 §7.1.1), or none if they are unknown. */

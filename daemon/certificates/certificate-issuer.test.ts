@@ -126,6 +126,25 @@ test('a blocked edge gets the renewal from the next one, but a rejection stands'
   await assert.rejects(issuer.obtain(host, old, assert.fail), { code: 'certificate/refused' })
 })
 
+test('a team asks all its edges, because only the last may have an account', async () => {
+  const host = 'shop.example.org'
+  const certificate = await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now())
+  let asked = 0
+  const issuer = new CertificateIssuer({
+    context: { folder: 'unused', settings: { 'domains.roots': '' } },
+    network: { follower: {}, overlay: { peer: 'self' } },
+    isPrivate: true,
+    edgesOf: () => [...'abcde'].map(peer => ({ peer })),
+    namedFor: () => [],
+    async requestFrom() {
+      if (++asked < 5) throw new Fault('net/unreachable', 'externalAccountRequired')
+      return utf8(JSON.stringify(certificate))
+    },
+  } as never)
+  issuer.account.adoptPause = async () => {}
+  assert.equal((await issuer.obtain(host, undefined, assert.fail))?.host, host)
+})
+
 test('a test restore begins no order', async () => {
   const { account } = new CertificateIssuer({
     context: { folder: 'unused', settings: { 'domains.roots': '' } },

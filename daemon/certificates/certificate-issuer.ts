@@ -24,7 +24,7 @@ import { AcmeAccount, currentCertificate, orderMs } from './acme-account.ts'
 import type { DnsChallenges } from './dns-challenges.ts'
 import { PublicDns } from './public-dns.ts'
 
-/** Number of edges to try. The first one that answers and reaches an authority places the order. */
+/** Number of strangers' edges to try. A team tries all, because only one may have an account at the authority. */
 const orderersMax = 3
 /** No order lasts longer, so the record of an edge that crashed during an order blocks nobody for long. */
 const challengeTtlMs = 2 * orderMs
@@ -96,7 +96,7 @@ export class CertificateIssuer {
     const named = this.#namedPeers(host)
     const ranked = rendezvous(recordKey(host), [...edges.keys()], edges.size)
     ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
-    for (const peer of ranked.slice(0, orderersMax)) {
+    for (const peer of isPrivate ? ranked : ranked.slice(0, orderersMax)) {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
         const { certificate, isCutOff } = await this.#request(edges.get(peer)!, host)
@@ -109,7 +109,7 @@ export class CertificateIssuer {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
         if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
-        // A firewall or a proxy may refuse in place of the authority, and only for this edge.
+        // A refused account concerns only this edge. So does a firewall that refuses in place of the authority.
         const isOutage =
           isFault(error, 'net/unreachable') ||
           (!isOfOther && isFault(error) && (await this.account.outageOf(host)) !== undefined)
@@ -121,7 +121,7 @@ export class CertificateIssuer {
     throw ownFailure ?? failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
   }
 
-  /** Answers another edge, and tells it to try the next one if this one cannot reach an authority. */
+  /** Answers another edge, and tells it to try the next one if this one cannot order. */
   async share(
     host: string,
     manager: Pick<CertificateManager, 'findExact' | 'failureOf'>,

@@ -128,6 +128,7 @@ function openLocal(
     },
     ends: () => localRootEnds(rootFolder, Date.now()),
     lacking: () => [],
+    accountRefusals: () => [],
     status: () => ({ held: 0, problems: [], letters: [] }),
   }
 }
@@ -141,6 +142,8 @@ export interface CertificatePart extends Certificates {
   ends(): End[]
   /** Returns the hosts whose first certificate cannot be obtained. */
   lacking(): string[]
+  /** Returns the answers of the authorities that refuse the account of this edge. */
+  accountRefusals(): string[]
   /** Absent with a local authority, whose keys never leave their server. */
   readonly exposedKeys?: ExposedKeys
 }
@@ -235,6 +238,7 @@ async function openAuthority(
       letters: transfers.shared(),
     }),
     lacking: () => manager.lacking(),
+    accountRefusals: () => issuer.account.refusals(),
     // A renewal begins when about a third of the validity is left.
     ends: () =>
       manager.inUse().map(({ host, notBefore, notAfter }) => ({

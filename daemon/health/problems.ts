@@ -82,6 +82,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'no certificate is missing or about to expire',
     isWarning: true,
   },
+  account: {
+    effect: 'this edge cannot order there, and depends on other edges or a second authority for certificates',
+    hint: 'Check certificates.externalAccount and certificates.contact on that server, and restart its edge.',
+    end: 'the certificate authority accepts the account again',
+    isWarning: true,
+  },
   signature: {
     effect: 'validating resolvers refuse a zone with expired signatures',
     hint: 'Sign the zone again, and publish it.',

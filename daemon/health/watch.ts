@@ -31,7 +31,7 @@ export interface WatchSources {
   readonly isPrivate: boolean
   readonly network: Network
   readonly problems: Problems
-  readonly certificates: Pick<CertificatePart, 'ends' | 'lacking'> | undefined
+  readonly certificates: Pick<CertificatePart, 'ends' | 'lacking' | 'accountRefusals'> | undefined
   readonly signatures: () => readonly End[]
   readonly credentials: () => readonly Finding[]
   readonly domains: Pick<Domains, 'wrongDelegations'>
@@ -90,6 +90,7 @@ export class Watch {
     const endsMs = (): number =>
       problems.has('certificate') || problems.has('signature') ? renewalLookMs : slowLookMs
     every(endsMs, async () => this.#checkEnds())
+    every(limitLookMs, async () => this.#checkAccount())
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     every(targetLookMs, async () => this.#checkTargets())
@@ -105,6 +106,13 @@ export class Watch {
     const disk = (this.#disk = { bytes: bsize * blocks, freeBytes: bsize * bavail })
     const cause = `the disk of ${folder} has only ${sizeText(disk.freeBytes)} free`
     problems.set('space', isFilling(disk, problems.has('space')) ? cause : undefined)
+  }
+
+  #checkAccount(): void {
+    const refusals = this.#sources.certificates?.accountRefusals() ?? []
+    const address = this.#context.settings['edge.address']
+    const cause = `the certificate authority refuses the account of ${address} (${refusals.join('; ')})`
+    this.#sources.problems.set('account', refusals.length > 0 ? cause : undefined)
   }
 
   #checkEnds(): void {

@@ -58,6 +58,18 @@ export interface Session {
   get(url: string): Promise<AcmeResponse>
   /** Returns the earliest time for the next signed request. */
   pauseEndsAt(): number
+  /** Returns why the authority refused the account, until it accepts it again. */
+  accountRefusal(): string | undefined
+  /** Registers the account unless that is done. A refusal is repeated for a while without a request. Faults as `post`. */
+  register(): Promise<string>
+  /** Faults as `post`. */
+  requiresExternalAccount(): Promise<boolean>
+}
+
+/** Reads the metadata of a directory (§7.1.1). */
+export function requiresExternalAccount(directory: AcmeResponse['json']): boolean {
+  const meta = directory['meta'] as { externalAccountRequired?: unknown } | null | undefined
+  return meta?.externalAccountRequired === true
 }
 
 /** The authority answered with 429 or 503, and named a time in Retry-After (RFC 8555 §6.6). */
@@ -76,6 +88,12 @@ const triesMax = 8
 export const pauseMsMax = 24 * 3_600_000
 const badNonce = 'urn:ietf:params:acme:error:badNonce'
 const alreadyRevoked = 'urn:ietf:params:acme:error:alreadyRevoked'
+/** Errors that concern the account, whatever the request (§6.7). */
+const accountErrors = ['accountDoesNotExist', 'externalAccountRequired', 'userActionRequired'].map(
+  name => `urn:ietf:params:acme:error:${name}`,
+)
+const unauthorized = 'urn:ietf:params:acme:error:unauthorized'
+const refusalKeptMs = 10 * 60_000
 /** Reason code of RFC 5280 §5.3.1. */
 const keyCompromise = 1
 
@@ -89,7 +107,8 @@ export function createSession(options: SessionOptions): Session {
   const { accountKey, directoryUrl, contact, external, now } = options
   const { protocol } = new URL(directoryUrl)
   let directory: AcmeResponse['json'] | undefined
-  let account: string | undefined
+  let account: Promise<string> | undefined
+  let refusal: { readonly fault: Fault; readonly at: number } | undefined
   const nonces: string[] = []
   /** The authority requested this pause with its last rejection. */
   let pauseEndsAt = 0
@@ -141,23 +160,48 @@ export function createSession(options: SessionOptions): Session {
       const body = signedBody(payload, key, { nonce: await nonce(), url, kid })
       const answer = await exchange({ url, method: 'POST', body, ...(accept && { accept }) })
       if (answer.reply.status < 400 || answer.json['type'] === alreadyRevoked) return answer
-      if (answer.json['type'] !== badNonce || tries === triesMax) throw rejection(url, answer)
+      if (answer.json['type'] === badNonce && tries < triesMax) continue
+      const fault = rejection(url, answer)
+      if (concernsAccount(url, payload, answer)) {
+        refusal = { fault, at: now() }
+        account = undefined
+      }
+      throw fault
     }
   }
-  const register = async (): Promise<string> => {
+  /** A deactivated account gets `unauthorized` (§7.3.6), which elsewhere may also concern one order. */
+  const concernsAccount = (url: string, payload: object | '', { reply, json: { type } }: AcmeResponse): boolean => {
+    if (reply.status >= 500 || reply.status === 429 || typeof type !== 'string' || type === badNonce) return false
+    if (url === directory?.['newAccount'] || accountErrors.includes(type)) return true
+    const replaces = payload !== '' && 'replaces' in payload
+    return url === directory?.['newOrder'] && type === unauthorized && !replaces
+  }
+  const createAccount = async (): Promise<string> => {
     const url = (await addressIn('newAccount')) ?? directoryUrl
     const bound = external && { externalAccountBinding: externalAccountBinding(accountKey, external, url) }
     const payload = { termsOfServiceAgreed: true, ...(contact.length > 0 && { contact }), ...bound }
     const { reply, json } = await postSigned(url, payload)
     const location = reply.headers['location']
     if (typeof location !== 'string') throw authorityError(url, reply, json)
+    refusal = undefined
     return location
+  }
+  const register = async (): Promise<string> => {
+    if (refusal !== undefined && Math.abs(now() - refusal.at) < refusalKeptMs) throw refusal.fault
+    account ??= createAccount().catch(error => {
+      account = undefined
+      throw error
+    })
+    return account
   }
 
   return {
+    register,
+    accountRefusal: () => refusal?.fault.message,
+    requiresExternalAccount: async () => requiresExternalAccount(await getDirectory()),
     post: async (url, payload, accept) => {
-      account ??= await register()
-      return postSigned(requireUrl(url, protocol), payload, { kid: account, accept })
+      const kid = await register()
+      return postSigned(requireUrl(url, protocol), payload, { kid, accept })
     },
     async revoke({ chain, key }) {
       const url = await addressIn('revokeCert')

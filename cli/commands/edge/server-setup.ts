@@ -39,6 +39,7 @@ import {
   type Surroundings,
   withOwnEdge,
 } from './derive-settings.ts'
+import { withExternalAccount } from './external-account.ts'
 import { awaitOffer, type Offer, refusalOf } from './hosting-offer.ts'
 import {
   installHostingPackages,
@@ -146,7 +147,9 @@ export class ServerSetup {
       network,
     )
     for (const warning of derived.warnings) printWarning(warning)
-    return derived
+    if (this.joined !== undefined) return derived
+    const { start, json } = this.#options
+    return withExternalAccount(derived, { isAlone: start && network.edges.length === 0, mayAsk: !json })
   }
 
   /** Checks the ports, and creates user, folders and identity. A new server is checked by one of the `edges`. */

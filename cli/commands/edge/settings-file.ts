@@ -54,7 +54,10 @@ export async function writeSettings(file: string, text: string): Promise<void> {
   const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
   const before = await stat(file).catch(() => undefined)
   const mode = (before?.mode ?? 0o644) & 0o777
-  const isExposed = (mode & 0o004) !== 0 && hasKey(`${settings['chain.rpc']},${settings['chain.beacon']}`)
+  const hasSecret =
+    hasKey(`${settings['chain.rpc']},${settings['chain.beacon']}`) ||
+    settings['certificates.externalAccount'] !== ''
+  const isExposed = (mode & 0o004) !== 0 && hasSecret
   await writeWhole(file, text, { file: isExposed ? 0o600 : mode })
   if (before !== undefined && process.getuid?.() === 0) await chown(file, before.uid, before.gid)
   if (!isExposed) return
