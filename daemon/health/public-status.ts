@@ -9,6 +9,7 @@ import { effectOf } from './problems.ts'
 const causes: Partial<Record<ProblemKind, string>> = {
   stale: 'no edge delivers the current version of a site',
   certificate: 'a certificate is missing, about to expire or expired',
+  account: 'the certificate authority refuses the account of this edge',
   signature: 'a DNSSEC signature is about to expire or expired',
   credential: 'a key or a password expires soon or has expired',
   delegation: 'a delegation differs from the edges',
