@@ -116,11 +116,11 @@ export class AcmeAccount {
     const check = async (): Promise<void> => {
       manager.reconcile()
       onCheck?.()
-      void this.#checkAccounts().catch(logBug)
+      void this.#retryRefusedAccounts().catch(logBug)
     }
     const logBug = (err: unknown): void => log.error({ err }, 'checking certificates failed because of a bug')
     stack.defer(startInterval(() => settings['certificates.checkIntervalMs'], check, logBug))
-    void this.#checkAccounts().catch(logBug)
+    void this.#bindExternalAccounts().catch(logBug)
     return manager
   }
 
@@ -145,18 +145,19 @@ export class AcmeAccount {
     return [...this.#sessions.values()].flatMap(session => session.accountRefusal() ?? [])
   }
 
-  /**
-   * Binds an external account before the first order, because its key may expire within days, and so that a refusal is
-   * known before a visitor waits. Also finds the end of a refusal.
-   */
-  async #checkAccounts(): Promise<void> {
+  /** Does not wait for the first order: the key may expire within days, and a visitor would wait for a refusal. */
+  async #bindExternalAccounts(): Promise<void> {
     if (this.#options.mayBeTrial?.()) return
-    const check = async (session: Session, authority: string): Promise<void> => {
-      const mayRequire = authority !== usualAuthority
-      if (session.accountRefusal() || (mayRequire && (await session.requiresExternalAccount())))
-        await session.register()
+    const bind = async (session: Session): Promise<void> => {
+      if (await session.requiresExternalAccount()) await session.register()
     }
-    await Promise.all([...this.#sessions].map(([url, session]) => check(session, url).catch(withoutFault)))
+    const others = [...this.#sessions].filter(([url]) => url !== usualAuthority)
+    await Promise.all(others.map(([, session]) => bind(session).catch(withoutFault)))
+  }
+
+  async #retryRefusedAccounts(): Promise<void> {
+    const refused = [...this.#sessions.values()].filter(session => session.accountRefusal() !== undefined)
+    await Promise.all(refused.map(session => session.register().catch(withoutFault)))
   }
 
   /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */
