@@ -1,24 +1,34 @@
 // The oldest Caddy that may face the Internet for HTTP/3.
 
 import { execFile } from 'node:child_process'
+import { stat } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { printableText } from '../../base/text/printable-text.ts'
 
 /** The first release with quic-go 0.59.1, which fixes CVE-2026-40898 (go.mod of Caddy's tags v2.11.2 and v2.11.3). */
 const versionMin = '2.11.3'
 const timeoutMs = 30_000
+/** The files of settings are checked regularly, and starting Caddy is not cheap. */
+let last: { readonly file: string; readonly output: string } | undefined
 
 /** Returns why the program must not serve HTTP/3, or undefined if it may. */
 export async function faultOfCaddy(program: string): Promise<string | undefined> {
-  const options = { timeout: timeoutMs, maxBuffer: 4096, killSignal: 'SIGKILL' as const }
-  const output = await promisify(execFile)(program, ['version'], options).then(
-    ({ stdout }) => stdout,
-    ({ message }: Error) => ` ${message}`,
-  )
+  const output = await askVersion(program).catch(({ message }: Error) => ` ${message}`)
   const [, version] = /^v?(\d+\.\d+\.\d+)/.exec(output) ?? []
   const needed = `HTTP/3 needs Caddy ${versionMin} or later, because of the vulnerability CVE-2026-40898 in QUIC`
   if (version === undefined)
     return `${program}: shows no version (${printableText(output.trim().slice(0, 100))}); ${needed}`
   const isOlder = version.localeCompare(versionMin, 'en', { numeric: true }) < 0
   return isOlder ? `${program}: has version ${version}; ${needed}` : undefined
+}
+
+async function askVersion(program: string): Promise<string> {
+  const stats = await stat(program).catch(() => undefined)
+  const file = `${program} ${stats?.size} ${stats?.ctimeMs}`
+  if (last?.file !== file) {
+    const options = { timeout: timeoutMs, maxBuffer: 4096, killSignal: 'SIGKILL' as const }
+    const { stdout } = await promisify(execFile)(program, ['version'], options)
+    last = { file, output: stdout }
+  }
+  return last.output
 }
