@@ -33,7 +33,8 @@ export const httpSettings = {
   },
   'http.http3Front': {
     ...path,
-    description: 'Path of Caddy 2.11.3 or later, which the edge then runs for HTTP/3. Empty turns HTTP/3 off.',
+    description:
+      'Path of Caddy 2.11.3 or later, which the edge then runs for HTTP/3. Empty turns HTTP/3 off.',
     advice: 'Open the HTTPS port for UDP too.',
   },
   'http.trustedProxies': {

@@ -36,7 +36,10 @@ const runtime = 'node_modules/workerd'
 export function licenceTexts(root: string, folders: readonly string[]): string {
   const ofPackages = [...folders, runtime].map(folder => licenceText(join(root, folder)))
   const standard = Object.entries(standardTexts).map(([id, file]) => {
-    const text = readFileSync(join(root, file), 'utf8').replace(/^Copyright \(c\) .*/m, 'Copyright as stated above')
+    const text = readFileSync(join(root, file), 'utf8').replace(
+      /^Copyright \(c\) .*/m,
+      'Copyright as stated above',
+    )
     return `Standard text of ${id}\n\n${text.trimEnd()}`
   })
   return `${[...ofPackages, ...standard].join('\n\n')}\n`

@@ -2,7 +2,6 @@
 //
 // This file loads a large X.509 library, so it is imported only on demand.
 
-import { usualAuthority } from '../../config/certificate-settings.ts'
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -11,6 +10,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
+import { usualAuthority } from '../../config/certificate-settings.ts'
 import { createSession, type Session } from '../../edge/acme/acme-session.ts'
 import {
   CertificateManager,

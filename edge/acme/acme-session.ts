@@ -60,7 +60,7 @@ export interface Session {
   pauseEndsAt(): number
   /** Returns why the authority refused the account, until it accepts it again. */
   accountRefusal(): string | undefined
-  /** Registers the account unless that is done. A refusal is repeated for a while without a request. Faults as `post`. */
+  /** Registers the account if necessary. A recent refusal is repeated without a request. Faults as `post`. */
   register(): Promise<string>
   /** Faults as `post`. */
   requiresExternalAccount(): Promise<boolean>
@@ -170,8 +170,13 @@ export function createSession(options: SessionOptions): Session {
     }
   }
   /** A deactivated account gets `unauthorized` (§7.3.6), which elsewhere may also concern one order. */
-  const concernsAccount = (url: string, payload: object | '', { reply, json: { type } }: AcmeResponse): boolean => {
-    if (reply.status >= 500 || reply.status === 429 || typeof type !== 'string' || type === badNonce) return false
+  const concernsAccount = (
+    url: string,
+    payload: object | '',
+    { reply, json: { type } }: AcmeResponse,
+  ): boolean => {
+    if (reply.status >= 500 || reply.status === 429 || typeof type !== 'string' || type === badNonce)
+      return false
     if (url === directory?.['newAccount'] || accountErrors.includes(type)) return true
     const replaces = payload !== '' && 'replaces' in payload
     return url === directory?.['newOrder'] && type === unauthorized && !replaces
