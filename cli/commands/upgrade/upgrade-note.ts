@@ -40,7 +40,7 @@ const noteSchema = v.object({
 export type UpgradeNote = Omit<Infer<typeof noteSchema>, 'version'>
 
 const failureSchema = v.object({ release: v.string(), what: v.string() })
-export type UpgradeFailure = Infer<typeof failureSchema>
+type UpgradeFailure = Infer<typeof failureSchema>
 
 /** Returns undefined for a missing or damaged file. */
 async function readOptional<S extends v.GenericSchema>(schema: S, file: string) {

@@ -25,7 +25,7 @@ export async function announceSwitch({ skipBackup }: SkippedSteps): Promise<Asyn
   return { [Symbol.asyncDispose]: remove }
 }
 
-/** These are variables, because the earlier release would refuse a new setting. */
+/** Reads environment variables, because the earlier release would refuse a new setting. */
 export function skippedAtStart(isConverting: boolean): SkippedSteps {
   const isSwitching = existsSync(marks.switching)
   return {
