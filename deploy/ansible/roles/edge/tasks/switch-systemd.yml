@@ -1,10 +1,15 @@
 ---
-# The command of the new release runs, as under apt. On a new host, it only installs the release and links `inxt`.
-- name: Run inxt edge upgrade
+# The command of the later release runs, because it knows what differs between the two. On a new host, it only installs
+# the release and links `inxt`.
+- name: Run inxt edge upgrade # noqa: risky-shell-pipe
   ansible.builtin.shell: |
     set -e
     release={{ inxt_unpacked | quote }}
-    "$release/bin/inxt" edge upgrade "$release" {{ inxt_upgrade_options | map('quote') | join(' ') }} 2>&1
+    command="$release/bin/inxt"
+    installed={{ inxt_current | quote }}/bin/inxt
+    version() { "$1" --version 2>/dev/null | cut -d ' ' -f 1; }
+    { version "$installed"; version "$command"; } | sort -CV || command=$installed
+    "$command" edge upgrade "$release" {{ inxt_upgrade_options | map('quote') | join(' ') }} 2>&1
     ln -sfn "$(readlink -f {{ inxt_current | quote }})" "$release/installed"
   environment:
     NO_COLOR: "1"
