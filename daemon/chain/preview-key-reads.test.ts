@@ -32,6 +32,25 @@ test('a key for previews gets the events that prove its rights, and no name or o
   assert.ok(may(team, 'ci', 'publish-previews', shop, 0) && may(team, 'signer', 'publish', shop, 0))
 })
 
+test('a key for previews learns the rights of the device that created it, and no name or other device', () => {
+  const changed = (change: TeamChange, by: string): TeamEvent => ({ kind: 'changed', change, by, block: 1 })
+  const link = (account: string, name: string): TeamEvent[] => [
+    changed({ kind: 'deviceLinkCreated', key: `link of ${account}`, member: 'maker' }, 'maker'),
+    changed({ kind: 'deviceAdded', account, key: `link of ${account}`, name, signature: '' }, account),
+  ]
+  const key = { kind: 'key' as const, account: 'ci', name: 'ci', sites: ['shop'], domains: [] }
+  const events: TeamEvent[] = [
+    { kind: 'joined', account: 'maker', name: 'Maker', block: 0 },
+    changed({ kind: 'founded', administrators: ['maker'] }, 'maker'),
+    ...link('phone', 'Phone'),
+    ...link('tablet', 'Tablet'),
+    changed({ ...key, scopes: ['publish-previews'] }, 'phone'),
+  ]
+  const shown = eventsForKeys(events, ['ci'], () => [])
+  assert.doesNotMatch(JSON.stringify(shown), /Maker|Phone|ablet/)
+  assert.ok(may(new Team(shown), 'ci', 'publish-previews', { label: 'shop', owner: 'maker' }, 0))
+})
+
 test('a key for previews reads neither the contract of the members nor whole blocks', () => {
   const addresses = { builtIn: { members: '0xaa' } } as Addresses
   const rows: [string, unknown, boolean][] = [

@@ -137,7 +137,7 @@ export function Devices({ members }: { readonly members: readonly ListedMember[]
                 <b>
                   <bdi>{device.name}</bdi>
                 </b>{' '}
-                {device.isCurrent && <span class="soft">(this one)</span>}
+                {device.isCurrent && <span class="soft">(this one) </span>}
                 <small>{device.id}</small>
               </td>
               <td class="breaks">
