@@ -85,6 +85,7 @@ describe('the devices of members', () => {
       [isOpenLink(roster, key, expiresAt - 1), isOpenLink(roster, key, expiresAt)],
       [true, false],
     )
+    assert.equal(isOpenLink(roster, key, expiresAt - 3_600_000), false)
     assert.equal(expiresAt - roster.history.at(-1)!.at!, 15 * 60_000)
 
     const other = await newWallet()

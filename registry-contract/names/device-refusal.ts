@@ -1,7 +1,7 @@
 // Says who may create a link for a device, use one, and revoke a device (devices.ts).
 
 import { signerOfText } from '../signed/signed-text.ts'
-import { type DeviceChange, deviceText, endedLinkText } from './devices.ts'
+import { type DeviceChange, deviceLinkMs, deviceText, endedLinkText } from './devices.ts'
 import { nameOf, type Rights, refusalOf } from './rights.ts'
 import type { Roster } from './roster.ts'
 
@@ -39,6 +39,8 @@ export function deviceRefusal(
 export function isOpenLink(roster: Roster, key: string, now: number): boolean {
   const link = roster.devices.link(key)
   if (link === undefined || link.isEnded || now >= link.expiresAt) return false
+  // A sequencer whose clock is far ahead must not create a link that lasts until then.
+  if (link.expiresAt - now > 2 * deviceLinkMs) return false
   const creator = roster.member(link.by)
   return creator?.account === link.member || creator?.role === 'administrator'
 }
