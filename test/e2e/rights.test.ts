@@ -200,10 +200,19 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   })
 
   test('members, sites and zones need a valid key, and some routes an administrator', async () => {
-    const ended = ['key-expired', 'key-revoked', 'key-of-a-removed-member', 'founder', 'stranger']
+    const ended = [
+      'key-expired',
+      'key-revoked',
+      'key-of-a-removed-member',
+      'revoked-device',
+      'device-of-a-removed-member',
+      'founder',
+      'stranger',
+    ]
     const some = [
       ...ended,
       'administrator',
+      'device',
       'viewer-of-another-site',
       'key-scope-purge',
       'key-scope-previews',
