@@ -109,7 +109,11 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
     assert.equal(await served(), 'one')
     const { changes } = await network.json<History>('ada', 'network history ada')
     const texts = changes.map(({ by, what }) => `${by} ${what}`).join('\n')
-    for (const text of ['ada published shop', 'ada signed in on the device laptop', 'ada changed the records'])
+    for (const text of [
+      'ada published shop',
+      'ada signed in on the device laptop',
+      'ada changed the records',
+    ])
       assert.ok(texts.includes(text), texts)
     assert.deepEqual(new Set(changes.map(({ by }) => by)), new Set(['ada']))
   })
