@@ -3,6 +3,8 @@ import { test } from 'node:test'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { allocateSharedCache, SharedCache } from '../../base/io/threads/byte-cache.ts'
+import { notesIn } from '../../base/io/threads/notes.ts'
 import { ServerState } from '../../edge/proxy/server-states.ts'
 import { noBody, noTrailers } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
@@ -22,8 +24,7 @@ function setUp(
   const { rules, errors } = readRules({ _redirects: utf8(redirects), ...proxy })
   assert.deepEqual(errors, [])
   const asked: string[] = []
-  const values = new Map<string, number>()
-  const notes = { get: (name: string) => values.get(name) ?? 0, set: values.set.bind(values) }
+  const notes = notesIn(new SharedCache(allocateSharedCache({ bytesMax: 65_536, entriesMax: 64 })), 1)
   const targets = originTargets(rules, {
     label: 'shop',
     tenure: 'shop',
