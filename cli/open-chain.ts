@@ -1,17 +1,21 @@
 // Opens the network, the chain and the wallet that the options of a command name.
 //
 // The network is, in this order: --network, --data (a devnet's folder), INXT_NETWORK, that of INXT_KEY, that of the
-// project (inxt.json), the one chosen by `inxt network use`, the devnet in the folder .inxt, and the one that runs
-// elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the first two together need no network.
+// project (inxt.json), the one chosen by `inxt network use`, that of the edge in this container, the devnet in the
+// folder .inxt, and the one that runs elsewhere. `--rpc`, `--addresses` and `--wallet` replace one part of it each; the
+// first two together need no network.
 
-import { basename, dirname } from 'node:path'
+import { existsSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
+import { containerData, isInContainer } from '../base/io/in-container.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
 import {
   addressesOf,
   type Network,
   type NetworkEdge,
+  profileName,
   readNetwork,
   withOwnRpc,
 } from '../client/network-profile.ts'
@@ -113,7 +117,10 @@ async function chooseProfile(
   const project = await readProject()
   const openUsual = async (open = openNamed): Promise<Network> => {
     const name = project.network ?? (await currentNetwork())
-    return name === undefined ? openDevnet(devnetFolder) : open(name)
+    if (name !== undefined) return open(name)
+    // The home folder of a container does not last, so its set-up saves no profile there.
+    const hasOwnEdge = isInContainer() && existsSync(join(containerData, profileName))
+    return hasOwnEdge ? readNetwork(containerData) : openDevnet(devnetFolder)
   }
   const found = await (key === undefined
     ? openUsual()

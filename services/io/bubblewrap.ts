@@ -5,13 +5,18 @@ import { existsSync, readFileSync } from 'node:fs'
 import { realpath } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { Fault, type FaultCode } from '../../base/fault.ts'
+import { isInContainer } from '../../base/io/in-container.ts'
 
 const restrictionFile = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns'
 const installHint = 'Run `sudo apt-get install bubblewrap` on this machine. Restart an edge afterwards.'
-const namespacesHint = 'Allow user namespaces on this machine. Restart an edge afterwards.'
+const namespacesHint =
+  'Allow user namespaces, and restart the edge. For a container, see docs/operating/containers.md.'
 const appArmorHint =
   'AppArmor restricts user namespaces. In a private network, run `sudo inxt edge join` on this server. ' +
   'For other cases, see "Supported systems" in docs/installation.md.'
+const containerHint =
+  'The container needs the option `--security-opt seccomp=seccomp.json`, and on a host with AppArmor also ' +
+  '`--security-opt apparmor=inxt-container`. For Compose and Kubernetes, see docs/operating/containers.md.'
 
 /** With these arguments, a process has no network, no capabilities and no view of other processes. */
 export const isolation = [
@@ -61,6 +66,8 @@ export async function tryNamespaces(code: FaultCode): Promise<void> {
     if (cause.code === 'ENOENT' || /failed to execute bwrap/.test(cause.stderr ?? ''))
       throw new Fault(code, 'bubblewrap is not installed', { hint: installHint })
     const text = cause.stderr?.trim().split('\n').at(-1) || cause.message
+    if (isInContainer())
+      throw new Fault(code, `this container does not allow a sandbox: ${text}`, { hint: containerHint })
     const hint = restrictsNamespaces() ? appArmorHint : namespacesHint
     throw new Fault(code, `bubblewrap cannot start a sandbox here: ${text}`, { hint })
   }

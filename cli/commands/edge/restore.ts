@@ -18,6 +18,7 @@ import {
 } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
@@ -160,7 +161,7 @@ async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise
   const original = await readOriginal(data)
   const isRunning = (await lockOwner(data)) !== undefined
   if (original !== undefined) {
-    const { config = data === service.data ? service.config : join(data, 'edge.json') } = options
+    const { config = usualConfig(data) } = options
     const own = (await readSettingsFile(config)).settings['edge.address']
     await requireOriginalGone(data, original, isRunning ? own : undefined)
     await writeRestoreMark(data, undefined)
@@ -189,7 +190,7 @@ export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual:
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
   const data = resolve(options.data)
-  const config = resolve(options.config ?? (data === service.data ? service.config : join(data, 'edge.json')))
+  const config = resolve(options.config ?? usualConfig(data))
   await requireNoEdge(data, config)
   if (!(await isStream(file))) await readArchive(file)
   const stage = join(data, stageName)
@@ -207,6 +208,12 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
 }
 
 const stageName = '.restore'
+
+/** The user of the container image cannot write to /etc. */
+function usualConfig(data: string): string {
+  const isImage = isInContainer() && process.getuid?.() !== 0 && !existsSync(service.config)
+  return data === service.data && !isImage ? service.config : join(data, 'edge.json')
+}
 
 function isServiceFolder(data: string): boolean {
   return data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0

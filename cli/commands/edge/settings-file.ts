@@ -25,7 +25,9 @@ export const hostingHint = 'Run `sudo inxt edge join --hosting` on this server.'
 
 /** Completes the options with the settings in the data folder, or with the paths of the service. */
 export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
-  const data = options.data ?? (existsSync(service.config) ? service.data : undefined)
+  // With --foreground, as in a container, the settings are in the data folder.
+  const hasEdge = [service.config, join(service.data, 'edge.json')].some(existsSync)
+  const data = options.data ?? (hasEdge ? service.data : undefined)
   const candidates: string[] = data === service.data ? [service.config] : []
   if (data !== undefined) candidates.push(join(data, 'edge.json'))
   const config = options.config ?? candidates.find(file => existsSync(file))
