@@ -38,6 +38,7 @@ import { openPayments } from '../services/payments/payments.ts'
 import { RuleStore } from '../services/rules/rules.ts'
 import { Activity } from './activity/activity.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
+import { findVisitorProblem } from './admin/check-visitors.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { identityFile, noticeDeletions, updateInventory } from './backup/deleted-files.ts'
 import { RestoredCopy } from './backup/restored-copy.ts'
@@ -238,6 +239,7 @@ async function start(
   const countryOfClient = await openCountries(context, context.folder)
   const reports = await reportStatus(context, core, { ...early, countryOfClient }, naming, checkSuffix)
   lifecycle.status = reports.status
+  lifecycle.findVisitorProblem = () => findVisitorProblem(context.settings, reports.status())
   lifecycle.targets = () => core.targets.list()
   const notify = core.chain.builtIn && (await openNotify(context, core))
   const sites = await openSites(context, core, { ...early, countryOfClient }, naming)

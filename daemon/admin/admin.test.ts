@@ -46,7 +46,9 @@ test('the admin interface shows health, status, metrics and the log level', asyn
 
   lifecycle.phase = 'serving'
   lifecycle.status = () => status
+  lifecycle.findVisitorProblem = async () => 'HTTPS fails'
   assert.deepEqual(await request('/readyz'), [200, 'serving\n'])
+  assert.deepEqual(await request('/readyz?visitors'), [503, 'HTTPS fails\n'])
   assert.deepEqual(JSON.parse((await request('/status'))[1]), status)
   const [, metrics] = await request('/metrics')
   for (const line of [

@@ -5,6 +5,7 @@
 //
 //   GET /healthz            200 while the process and its threads for HTTP and DNS answer
 //   GET /readyz             200 while the edge serves; 503 while it starts or stops, or if /healthz fails
+//   GET /readyz?visitors    also 503 unless DNS lists the edge, and its ports for HTTP and HTTPS answer
 //   GET /status             what /inxt/status shows for the local secret
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`
@@ -91,10 +92,14 @@ export function createAdminHandler(
     if (lifecycle.phase !== 'serving' || (await lifecycle.collect?.(silenceMsMax)) !== false) return undefined
     return text(503, 'an HTTP or DNS thread is not responding')
   }
-  const routes: Readonly<Record<string, () => IngressResponse | Promise<IngressResponse>>> = {
+  const checkReadiness = async (isForVisitors: boolean): Promise<IngressResponse> => {
+    if (lifecycle.phase !== 'serving') return text(503, lifecycle.phase)
+    const problem = isForVisitors ? await lifecycle.findVisitorProblem?.() : undefined
+    return problem === undefined ? text(200, 'serving') : text(503, problem)
+  }
+  const routes: Readonly<Record<string, (target: string) => IngressResponse | Promise<IngressResponse>>> = {
     '/healthz': async () => (await checkThreads()) ?? text(200, 'ok'),
-    '/readyz': async () =>
-      (await checkThreads()) ?? text(lifecycle.phase === 'serving' ? 200 : 503, lifecycle.phase),
+    '/readyz': async target => (await checkThreads()) ?? checkReadiness(target.endsWith('?visitors')),
     '/status': () =>
       lifecycle.status === undefined ? text(503, lifecycle.phase) : json(200, lifecycle.status()),
     // Loaded for the first request, since many edges have no monitoring.
@@ -126,7 +131,7 @@ export function createAdminHandler(
     }
     if (!Object.hasOwn(routes, path)) return text(404, `use ${Object.keys(routes).join(', ')}`)
     if (method !== 'GET' && method !== 'HEAD') return text(405, 'use GET')
-    return routes[path]!()
+    return routes[path]!(target)
   }
   return async request => {
     const [path] = request.target.split('?', 1) as [string]

@@ -7,6 +7,7 @@ export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
   /** Set once all parts are running. */
   status: (() => EdgeStatus) | undefined
+  findVisitorProblem?: () => Promise<string | undefined>
   targets?: () => readonly TargetHealth[]
   /** Brings the counters of the other threads up to date. Resolves to whether those threads answer. */
   collect?: (waitMs?: number) => Promise<boolean>
