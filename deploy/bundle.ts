@@ -1,5 +1,6 @@
-// Builds the files of a release: the npm package, an archive, a Debian package and an SBOM for each architecture, and
-// SHA256SUMS. `npm run bundle` builds only one archive, which the Ansible role and the container image install.
+// Builds the files of a release: the npm package, an archive, a Debian package and an SBOM for each architecture, the
+// files for Compose and Kubernetes, and SHA256SUMS. `npm run bundle` builds only one archive, which the Ansible role
+// and the container image install.
 //
 //   npm run release -- [--arch x64|arm64] [--out FOLDER]
 //   npm run bundle -- [--arch x64|arm64] [--out FOLDER]
@@ -11,6 +12,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { assembleRelease } from '../cli/commands/upgrade/assemble-release.ts'
 import packageJson from '../package.json' with { type: 'json' }
+import { packContainerFiles } from './container-files.ts'
 import { packDebian } from './debian-package.ts'
 import { releaseSbom } from './sbom.ts'
 
@@ -53,9 +55,10 @@ try {
     }
     rmSync(join(work, name), { recursive: true })
   }
-  if (values.release)
+  if (values.release) {
+    packContainerFiles(version, files)
     writeFileSync(join(files, 'SHA256SUMS'), execFileSync('sha256sum', readdirSync(files), { cwd: files }))
-  else rmSync(tarball)
+  } else rmSync(tarball)
   mkdirSync(out, { recursive: true })
   for (const name of readdirSync(files)) {
     copyFileSync(join(files, name), join(out, name))

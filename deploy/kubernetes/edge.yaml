@@ -6,6 +6,8 @@ metadata:
 spec:
   serviceName: edge
   replicas: 3
+  # The other edges list a restarted one in DNS again before the next one leaves.
+  minReadySeconds: 15
   selector:
     matchLabels: { app: inxt-edge }
   template:
@@ -22,14 +24,18 @@ spec:
             - labelSelector:
                 matchLabels: { app: inxt-edge }
               topologyKey: kubernetes.io/hostname
-      # edge.shutdownDelayMs and http.drainMs, with a margin.
-      terminationGracePeriodSeconds: 120
+      # A minute to hand data over, edge.shutdownDelayMs, http.drainMs and 30 s for functions, with a margin.
+      terminationGracePeriodSeconds: 180
+      # The first process of the pod then reaps those of stopped sandboxes.
+      shareProcessNamespace: true
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+        # Otherwise each start would visit every stored file, and open the keys to the group.
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: edge
@@ -43,6 +49,11 @@ spec:
             - name: NODE_ADDRESS
               valueFrom:
                 fieldRef: { fieldPath: status.hostIP }
+            - { name: HOME, value: /var/cache/inxt }
+            - { name: TMPDIR, value: /tmp }
+          readinessProbe:
+            httpGet: { host: 127.0.0.1, port: 9480, path: "/readyz?visitors" }
+            timeoutSeconds: 10
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -53,10 +64,13 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/inxt }
             - { name: cache, mountPath: /var/cache/inxt }
+            - { name: temporary, mountPath: /tmp }
             - { name: config, mountPath: /etc/inxt }
             - { name: wallet, mountPath: /run/secrets/inxt, readOnly: true }
       volumes:
         - name: cache
+          emptyDir: {}
+        - name: temporary
           emptyDir: {}
         - name: config
           configMap: { name: inxt-edge }

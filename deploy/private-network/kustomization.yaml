@@ -1,17 +1,12 @@
-# A private network (docs/operating/private-network.md) on the labelled nodes of ../kubernetes, whose notes apply here too.
-# Enter your domain and address below. The first pod founds the network, and the others wait for an invitation:
-#   kubectl apply -k deploy/private-network
-#   kubectl -n inxt exec edge-0 -- inxt network invite edge --data /var/lib/inxt > invitation
-#   kubectl -n inxt create secret generic inxt-invitation --from-file invitation
-#   kubectl -n inxt exec edge-0 -- inxt network delegation --data /var/lib/inxt
-#   kubectl -n inxt exec edge-0 -- inxt network invite administrator --data /var/lib/inxt   # for your laptop
-# Keep the secret after it has expired: without it, a first pod that has lost its volume would found another network.
-# Pods that you add later need a new invitation in it.
+# A private network on the labelled nodes of ../kubernetes (docs/operating/containers.md). Enter your domain and e-mail
+# address below. The first pod creates the network, and the others wait for the secret inxt-invitation.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: inxt
 resources:
   - ../kubernetes
+# Functions need this, and a file on each node:
+# components: [../kubernetes/sandbox]
 patchesStrategicMerge:
   - edge.yaml
 configMapGenerator:

@@ -33,7 +33,7 @@ describe('a fresh clone', () => {
   test('builds a release that starts, with add-ons that load', async () => {
     await follow('Build a release', inFolder('release'))
     const run = inFolder('release/release')
-    assert.equal((await run('sha256sum --check SHA256SUMS')).split('\n').length, 7)
+    assert.equal((await run('sha256sum --check SHA256SUMS')).split('\n').length, 8)
     await run(`dpkg-deb --extract inxt_${version}_amd64.deb /srv/deb`)
     assert.equal(await versionOf('/srv/deb/opt/inxt/package/bin/inxt'), version)
     await inFolder('deb/opt/inxt/package/node_modules')(
