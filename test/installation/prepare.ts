@@ -11,6 +11,7 @@ import { cloneWithPackages } from '../earlier-checkout.ts'
 import { root } from '../groups.ts'
 import { prepareOnce, sourceState } from '../prepared-files.ts'
 import {
+  dropHandshakes,
   earlier,
   earlierFolder,
   next,
@@ -19,6 +20,7 @@ import {
   raiseVersion,
   releasesFolder,
   version,
+  withoutHttps,
 } from './releases.ts'
 
 using work = mkdtempDisposableSync(join(tmpdir(), 'inxt-releases-'))
@@ -36,6 +38,8 @@ function deriveNextRelease(): void {
   raiseVersion(packageIn(release))
   tar('-I', 'gzip --fast', '-cf', join(releasesFolder, `${nextName}.tar.gz`), nextName)
   packDebian(release, next, 'x64', releasesFolder)
+  dropHandshakes(packageIn(release))
+  tar('-I', 'gzip --fast', '-cf', join(releasesFolder, `inxt-${withoutHttps}-linux-x64.tar.gz`), nextName)
 }
 
 await prepareOnce(releasesFolder, sourceState(), () => {

@@ -195,6 +195,18 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [...hosting, 'deploy/kubernetes'],
     debian: ['containerd', 'containernetworking-plugins', 'docker-registry', 'skopeo'],
   },
+  'platforms-kubernetes-edges': {
+    summary: 'a private network in a cluster of three nodes, whose rolling update fails no request',
+    ...platform('kubernetes-edges'),
+    covers: ['deploy', 'daemon/admin', 'daemon/leave-dns.ts'],
+    debian: ['containerd', 'containernetworking-plugins', 'mmdebstrap'],
+  },
+  'platforms-compose': {
+    summary: 'a network under Docker Compose is created, upgraded to a broken and a good release, and joined',
+    ...platform('compose'),
+    covers: [...archive, 'daemon/admin', 'services/io/bubblewrap.ts', 'docs/operating/containers.md'],
+    debian: ['mmdebstrap'],
+  },
   'platforms-hosting': {
     summary: 'an application with a volume under systemd, through an upgrade, a reboot and a restore',
     ...platform('hosting'),

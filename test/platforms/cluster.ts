@@ -1,5 +1,5 @@
-// A Kubernetes cluster of one node in the network namespace of a check: etcd, the control plane, a kubelet, containerd,
-// CoreDNS and two registries. It has no kube-proxy, and its network plugin enforces no policies.
+// A Kubernetes cluster in the network namespace of a check: etcd, the control plane, and nodes with a kubelet and
+// containerd. It has no kube-proxy, and its network plugin enforces no policies.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
@@ -10,6 +10,7 @@ import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { imageArchitecture } from '../../services/hosting/placement.ts'
 import { outputOf, ran, until } from '../harness/processes.ts'
+import { addBridge, addHost, type BridgedHost } from './bridged-hosts.ts'
 import { clusterPrograms } from './downloads.ts'
 
 export const registry = '127.0.0.1:5000'
@@ -18,7 +19,7 @@ export const login = 'edge:secret'
 const hashedLogin = 'edge:$2b$04$NogeKGysIYimDPoBtyIC1.j.X/tOp2fLe62RY2QsuKKvgmxORk0ai'
 export const helperImage = `${registry}/busybox:1`
 const nodeAddress = '10.88.0.1'
-const server = 'https://127.0.0.1:6443'
+const server = `https://${nodeAddress}:6443`
 const controlGroup = `inxt-cluster-${process.pid}`
 const hierarchies = existsSync('/sys/fs/cgroup/cgroup.procs')
   ? ['/sys/fs/cgroup']
@@ -29,6 +30,7 @@ const hierarchies = existsSync('/sys/fs/cgroup/cgroup.procs')
  * machine's kernel, so it sees files that have the values that it wants.
  */
 const nodeScript = `set -e
+name=$1; address=$2; shift 2; cd $name
 for folder in /run /var/lib /var/log; do mount -t tmpfs tmpfs $folder; done
 for pair in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \\
   kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
@@ -37,8 +39,9 @@ done
 mount --make-rshared /
 containerd --config containerd.toml > containerd.log 2>&1 &
 until test -S /run/containerd/containerd.sock; do sleep 0.2; done
-"$0" --config kubelet.json --kubeconfig admin.json --root-dir "$PWD/kubelet" --cert-dir "$PWD/kubelet-keys" \\
-  --hostname-override node --node-ip ${nodeAddress} &
+for image; do ctr --namespace k8s.io images import "$image"; done
+"$0" --config kubelet.json --kubeconfig ../admin.json --root-dir "$PWD/kubelet" --cert-dir "$PWD/kubelet-keys" \\
+  --hostname-override $name --node-ip $address &
 wait`
 
 export class TestCluster {
@@ -50,13 +53,11 @@ export class TestCluster {
     this.#folder = folder
   }
 
+  /** Starts one node, with CoreDNS, volumes and two registries. */
   async start(): Promise<void> {
-    await mkdir(this.#file('cni'), { recursive: true })
-    execFileSync('ip', ['-batch', '-'], {
-      input: `link add cni0 type bridge\naddress add ${nodeAddress}/24 dev cni0\nlink set cni0 up\n`,
-    })
+    await this.#prepare()
     await Promise.all([this.#startControlPlane(), this.#startRegistry()])
-    await this.#startNode()
+    await this.#startNode({ name: 'node', address: nodeAddress, inside: [] }, [])
     await this.#write(
       'Corefile',
       `.:53 {\nbind ${nodeAddress}\nkubernetes cluster.local {\nkubeconfig admin.json admin.json\n}\n}\n`,
@@ -74,10 +75,17 @@ export class TestCluster {
     }))
     await this.#write('volumes.json', { apiVersion: 'v1', kind: 'List', items: volumes })
     await this.kubectl('apply', '-f', this.#file('volumes.json'))
-    await until('the node is ready', 180_000, async () => {
-      const [node] = (await this.get('/api/v1/nodes')).items
-      return (node !== undefined && node.spec.taints === undefined) || undefined
-    })
+    await this.#awaitNodes(1)
+  }
+
+  /** Starts a node at each address of 10.88.0.0/24, for pods on its own network with this image. */
+  async startWithHosts(addresses: readonly string[], imageArchive: string): Promise<BridgedHost[]> {
+    await this.#prepare()
+    await this.#startControlPlane()
+    const hosts = addresses.map((address, i) => addHost('cni0', `node-${i}`, address))
+    for (const host of hosts) await this.#startNode(host, [this.#file('busybox.tar'), imageArchive])
+    await this.#awaitNodes(hosts.length)
+    return hosts
   }
 
   async kubectl(...words: string[]): Promise<string> {
@@ -142,6 +150,19 @@ export class TestCluster {
     this.#children.add(spawn(program, words, { cwd: this.#folder, stdio: ['ignore', log, log], env }))
   }
 
+  async #prepare(): Promise<void> {
+    await mkdir(this.#file('cni'), { recursive: true })
+    addBridge('cni0', nodeAddress)
+    await this.#packHelperImage()
+  }
+
+  async #awaitNodes(count: number): Promise<void> {
+    await until('the nodes are ready', count * 180_000, async () => {
+      const nodes: { spec: { taints?: unknown } }[] = (await this.get('/api/v1/nodes')).items
+      return nodes.filter(({ spec }) => spec.taints === undefined).length === count || undefined
+    })
+  }
+
   async #startControlPlane(): Promise<void> {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     await this.#write('accounts.pem', `${privateKey.export({ type: 'sec1', format: 'pem' })}`)
@@ -152,7 +173,7 @@ export class TestCluster {
       'kube-apiserver',
       '--etcd-servers=http://127.0.0.1:2379',
       '--cert-dir=keys',
-      '--bind-address=127.0.0.1',
+      `--bind-address=${nodeAddress}`,
       `--advertise-address=${nodeAddress}`,
       '--service-cluster-ip-range=10.96.0.0/24',
       '--token-auth-file=tokens.csv',
@@ -168,7 +189,6 @@ export class TestCluster {
     this.#run('kube-scheduler', ...common)
   }
 
-  /** The image of BusyBox also holds the namespaces of pods. */
   async #startRegistry(): Promise<void> {
     await this.#write('logins', `${hashedLogin}\n`)
     for (const addr of [registry, privateRegistry]) {
@@ -177,6 +197,12 @@ export class TestCluster {
       await this.#write(`${addr}.yaml`, { version: '0.1', storage, http: { addr }, auth })
       this.#run('docker-registry', 'serve', `${addr}.yaml`)
     }
+    await until('the registry answers', 60_000, () => fetch(`http://${registry}/v2/`))
+    await this.push(this.#file('busybox.tar'), helperImage)
+  }
+
+  /** The image of BusyBox also holds the namespaces of pods. */
+  async #packHelperImage(): Promise<void> {
     await mkdir(this.#file('busybox/bin'), { recursive: true })
     await copyFile('/bin/busybox', this.#file('busybox/bin/busybox'))
     for (const name of execFileSync('/bin/busybox', ['--list'], { encoding: 'utf8' }).trim().split('\n'))
@@ -190,10 +216,10 @@ export class TestCluster {
       config: { Cmd: ['/bin/sleep', '86400'] },
       rootfs: { type: 'layers', diff_ids: [`sha256:${run('sha256sum', 'layer.tar').slice(0, 64)}`] },
     })
-    await this.#write('manifest.json', [{ Config: 'config.json', Layers: ['layer.tar'] }])
+    await this.#write('manifest.json', [
+      { Config: 'config.json', RepoTags: [helperImage], Layers: ['layer.tar'] },
+    ])
     run('tar', '-cf', 'busybox.tar', 'manifest.json', 'config.json', 'layer.tar')
-    await until('the registry answers', 60_000, () => fetch(`http://${registry}/v2/`))
-    await this.push(this.#file('busybox.tar'), helperImage)
   }
 
   async push(archive: string, image: string): Promise<void> {
@@ -202,7 +228,9 @@ export class TestCluster {
     assert.equal(code, 0, stderr)
   }
 
-  async #startNode(): Promise<void> {
+  async #startNode({ name, address, inside }: BridgedHost, images: readonly string[]): Promise<void> {
+    const group = join(controlGroup, name)
+    await mkdir(this.#file(name))
     await this.#write('cni/bridge.conflist', {
       cniVersion: '0.4.0',
       name: 'pods',
@@ -215,9 +243,9 @@ export class TestCluster {
       ],
     })
     await this.#write(
-      'containerd.toml',
+      `${name}/containerd.toml`,
       `version = 2
-root = "${this.#file('containerd')}"
+root = "${this.#file(`${name}/containerd`)}"
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "${helperImage}"
@@ -226,13 +254,13 @@ disable_apparmor = true
 cni = { bin_dir = "/usr/lib/cni", conf_dir = "${this.#file('cni')}" }
 `,
     )
-    await this.#write('kubelet.json', {
+    await this.#write(`${name}/kubelet.json`, {
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
       kind: 'KubeletConfiguration',
-      address: nodeAddress,
+      address,
       authentication: { anonymous: { enabled: true }, webhook: { enabled: false } },
       authorization: { mode: 'AlwaysAllow' },
-      cgroupRoot: `/${controlGroup}`,
+      cgroupRoot: `/${group}`,
       clusterDNS: [nodeAddress],
       clusterDomain: 'cluster.local',
       resolvConf: '',
@@ -244,15 +272,18 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "${this.#file('cni')}" }
       imageGCHighThresholdPercent: 100,
       volumePluginDir: this.#file('plugins'),
     })
-    for (const root of hierarchies) await mkdir(join(root, controlGroup), { recursive: true })
+    for (const root of hierarchies) await mkdir(join(root, group), { recursive: true })
     // A new group of this kind has no processors and no memory.
-    for (const name of ['cpuset.cpus', 'cpuset.mems'])
-      if (existsSync(`/sys/fs/cgroup/cpuset/${name}`))
-        await writeFile(
-          `/sys/fs/cgroup/cpuset/${controlGroup}/${name}`,
-          await readFile(`/sys/fs/cgroup/cpuset/${name}`),
-        )
-    const own = ['--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
-    this.#run('unshare', ...own, 'sh', '-c', nodeScript, join(clusterPrograms, 'kubelet'))
+    for (const file of ['cpuset.cpus', 'cpuset.mems'])
+      if (existsSync(`/sys/fs/cgroup/cpuset/${file}`))
+        for (const made of [controlGroup, group])
+          await writeFile(
+            `/sys/fs/cgroup/cpuset/${made}/${file}`,
+            await readFile(`/sys/fs/cgroup/cpuset/${file}`),
+          )
+    const own = ['unshare', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
+    const script = ['sh', '-c', nodeScript, join(clusterPrograms, 'kubelet'), name, address, ...images]
+    const [program, ...words] = [...inside, ...own, ...script]
+    this.#run(program!, ...words)
   }
 }

@@ -17,3 +17,9 @@ export function archiveFor(arch: string): string {
 export const clusterPrograms = join(downloads, 'kubernetes', 'bin')
 
 export const giteaProgram = join(downloads, 'gitea', 'bin', 'gitea')
+
+/** Debian's packages of Docker are only unpacked here, because they would replace another Docker on the machine. */
+export const dockerFolder = join(downloads, 'docker')
+export const composeProgram = join(downloads, 'compose', 'bin', 'docker-compose')
+/** Debian 12 with the packages of the Containerfile, as a tar archive. */
+export const baseImage = join(downloads, 'debian-12.tar')

@@ -2,11 +2,19 @@
 // The checks themselves cannot reach a registry.
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../groups.ts'
 import { prepareOnce, sourceState } from '../prepared-files.ts'
-import { archiveFor, clusterPrograms, downloads, giteaProgram } from './downloads.ts'
+import {
+  archiveFor,
+  baseImage,
+  clusterPrograms,
+  composeProgram,
+  dockerFolder,
+  downloads,
+  giteaProgram,
+} from './downloads.ts'
 
 /** Runs a command, unless it has made `path` before, with the same words and `input`. */
 async function make(path: string, [program, ...words]: readonly string[], input = ''): Promise<void> {
@@ -22,6 +30,21 @@ function bundle(arch: string): Promise<void> {
 function installFromConda(prefix: string, packages: readonly string[]): Promise<void> {
   const channel = ['--override-channels', '-c', 'conda-forge']
   return make(prefix, ['micromamba', 'create', '-qy', '-p', prefix, ...channel, ...packages])
+}
+
+async function installDocker(): Promise<void> {
+  const unpack = `mkdir -p "$0"; cd "$0"; apt-get download docker.io containerd tini
+    for file in *.deb; do dpkg-deb --extract "$file" .; rm "$file"; done`
+  await make(dockerFolder, ['sh', '-ec', unpack, dockerFolder])
+  await installFromConda(join(composeProgram, '../..'), ['docker-compose=5'])
+  const recipe = readFileSync(join(root, 'deploy/container/Containerfile'), 'utf8')
+  const packages = /PACKAGES="(.*)"/.exec(recipe)![1]
+  await make(baseImage, ['mmdebstrap', '--variant=essential', `--include=${packages}`, 'bookworm', baseImage])
+}
+
+function installKubernetes(): Promise<void> {
+  const kubernetes = ['server', 'node', 'client'].map(part => `kubernetes-${part}=1.34`)
+  return installFromConda(join(clusterPrograms, '..'), [...kubernetes, 'etcd', 'coredns'])
 }
 
 const preparations: Record<string, () => Promise<void>> = {
@@ -41,9 +64,17 @@ const preparations: Record<string, () => Promise<void>> = {
     await installFromConda(join(giteaProgram, '../..'), ['gitea=1.25'])
   },
   arm64: () => bundle('arm64'),
-  kubernetes() {
-    const kubernetes = ['server', 'node', 'client'].map(part => `kubernetes-${part}=1.34`)
-    return installFromConda(join(clusterPrograms, '..'), [...kubernetes, 'etcd', 'coredns'])
+  kubernetes: installKubernetes,
+  async 'kubernetes-edges'() {
+    await installKubernetes()
+    await installDocker()
+    await bundle(process.arch)
+  },
+  async compose() {
+    await installDocker()
+    execFileSync(process.execPath, [join(root, 'test/installation/prepare.ts'), '--earlier'], {
+      stdio: 'inherit',
+    })
   },
 }
 

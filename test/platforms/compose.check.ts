@@ -1,0 +1,126 @@
+// The Compose file of a release under Docker: a network of the earlier release is created, upgraded and joined.
+
+import assert from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { temporaryFolder } from '../harness/place.ts'
+import { outputOf, type Ran, until } from '../harness/processes.ts'
+import { resolveAt } from '../harness/reader.ts'
+import { earlier, earlierFolder, next, releasesFolder, withoutHttps } from '../installation/releases.ts'
+import { commandsIn } from '../manual/commands-in.ts'
+import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
+import { addBridge, addHost } from './bridged-hosts.ts'
+import { DockerHost } from './docker-host.ts'
+import { notesHost, publishNotes, suffix, visitNotes } from './notes-site.ts'
+
+enterPrivateNetwork()
+
+const archiveOf = (version: string): string =>
+  join(version === earlier.version ? earlierFolder : releasesFolder, `inxt-${version}-linux-x64.tar.gz`)
+
+describe('an edge under Docker Compose', () => {
+  const stack = new AsyncDisposableStack()
+  const visitor = '203.0.113.254'
+  const up = 'docker compose up --detach --wait'
+  const inxt = 'docker compose exec -T edge inxt'
+  const OPTIONS = '--authority local --set edge.shutdownDelayMs=0'
+  const notes: string[] = []
+  let folder: string
+  let first: DockerHost
+  let second: DockerHost
+
+  /** Checks that the edge has all earlier notes, and adds one. */
+  async function keepsNotes({ address }: DockerHost): Promise<void> {
+    await until('the function answers', 120_000, async () => {
+      assert.equal(await visitNotes(address, '/note?get=none'), 'absent')
+      return true
+    })
+    assert.equal(await visitNotes(address, '/'), 'a page')
+    for (const note of notes) assert.equal(await visitNotes(address, `/note?get=${note}`), 'stored', note)
+    notes.push(`note${notes.length}`)
+    assert.equal(await visitNotes(address, `/note?put=${notes.at(-1)}`), 'stored')
+  }
+
+  async function startRelease(version: string): Promise<Ran> {
+    await first.writeEnvironment({ DOMAIN: suffix, OPTIONS, INXT_VERSION: version })
+    const started = await first.withArchive(archiveOf(version), () => first.attempt(up))
+    return { ...started, stdout: await first.run('docker compose logs --tail 40') }
+  }
+
+  async function runningVersion({ address }: DockerHost): Promise<string> {
+    const status = (await (await fetch(`http://${address}/inxt/status`)).json()) as { version: string }
+    return status.version
+  }
+
+  before(async () => {
+    assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
+    folder = await temporaryFolder('compose', stack)
+    addBridge('bed0', visitor)
+    first = new DockerHost(folder, addHost('bed0', 'first', '203.0.113.1'))
+    second = new DockerHost(folder, addHost('bed0', 'second', '203.0.113.2'))
+    await Promise.all([first.start(stack, next), second.start(stack, next)])
+  })
+  after(() => stack.disposeAsync())
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.once(signal, () => stack.disposeAsync().finally(() => process.exit(1)))
+
+  test('creates a network, whose functions and stores run, and see the visitor', async () => {
+    outputOf(await startRelease(earlier.version))
+    // Commands of release 0.5.0 need the folder.
+    await publishNotes(folder, await first.run(`${inxt} network invite publisher --data /var/lib/inxt`))
+    await keepsNotes(first)
+    assert.equal(await visitNotes(first.address, '/note?visitor'), visitor)
+    assert.deepEqual((await resolveAt(first.address, notesHost, 53, 10_000)).addresses, [first.address])
+  })
+
+  test('refuses a release that serves no HTTPS, and says how to go back with all data', async () => {
+    const { code, stdout: log } = await startRelease(withoutHttps)
+    assert.notEqual(code, 0)
+    assert.match(log, /failed its smoke test.*earlier tag/s)
+    outputOf(await startRelease(earlier.version))
+    assert.equal(await runningVersion(first), earlier.version)
+    await keepsNotes(first)
+  })
+
+  test('is upgraded to a working release, whose commands need no options', async () => {
+    outputOf(await startRelease(next))
+    assert.equal(await runningVersion(first), next)
+    await keepsNotes(first)
+    assert.match(await first.run(`${inxt} network members`), /first/)
+    // The suffix is not delegated here, so `doctor` has complaints.
+    const { stdout } = await first.attempt(`${inxt} doctor`)
+    assert.match(stdout, /functions\s+run in a sandbox.*stores\s+use Redis in a sandbox/s)
+  })
+
+  test('is backed up, and restored into a new volume, as the manual says', async () => {
+    const [backUp, restore] = await commandsIn('operating/containers.md', 'Back up and restore')
+    await first.run(`${backUp}; docker compose down --volumes; ${restore}; ${up}`)
+    await keepsNotes(first)
+  })
+
+  test('a second server joins, and starts again with a revoked invitation and with none', async () => {
+    await second.withArchive(archiveOf(next), () => second.run('docker compose build'))
+    assert.match((await second.attempt('docker compose run --rm edge')).stderr, /Set DOMAIN in \.env/)
+    const INVITATION = (await first.run(`${inxt} network invite edge`)).trim()
+    await second.writeEnvironment({ INVITATION, OPTIONS })
+    await second.run(up)
+    await keepsNotes(second)
+    await first.run(`${inxt} network revoke ${INVITATION}`)
+    await second.run('docker compose stop')
+    assert.match(await second.run('docker compose ps --all'), /Exited \(0\)/)
+    await second.run(up)
+    await second.writeEnvironment({})
+    await second.run(`docker compose down; ${up}`)
+    await keepsNotes(second)
+    assert.match(await second.run('docker compose run --rm edge network members'), /first.*second/s)
+  })
+
+  test("with Docker's default profile, the message names the option", async () => {
+    const file = join(second.project, 'compose.yaml')
+    await writeFile(file, (await readFile(file, 'utf8')).replace(/.*seccomp=.*\n/, ''))
+    await second.run(up)
+    const { stdout } = await second.attempt(`${inxt} doctor`)
+    assert.match(stdout, /this container does not allow a sandbox.*--security-opt\s+seccomp=seccomp\.json/s)
+  })
+})
