@@ -31,8 +31,13 @@ test('a refused account is told apart from a refused order, and is tried again o
   errors.set(newOrder, 'rejectedIdentifier')
   await assert.rejects(session.post(newOrder, {}), /rejectedIdentifier/)
   errors.set(newOrder, 'unauthorized')
-  await assert.rejects(session.post(newOrder, { replaces: 'that of another edge' }))
-  assert.equal(session.accountRefusal(), undefined)
+  await assert.rejects(session.post(newOrder, {}), /unauthorized/)
+  assert.equal(
+    session.accountRefusal(),
+    undefined,
+    'one refused host must not stop the orders for the others',
+  )
+  errors.set(`${newAccount}/1`, 'unauthorized')
   await assert.rejects(session.post(newOrder, {}))
   assert.match(session.accountRefusal()!, /unauthorized/)
 })

@@ -6,7 +6,7 @@
 // directory, JSON is read member by member, and errors become one Fault with the text of the authority.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { isUntrustedCertificate } from '../../base/untrusted-certificate.ts'
@@ -162,24 +162,23 @@ export function createSession(options: SessionOptions): Session {
       if (answer.reply.status < 400 || answer.json['type'] === alreadyRevoked) return answer
       if (answer.json['type'] === badNonce && tries < triesMax) continue
       const fault = rejection(url, answer)
-      if (concernsAccount(url, payload, answer)) {
+      if (key === accountKey && concernsAccount(url, kid, answer)) {
         refusal = { fault, at: now() }
         account = undefined
       }
+      // A deactivated account gets this error (§7.3.6), but so may one host. The account's own URL tells them apart.
+      const isAmbiguous = url === directory?.['newOrder'] && answer.json['type'] === unauthorized
+      if (isAmbiguous && kid !== undefined && kid !== url && URL.parse(kid)?.protocol === protocol)
+        await postSigned(kid, '', { kid }).catch(withoutFault)
       throw fault
     }
   }
-  /** A deactivated account gets `unauthorized` (§7.3.6), which elsewhere may also concern one order. */
-  const concernsAccount = (
-    url: string,
-    payload: object | '',
-    { reply, json: { type } }: AcmeResponse,
-  ): boolean => {
+  const concernsAccount = (url: string, kid: string | undefined, { reply, json }: AcmeResponse): boolean => {
+    const { type } = json
     if (reply.status >= 500 || reply.status === 429 || typeof type !== 'string' || type === badNonce)
       return false
-    if (url === directory?.['newAccount'] || accountErrors.includes(type)) return true
-    const replaces = payload !== '' && 'replaces' in payload
-    return url === directory?.['newOrder'] && type === unauthorized && !replaces
+    if (url === kid) return type === unauthorized || accountErrors.includes(type)
+    return url === directory?.['newAccount'] || accountErrors.includes(type)
   }
   const createAccount = async (): Promise<string> => {
     const url = (await addressIn('newAccount')) ?? directoryUrl
