@@ -2,6 +2,7 @@
 
 import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
+import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { printableText } from '../../base/text/printable-text.ts'
 
@@ -23,8 +24,10 @@ export async function faultOfCaddy(program: string): Promise<string | undefined>
 }
 
 async function askVersion(program: string): Promise<string> {
-  const stats = await stat(program).catch(() => undefined)
-  const file = `${program} ${stats?.size} ${stats?.ctimeMs}`
+  const folders = (process.env['PATH'] ?? '').split(delimiter)
+  const paths = program.includes('/') ? [program] : folders.map(folder => join(folder, program))
+  const stats = await Promise.all(paths.map(path => stat(path).catch(() => undefined)))
+  const file = `${program} ${stats.map(one => [one?.size, one?.ctimeMs])}`
   if (last?.file !== file) {
     const options = { timeout: timeoutMs, maxBuffer: 4096, killSignal: 'SIGKILL' as const }
     const { stdout } = await promisify(execFile)(program, ['version'], options)

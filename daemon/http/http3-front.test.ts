@@ -28,23 +28,30 @@ test('the front gets its way to the edge and to the certificates, and is started
   const settings = { ...settingsFrom([]), 'http.http3Front': program }
   const ingress: Handler = ({ client, secure }) =>
     bytesResponse(200, [['X-Client', `${client} ${secure}`]], utf8(''))
-  const listeners = new HttpListeners({ settings, log: silentLog, stack }, at =>
+  const errors: string[] = []
+  const log = Object.create(silentLog, {
+    error: { value: ({ what }: { what: string }) => errors.push(what) },
+  })
+  const listeners = new HttpListeners({ settings, log, stack }, at =>
     serveHttp({ ...at, ingress, log: silentLog, meter: createMeter() }),
   )
   await assert.rejects(listeners.openHttp3(), /HTTPS is off/)
   const find = (name?: string) => (name === 'shop.example' ? { chain: 'CHAIN\n', key: 'KEY' } : undefined)
   const { port } = await listeners.open({ address: '127.0.0.1', port: 0 }, { certificates: { find } })
   const states: boolean[] = []
-  for (const version of ['2.6.2', 'v2.11.2 h1:abc=', '(devel)']) {
-    await install(version)
-    assert.match((await faultOfCaddy(program))!, /needs Caddy 2\.11\.3/)
-    await listeners.openHttp3(() => assert.fail(`${version} was started`))
-  }
-  for (const version of ['v2.11.10', 'v3.0.0', 'v2.11.3 h1:abc=']) {
+  for (const version of ['v2.11.10', 'v3.0.0']) {
     await install(version)
     assert.equal(await faultOfCaddy(program), undefined)
   }
+  for (const version of ['2.6.2', '(devel)', 'v2.11.2 h1:abc=']) {
+    await install(version)
+    assert.match((await faultOfCaddy(program))!, /needs Caddy 2\.11\.3/)
+  }
   await listeners.openHttp3(isRunning => states.push(isRunning))
+  await eventually('the old version is refused', () => errors.length > 0)
+  assert.match(errors[0]!, /has version 2\.11\.2/)
+  assert.equal(states.length, 0)
+  await install('v2.11.3 h1:abc=')
   await eventually('the front runs', () => states.length === 1)
 
   const { http, tls } = JSON.parse(await readFile(`${program}.json`, 'utf8')).apps

@@ -48,9 +48,6 @@ const supervised = '(read -r _ <&3; kill -KILL $$) >/dev/null 2>&1 & exec "$0" r
 /** A front that fails is logged and started again. The edge serves over TCP meanwhile. */
 export async function openHttp3Front(context: Context, options: FrontOptions): Promise<void> {
   const { log, stack } = context
-  const fault = await faultOfCaddy(options.program)
-  if (fault !== undefined)
-    return log.error({ what: fault }, 'HTTP/3 is off until its proxy is replaced and the edge is restarted')
   const trustedProxies = [parseIpNetwork(loopback.address)!]
   const upstream = await options.serve(loopback, { trustedProxies, usesProxyProtocol: false, http3Port: 0 })
   const secret = randomBytes(32).toString('hex')
@@ -132,7 +129,7 @@ class Front implements AsyncDisposable {
     this.#context = context
     this.#options = options
     this.#launch = launch
-    this.#start()
+    void this.#start()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -153,7 +150,21 @@ class Front implements AsyncDisposable {
     return present
   }
 
-  #start(): void {
+  /** The version is checked each time, because the program may have been installed or replaced. */
+  async #start(): Promise<void> {
+    const fault = await faultOfCaddy(this.#options.program)
+    if (this.#isStopping) return
+    if (fault === undefined) this.#spawn()
+    else this.#retry(fault, 'HTTP/3 is off, because its proxy cannot be used')
+  }
+
+  #retry(what: string, message: string): void {
+    this.#context.log.error({ program: this.#options.program, what, retryMs: this.#pauseMs }, message)
+    this.#cancel = realClock.after(this.#pauseMs, () => void this.#start())
+    this.#pauseMs = Math.min(2 * this.#pauseMs, restartMs.most)
+  }
+
+  #spawn(): void {
     const { log } = this.#context
     const { program, onChange } = this.#options
     const { config, folder, secret } = this.#launch
@@ -182,12 +193,7 @@ class Front implements AsyncDisposable {
       if (this.#isStopping) return
       onChange(false)
       if (realClock.now() - startedAt > restartMs.most) this.#pauseMs = restartMs.first
-      log.error(
-        { program, what: lastLine, retryMs: this.#pauseMs },
-        'HTTP/3 is off, because its proxy has exited',
-      )
-      this.#cancel = realClock.after(this.#pauseMs, () => this.#start())
-      this.#pauseMs = Math.min(2 * this.#pauseMs, restartMs.most)
+      this.#retry(lastLine, 'HTTP/3 is off, because its proxy has exited')
     })
   }
 }
