@@ -8,6 +8,8 @@ export interface OwnEdge {
   readonly address: string
   /** Whether this machine has `address`, and so reaches a reverse proxy in front of the edge. */
   readonly hasAddress: boolean
+  /** Whether a web server on this machine has the registered ports, and passes visitors on to the edge. */
+  readonly hasFront?: boolean
   readonly listensAt: string
   readonly ports: readonly { readonly registered: number; readonly listening: number }[]
 }
@@ -17,14 +19,27 @@ interface Destination {
   readonly port: number
 }
 
-const listeners = new Map<string, Destination & Pick<OwnEdge, 'hasAddress'>>()
+const listeners = new Map<string, Destination & Pick<OwnEdge, 'hasAddress' | 'hasFront'>>()
+let isFixed = false
 
 /** Makes the later connections of this process to the edge go to its listeners. */
-export function useOwnEdge({ address, hasAddress, listensAt, ports }: OwnEdge): void {
-  for (const { listening } of ports)
-    listeners.set(`${listensAt} ${listening}`, { host: listensAt, port: listening, hasAddress: true })
+export function useOwnEdge({ address, hasAddress, hasFront = false, listensAt: host, ports }: OwnEdge): void {
+  if (isFixed) return
+  const localPorts = ports.flatMap(({ registered, listening }) =>
+    hasFront ? [registered, listening] : listening,
+  )
+  for (const port of localPorts) listeners.set(`${host} ${port}`, { host, port, hasAddress: true })
   for (const { registered, listening } of ports)
-    listeners.set(`${address} ${registered}`, { host: listensAt, port: listening, hasAddress })
+    listeners.set(`${address} ${registered}`, { host, port: listening, hasAddress, hasFront })
+}
+
+/** For the process of the edge itself, whose listeners stay where they are when its settings change. */
+export function fixOwnEdge(): void {
+  isFixed = true
+}
+
+export function knowsOwnEdge(): boolean {
+  return listeners.size > 0
 }
 
 /** Returns where to connect for a public address and port. Those of other servers stay as they are. */
@@ -35,7 +50,9 @@ export function reachedAt(host: string, port: number): Destination {
 
 /** Like `reachedAt`, but a visit passes the reverse proxy on this machine, as those of browsers do. */
 export function visitedAt(host: string, port: number): Destination {
-  return isBehindNat(host, port) ? reachedAt(host, port) : { host, port }
+  const listener = listeners.get(`${host} ${port}`)
+  if (listener === undefined || listener.hasAddress) return { host, port }
+  return { host: listener.host, port: listener.hasFront ? port : listener.port }
 }
 
 export function isOwnEdge(host: string, port: number): boolean {

@@ -3,7 +3,7 @@
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
-import { isBehindNat, visitedAt } from '../../base/io/own-edge.ts'
+import { visitedAt } from '../../base/io/own-edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -32,7 +32,7 @@ const pageMs = 5000
 /** Edges renew a certificate when a third of its life is left. */
 const lastShare = 1 / 6
 
-/** `address` is where this machine reaches the edge. Never throws. */
+/** Never throws. */
 export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageMs): Promise<Visit> {
   const { address } = edge
   const request = async (stream?: TLSSocket) => {
@@ -44,8 +44,9 @@ export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageM
       return next
     }
     const limits = { totalMs, connectMs, ...(stream && { connect }) }
-    const isFromOutside = !isBehindNat(address, edge.httpPort)
-    const page = await requestPage({ ...edge, peerKey: undefined, isFromOutside }, host, '/', '', limits)
+    const visited = visitedAt(address, edge.httpPort)
+    const place = { address: visited.host, httpPort: visited.port, isFromOutside: true }
+    const page = await requestPage({ ...edge, ...place, peerKey: undefined }, host, '/', '', limits)
     return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }

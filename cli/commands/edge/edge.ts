@@ -6,6 +6,7 @@ import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import { openLog } from '../../../base/io/log.ts'
+import { fixOwnEdge } from '../../../base/io/own-edge.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
 import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
@@ -32,6 +33,7 @@ interface AfterSetup {
 export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<void> {
   prepareHeap()
   const { data, settings, renamed } = await edgeSettings(options)
+  fixOwnEdge()
   await checkFilesOf('log.file', settings)
   const logging = openLog({
     name: settings['edge.address'],
