@@ -10,6 +10,7 @@ import { basename, dirname, join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import { fromEnvironment, keyVariable, networkVariable } from '../base/io/environment-variables.ts'
 import { containerData, isInContainer } from '../base/io/in-container.ts'
+import { knowsOwnEdge } from '../base/io/own-edge.ts'
 import { currentNetwork, openDevnet, openNetwork, readProfile } from '../client/io/network-list.ts'
 import {
   addressesOf,
@@ -29,6 +30,7 @@ import {
   keyVariableFile,
 } from '../registry-contract/io/wallet/wallet-file.ts'
 import type { KeyToken } from '../registry-contract/signed/key-token.ts'
+import { useOwnEdgeFile } from './own-edge-file.ts'
 import { readPassphrase } from './passphrase-prompt.ts'
 import { type PrintOptions, printingWallet } from './print-transactions.ts'
 import { readProject } from './project.ts'
@@ -71,7 +73,8 @@ export async function findNetwork(
 
 /** The profile of a server names the key in its data folder. Other machines do not load the settings of edges. */
 async function findOwnEdge({ walletFile }: Network): Promise<void> {
-  if (basename(walletFile) !== 'operator.json') return
+  if (knowsOwnEdge()) return
+  if (basename(walletFile) !== 'operator.json') return useOwnEdgeFile()
   const { ownSettings } = await import('./commands/network/own-edge.ts')
   await ownSettings({ data: dirname(walletFile), json: false }).catch(withoutFault)
 }

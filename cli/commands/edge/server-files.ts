@@ -13,9 +13,11 @@ import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { currentNetwork, saveNetwork, useNetwork } from '../../../client/io/network-list.ts'
 import { type OwnNetwork, ownProfileText, profileName } from '../../../client/network-profile.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { ownEdgeOf } from '../../../daemon/own-edge.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { writeOwnEdgeFile } from '../../own-edge-file.ts'
 import { type DerivedSettings, lastChoiceName } from './derive-settings.ts'
-import { writeSettings } from './settings-file.ts'
+import { service, writeSettings } from './settings-file.ts'
 import { run, type ServicePaths } from './systemd-service.ts'
 
 export const keyFileIn = (data: string): string => join(data, 'operator.json')
@@ -32,6 +34,7 @@ export async function writeServerFiles(
 ): Promise<boolean> {
   const before = await readOptionalText(config)
   if (text !== before) await writeSettings(config, text)
+  if (config === service.config) await writeOwnEdgeFile(ownEdgeOf(settings))
   await update(join(data, lastChoiceName), jsonText(last))
   const hasNewProfile = await update(
     join(data, profileName),

@@ -24,6 +24,7 @@ import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-trans
 import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
+import { ownEdgeFile } from '../../own-edge-file.ts'
 import { edgeAccount } from '../../read-edge-settings.ts'
 import { printerFor } from '../../request-for.ts'
 import { canAsk } from '../../standard-streams.ts'
@@ -89,6 +90,7 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const kept = await terminal.step('its files are deleted', async () => {
     await forgetNetworksOf(keyFileIn(data))
     if (!config.startsWith(`${data}/`)) await rm(config, { force: true })
+    if (config === service.config) await rm(ownEdgeFile, { force: true })
     if (hasRuntime) await deleteServiceFolder()
     const others = await deleteData(data, config)
     if (isService) await removeUser()

@@ -5,6 +5,7 @@ import { useNetwork } from '../../../client/io/network-list.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { joinNetwork } from '../../../client/team/join.ts'
 import type { Role } from '../../../registry-contract/built-in/invitation.ts'
+import { useOwnEdgeFile } from '../../own-edge-file.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { invitationText } from './read-invitation.ts'
 import { roleText } from './role-text.ts'
@@ -16,6 +17,7 @@ interface JoinOptions {
 }
 
 export async function networkJoin(typed: string, options: JoinOptions): Promise<void> {
+  await useOwnEdgeFile()
   const request = { invitation: await invitationText(typed), name: options.name, member: options.as }
   const { name, suffix, keyFile, edges, membership, invitedAs } = await joinNetwork(request)
   const { account, isNew, rights, device } = membership
