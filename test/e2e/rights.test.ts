@@ -131,7 +131,9 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
       for (const [i, command] of right.commands.map(commandOf).entries()) {
         const line = command.line.replace(/CID|FRESH|INVITATION/g, word => words[word]!)
         const others = round === 0 ? some(refused!, 2, 2 * (turn + i)) : []
-        for (const caller of [...others, actor])
+        // Such a key finds only what it has made itself, which needs all callers in the earlier rows.
+        const canRun = ({ name }: Caller): boolean => triesAll || name !== `key-scope-${command.alsoFor}`
+        for (const caller of [...others.filter(canRun), actor])
           wrong.push(...(await wrongCommand({ ...command, line }, right, caller)))
       }
     }
