@@ -18,7 +18,7 @@ import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { printWarning } from '../../terminal.ts'
-import { beginUpgrade, noteRelease, type Upgrade } from '../upgrade/first-start.ts'
+import { beginUpgrade, deleteOldSavedData, noteRelease, type Upgrade } from '../upgrade/first-start.ts'
 import { checkSuffix } from './check-suffix.ts'
 
 /** Time for closing files and connections after the delay and the drain that the settings state. */
@@ -44,7 +44,9 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
   logRenamed(renamed, log)
   const stopped = shutdownSignal()
   try {
-    const upgrade = setup ? setup.upgrade : await beginUpgrade(data, log)
+    // A devnet has no earlier release to go back to.
+    const beginsUpgrade = setup === undefined && options.preset !== 'devnet'
+    const upgrade = beginsUpgrade ? await beginUpgrade(data, log) : setup?.upgrade
     const unlock = await lockEdgeFolder(data)
     let started: Edge | undefined
     onReloadSignal(() => void reload(options, started, logging))
@@ -54,8 +56,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
       log,
       checkSuffix,
       dashboard: dashboardOfEdge({ ...options, data }, settings),
-      // A devnet has no earlier release to go back to.
-      test: upgrade && options.preset !== 'devnet' ? status => upgrade.test(settings, status) : undefined,
+      test: upgrade && (status => upgrade.test(settings, status)),
     }).catch(async error => {
       await unlock()
       if (upgrade && !isFault(error, 'edge/not-upgraded'))
@@ -68,6 +69,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
     log.info({ peer: node.peer, data }, 'edge serves')
     notifyParent({ ready: true })
     notifySystemd('ready')
+    await deleteOldSavedData(data, log).catch(err => log.warn({ err }, 'the old saved data is not deleted'))
     collectGarbage()
     // Otherwise the cache is written at the exit, which an edge that is killed never reaches.
     flushCompileCache()

@@ -4,12 +4,13 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
 import { folderFormat, formatOfFolder } from '../../../daemon/io/folder-format.ts'
-import { beginUpgrade, noteRelease } from './first-start.ts'
+import { beginUpgrade, deleteOldSavedData, noteRelease } from './first-start.ts'
 import { restoreSavedData } from './saved-data.ts'
-import { upgradePaths, writeFailure } from './upgrade-note.ts'
+import { readNote, upgradePaths, writeFailure, writeNote } from './upgrade-note.ts'
 
 function openFolder(t: TestContext, format: number) {
   const data = mkdtempSync(join(tmpdir(), 'inxt-first-start-'))
@@ -50,13 +51,59 @@ test('each release saves the data once, and neither a restart loop nor going bac
 test('a failed release is refused until another one has run, or the operator insists', async t => {
   const { data, paths, start } = openFolder(t, folderFormat)
   await start('B')
-  await writeFailure(data, { release: 'B', what: 'no HTTPS' })
+  await writeFailure(data, { release: 'B', what: 'no HTTPS', failedAt: Date.now() })
   await assert.rejects(start('B'), /inxt B has failed its smoke test: no HTTPS/)
   assert.ok(await start('C'))
   process.env['INXT_SKIP_TRIAL'] = 'on'
   assert.ok(await start('B').finally(() => delete process.env['INXT_SKIP_TRIAL']))
   rmSync(paths.failure)
   assert.ok(await start('B'))
+})
+
+test('a failed release is tested again later, and keeps the saved data', async t => {
+  const { data, write, saved, start } = openFolder(t, folderFormat)
+  await start('B')
+  write('own.deny', 'second')
+  await writeFailure(data, { release: 'B', what: 'a slow machine', failedAt: Date.now() - 16 * 60_000 })
+  assert.ok(await start('B'))
+  assert.equal(saved(), 'first')
+})
+
+test('sandboxes are compared only under the same kernel', async t => {
+  const { data, start } = openFolder(t, folderFormat)
+  const working = { works: true, what: 'run in a sandbox' }
+  const sandbox = { functions: working, stores: working }
+  await noteRelease(data, sandbox, 'A')
+  assert.deepEqual((await start('B'))!.earlierSandbox, sandbox)
+  await writeNote(data, { release: 'A', sandbox, kernel: '2.6.32' })
+  assert.equal((await start('B'))!.earlierSandbox, undefined)
+})
+
+test('a restored backup of release 0.5.0 is neither copied nor tested', async t => {
+  const { write, start } = openFolder(t, folderFormat)
+  write('chain/from-backup', '')
+  assert.equal(await start('B'), undefined)
+})
+
+test('the saved data is deleted after 30 days', async t => {
+  const { data, paths, saved, start } = openFolder(t, folderFormat)
+  await start('B')
+  await noteRelease(data, undefined, 'B')
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 29 * 86_400_000 })
+  await deleteOldSavedData(data, silentLog)
+  assert.equal(saved(), 'first')
+  t.mock.timers.tick(2 * 86_400_000)
+  await deleteOldSavedData(data, silentLog)
+  assert.ok(!existsSync(paths.saved) && !existsSync(paths.outdated))
+  assert.equal((await readNote(data))?.saved, undefined)
+})
+
+test('the data of an edge that runs in another container is not converted', async t => {
+  const { data, start } = openFolder(t, 1)
+  using database = new DatabaseSync(join(data, 'values.sqlite'))
+  database.exec('PRAGMA locking_mode = EXCLUSIVE; CREATE TABLE kept (value)')
+  await assert.rejects(start('B'), /an edge is running/)
+  assert.equal(await formatOfFolder(data), 1)
 })
 
 test('data is converted only when it is saved, and newer data is refused', async t => {

@@ -2,17 +2,23 @@
 // start of a release saves the data, and gets ready only after a smoke test.
 
 import { existsSync } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { release as kernelVersion } from 'node:os'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../../base/api/edge.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { unlessMissing } from '../../../base/io/file.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { versionText } from '../../../base/io/version.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { restoreMarkIn } from '../../../daemon/backup/restore-mark.ts'
 import { noteEarlierRelease } from '../../../daemon/earlier-releases/note-data-folder.ts'
 import { folderFormat, formatOfFolder, markFolder } from '../../../daemon/io/folder-format.ts'
+import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { readEarlierRelease } from '../../../services/io/earlier-releases/folder-note.ts'
 import { release050 } from '../../earlier-releases/going-back.ts'
+import { requireStopped } from './require-stopped.ts'
 import {
   readFailure,
   readNote,
@@ -26,6 +32,10 @@ import { goBackSection, newerDataFault, restoreCommand, skippedAtStart } from '.
 type UpgradeLog = Pick<Log, 'info' | 'warn'>
 
 const earlierTag = 'for a container, use the earlier tag of the image'
+/** Each attempt sends visitors to an edge that may be broken, but the cause may also pass, such as a busy machine. */
+const retryMinutes = 15
+/** The saved data still has what was deleted since, and takes as much space as the databases. */
+const savedDays = 30
 
 /**
  * Call it before anything changes the folder. Returns undefined unless another release has served from it last. Faults:
@@ -54,8 +64,9 @@ export async function beginUpgrade(
   const failure = await readFailure(data)
   const { skipBackup, skipTrial } = skippedAtStart(isConverting)
   const upgrade = new Upgrade({ data, release, note, log, skipTrial })
-  // Each further attempt would send visitors to a broken edge again.
-  if (failure?.release === release && !isConverting && !skipTrial) throw upgrade.failedFault(failure.what)
+  const hasJustFailed =
+    failure?.release === release && Math.abs(Date.now() - failure.failedAt) < retryMinutes * 60_000
+  if (hasJustFailed && !isConverting && !skipTrial) throw upgrade.failedFault(failure.what)
   // A restart loop must not replace the copy with data that the new release has changed.
   const isSaved =
     note.saved?.release === note.release &&
@@ -63,13 +74,15 @@ export async function beginUpgrade(
     (note.isConverted === true || note.starting === release || failure !== undefined)
   await using stack = new AsyncDisposableStack()
   stack.defer(await lockEdgeFolder(data))
+  if (isConverting) requireStopped(data)
   await upgrade.begin(format, !skipBackup && !isSaved)
   return upgrade
 }
 
-/** Releases up to 0.5.0 left no note. A later one has none after a restore, which is no upgrade. */
+/** Releases up to 0.5.0 left no note. Nor does a backup have one, and its restore is no upgrade. */
 function noteOfEarlyRelease(data: string, format: number): UpgradeNote | undefined {
   if (format === 1) return { release: '0.4.0 or earlier' }
+  if (format === folderFormat && existsSync(restoreMarkIn(data))) return undefined
   if (readEarlierRelease(data) === undefined) return { release: release050 }
   return format < folderFormat ? { release: `with the data format ${format}` } : undefined
 }
@@ -82,7 +95,20 @@ export async function noteRelease(
 ): Promise<void> {
   const note = await readNote(data)
   if (note?.release === release && note.starting === undefined && sandbox === undefined) return
-  await writeNote(data, { release, sandbox, saved: note?.saved }).catch(withoutFault)
+  await writeNote(data, { release, sandbox, kernel: kernelVersion(), saved: note?.saved }).catch(withoutFault)
+}
+
+/** Call it after `noteRelease`, when the edge serves. */
+export async function deleteOldSavedData(data: string, log: UpgradeLog): Promise<void> {
+  const note = await readNote(data)
+  if (note?.saved === undefined || Date.now() < Date.parse(note.saved.createdAt) + savedDays * 86_400_000)
+    return
+  const { saved, outdated } = upgradePaths(data)
+  // A half-deleted copy must not be restored.
+  await rename(saved, outdated).catch(unlessMissing)
+  await rm(outdated, { recursive: true, force: true })
+  await writeNote(data, { ...note, saved: undefined })
+  log.info({ savedAt: note.saved.createdAt }, 'the data from before the last upgrade is deleted')
 }
 
 interface UpgradeParts {
@@ -115,6 +141,11 @@ export class Upgrade {
       ? `run \`${restoreCommand(this.#parts.data)}\` with this release`
       : 'restore a backup from before the upgrade'
     return `Stop the edge, and ${restore}. Then start ${start} ${goBackSection}`
+  }
+
+  /** The results of the earlier release. Under another kernel, it might have lost its sandboxes too. */
+  get earlierSandbox(): EdgeStatus['sandbox'] {
+    return this.#note.kernel === kernelVersion() ? this.#note.sandbox : undefined
   }
 
   get #hasSavedData(): boolean {
@@ -167,19 +198,25 @@ export class Upgrade {
       throw new Fault('state/unwritten', `${join(data, 'format.json')} cannot be written`)
   }
 
-  /** Call it when the edge listens. Fault edge/not-upgraded, which the next starts of this release repeat. */
+  /** Call it when the edge listens. Fault edge/not-upgraded, which the next starts repeat for a while. */
   async test(settings: Settings, status: () => EdgeStatus): Promise<void> {
     const { data, release, log, skipTrial } = this.#parts
     if (skipTrial) return
     const { findFailure, warnOfPages } = await import('./test-first-start.ts')
-    const started = { data, settings, status, log }
-    const what = await findFailure(started, this.#note.sandbox)
+    const { visitsToEdge } = await import('./visits-to-edge.ts')
+    const started = {
+      settings,
+      status,
+      log,
+      targets: await visitsToEdge(ownEndpoint(settings), data, settings),
+    }
+    const what = await findFailure(started, this.earlierSandbox)
     if (what === undefined) {
       log.info({ from: this.from, to: release }, 'the upgrade has passed its smoke test')
       warnOfPages(started, this.wayBack).catch(err => log.warn({ err }, 'the pages of sites were not loaded'))
       return
     }
-    await writeFailure(data, { release, what })
+    await writeFailure(data, { release, what, failedAt: Date.now() })
       .then(() => writeNote(data, { ...this.#note, starting: undefined }))
       .catch(withoutFault)
     throw this.failedFault(what)
@@ -188,7 +225,7 @@ export class Upgrade {
   failedFault(what: string): Fault {
     return new Fault('edge/not-upgraded', `inxt ${this.#parts.release} has failed its smoke test: ${what}`, {
       meaning: `The edge does not serve. Its data was ${this.#note.isConverted ? '' : 'not '}converted.`,
-      hint: `${this.wayBack} To run this release anyway, set INXT_SKIP_TRIAL=on.`,
+      hint: `${this.wayBack} A start after ${retryMinutes} minutes repeats the test, and INXT_SKIP_TRIAL=on skips it.`,
     })
   }
 }

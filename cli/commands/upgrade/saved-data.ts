@@ -13,8 +13,8 @@ import { upgradeFolderName, upgradePaths } from './upgrade-note.ts'
 
 /** Replaces the saved data only with a complete copy. Faults: store/full, state/*, config/unreadable. */
 export async function saveData(data: string): Promise<void> {
-  const { folder, saved } = upgradePaths(data)
-  const [draft, outdated] = [join(folder, 'draft'), join(folder, 'outdated')]
+  const { folder, saved, outdated } = upgradePaths(data)
+  const draft = join(folder, 'draft')
   const removeLeftovers = async (): Promise<void> => {
     for (const path of [draft, outdated]) await rm(path, { recursive: true, force: true })
   }

@@ -9,13 +9,11 @@ import { wildcardFor } from '../../../base/text/wildcard-names.ts'
 import { comparePages, failureText, type SmokeTarget } from '../../../client/smoke-test/smoke-test.ts'
 import { visitPage } from '../../../client/smoke-test/visit-page.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { sandboxRegression } from './compare-health.ts'
 import { mayBeOfOrigin, startMs } from './compare-pages.ts'
-import { visitsToEdge } from './visits-to-edge.ts'
 
 interface StartedEdge {
-  readonly data: string
+  readonly targets: readonly SmokeTarget[]
   readonly settings: Settings
   readonly status: () => EdgeStatus
   readonly log: Pick<Log, 'warn'>
@@ -27,15 +25,13 @@ const forAnswer: PollRules = { withinMs: startMs.functions, pauseMs: 1000 }
 /** The edge tries a failed sandbox again after a minute. */
 const forSandboxes: PollRules = { withinMs: 90_000, pauseMs: 200 }
 
-const targetsOf = ({ data, settings }: StartedEdge) => visitsToEdge(ownEndpoint(settings), data, settings)
-
 /** Resolves to what does not work, or to undefined. `sandbox` has the results of the earlier release. */
 export async function findFailure(
   edge: StartedEdge,
   sandbox: EdgeStatus['sandbox'],
 ): Promise<string | undefined> {
-  const { settings, status, log } = edge
-  for (const target of await targetsOf(edge)) {
+  const { targets, settings, status, log } = edge
+  for (const target of targets) {
     const failure = await lastingFailure(forAnswer, () => findSilence(target, status()))
     if (failure === undefined) continue
     if (target.overHttps || settings['http.proxyProtocol'] === 'off') return failure
@@ -79,7 +75,7 @@ async function findSilence(
 /** Names the pages that fail, although they may have failed before the upgrade too. */
 export async function warnOfPages(edge: StartedEdge, wayBack: string): Promise<void> {
   const failing = new Set<string>()
-  for (const target of await targetsOf(edge)) {
+  for (const target of edge.targets) {
     const pages = target.pages.map(page => ({ ...page, status: 200, about: '' }))
     const { broken } = await comparePages(target, pages)
     for (const page of broken) if (!mayBeOfOrigin(page)) failing.add(failureText(page))

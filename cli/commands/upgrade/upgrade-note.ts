@@ -16,6 +16,8 @@ export function upgradePaths(data: string) {
     note: join(folder, 'note.json'),
     /** The data as the earlier release left it. */
     saved: join(folder, 'before'),
+    /** The name of `saved` while it is deleted. */
+    outdated: join(folder, 'outdated'),
     /** The name of `saved` while its files are moved back. */
     restoring: join(folder, 'restoring'),
     /** The newer files, while they are moved aside. */
@@ -31,6 +33,8 @@ const noteSchema = v.object({
   /** The last release that has served from the folder. */
   release: v.string(),
   sandbox: v.optional(v.object({ functions: tested, stores: tested })),
+  /** The version of the kernel under which `sandbox` was found. */
+  kernel: v.optional(v.string()),
   /** A release that has started since, and has no result yet. */
   starting: v.optional(v.string()),
   /** Whether a release has converted the data since. */
@@ -39,7 +43,7 @@ const noteSchema = v.object({
 })
 export type UpgradeNote = Omit<Infer<typeof noteSchema>, 'version'>
 
-const failureSchema = v.object({ release: v.string(), what: v.string() })
+const failureSchema = v.object({ release: v.string(), what: v.string(), failedAt: wholeNumber })
 type UpgradeFailure = Infer<typeof failureSchema>
 
 /** Returns undefined for a missing or damaged file. */

@@ -12,16 +12,21 @@ export interface SkippedSteps {
 }
 
 export const lockedByUpgrade = '/run/inxt-upgrade'
-const marks = { switching: join(lockedByUpgrade, 'switching'), noBackup: join(lockedByUpgrade, 'no-backup') }
+const marks = {
+  switching: join(lockedByUpgrade, 'switching'),
+  noBackup: join(lockedByUpgrade, 'no-backup'),
+  noTest: join(lockedByUpgrade, 'no-test'),
+}
 
-/** Tells a starting edge that the command tests it, and has made a backup. */
-export async function announceSwitch({ skipBackup }: SkippedSteps): Promise<AsyncDisposable> {
+/** Tells a starting edge that the command has started it, and which steps it must skip. */
+export async function announceSwitch({ skipBackup, skipTrial }: SkippedSteps): Promise<AsyncDisposable> {
   const remove = async (): Promise<void> => {
     for (const mark of Object.values(marks)) await rm(mark, { force: true })
   }
   await remove()
   await writeFile(marks.switching, '')
   if (skipBackup) await writeFile(marks.noBackup, '')
+  if (skipTrial) await writeFile(marks.noTest, '')
   return { [Symbol.asyncDispose]: remove }
 }
 
@@ -32,7 +37,7 @@ export function skippedAtStart(isConverting: boolean): SkippedSteps {
     skipBackup:
       process.env['INXT_SKIP_BACKUP'] === 'on' ||
       (isSwitching && (!isConverting || existsSync(marks.noBackup))),
-    skipTrial: process.env['INXT_SKIP_TRIAL'] === 'on' || isSwitching,
+    skipTrial: process.env['INXT_SKIP_TRIAL'] === 'on' || existsSync(marks.noTest),
   }
 }
 

@@ -8,14 +8,9 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import {
-  isSystemError,
-  makeFolder,
-  readOptionalText,
-  unlessMissing,
-  unwritten,
-} from '../../../base/io/file.ts'
+import { fileLimits, isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
+import { readGuardedText } from '../../../base/io/guarded-files.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
@@ -111,7 +106,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
 
 async function checkGoingBack(service: InstalledService | undefined): Promise<void> {
   const { unit, configuration } = servicePaths
-  const text = existsSync(unit) ? await readOptionalText(configuration) : undefined
+  const text = existsSync(unit) ? await readGuardedText(configuration, fileLimits.text) : undefined
   if (text !== undefined) requireResolverOf050(parseYaml(text, configuration), configuration)
   if (service !== undefined) printWarning(lostIn050)
 }
@@ -204,7 +199,9 @@ async function upgradeService(
     await setLink(previousLink, previous)
   }
   outliveTerminal()
-  await using _announced = await announceSwitch(options)
+  // Without pages to compare, as after a failed start, the edge has to test itself.
+  const skipTrial = options.skipTrial || pages !== undefined
+  await using _announced = await announceSwitch({ skipBackup: options.skipBackup, skipTrial })
   await step(isStopped ? 'the service uses it' : 'the edge restarts and is healthy', () => {
     if (isStopped) return select('new')
     // An earlier attempt has switched already, so there is nothing to go back to.
