@@ -48,7 +48,6 @@ async function upgrade(statusAt: (moment: Moment) => number | null, { sites = 3,
     },
     stop: async () => {},
     isConverted: async () => isConverted,
-    backup: 'old.tar.gz',
     pages,
   }).catch((fault: Fault) => fault.lines().join(' '))
   return `${selected.join(' ')} | ${error ?? `success ${warnings}`}`.trim()
@@ -66,10 +65,10 @@ test('a release that drops handshakes, or breaks or loses one site of many, is u
     )
 })
 
-test('with converted data, the release stays, and the error names the page and the backup', async () => {
+test('with converted data, the release stays, and the error names the page and the way back', async () => {
   assert.match(
     await upgrade(({ isNew }) => (isNew ? 500 : 200), { isConverted: true }),
-    /^new \| .*site0\/ answers 500.*new release stays.*old\.tar\.gz/s,
+    /^new \| .*site0\/ answers 500.*new release stays.*Go back/s,
   )
 })
 
