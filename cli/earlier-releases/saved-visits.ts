@@ -24,10 +24,13 @@ interface RequestedPath {
 const domainsMax = 10
 const rowsMax = 20_000
 
-/** Returns a few domains, and the sites with the busiest first. What cannot be read is left out. */
-export async function readSavedVisits(data: string, suffix: string): Promise<SiteVisits[]> {
+/**
+ * Returns a few domains, and the sites with the busiest first. What cannot be read is left out. The edge's own process
+ * must not copy the statistics: closing any descriptor of a file drops its locks (sqlite.org/howtocorrupt.html, 2.2).
+ */
+export async function readSavedVisits(data: string, suffix: string, isInEdge = false): Promise<SiteVisits[]> {
   // The statistics are optional, and the edge may be upgraded because they are damaged.
-  const requested = await readRequestedPaths(data).catch(() => [])
+  const requested = isInEdge ? [] : await readRequestedPaths(data).catch(() => [])
   const paths = Map.groupBy(requested, ({ label }) => label)
   const stored = (await readSavedVersions(data)).map(([label]) => label)
   const labels = [...new Set([...paths.keys(), ...stored])].filter(isLabel).slice(0, testedSitesMax)

@@ -208,7 +208,7 @@ export class Upgrade {
       settings,
       status,
       log,
-      targets: await visitsToEdge(ownEndpoint(settings), data, settings),
+      targets: await visitsToEdge(ownEndpoint(settings), data, settings, { isInEdge: true }),
     }
     const what = await findFailure(started, this.earlierSandbox)
     if (what === undefined) {
