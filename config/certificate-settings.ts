@@ -1,6 +1,7 @@
 // Settings of TLS certificates: the authority, and how often it is used.
 
 import { onOff, path, type SettingDefinition } from './setting-definition.ts'
+import { originAddress } from './web-server.ts'
 
 export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
 
@@ -89,7 +90,11 @@ export function edgeDefaultsOf(
   settings: Readonly<Record<`certificates.${'authority' | 'contact'}` | 'origin.privateNetworks', string>>,
 ) {
   const { 'certificates.authority': authority, 'certificates.contact': contact } = settings
+  // On another server, that address would lead to other programs.
   const privateNetworks = settings['origin.privateNetworks']
+    .split(',')
+    .filter(network => network !== `${originAddress}/32`)
+    .join()
   return {
     authority: authority === usualAuthority ? '' : authority,
     contact,

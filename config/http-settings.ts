@@ -31,6 +31,14 @@ export const httpSettings = {
     description: 'Port at which visitors and other edges reach http.tlsPort; 0 means the same port.',
     advice: 'Set 443 if a web server, a router or a container forwards that port to another one.',
   },
+  'http.behind': {
+    default: '',
+    unit: 'switch',
+    pattern: /^(nginx|caddy)?$/,
+    expected: 'nginx, caddy, or empty',
+    description: 'Web server on this machine that has ports 80 and 443, and passes visitors on to the edge.',
+    advice: 'The option --behind of the set-up sets it, together with the ports.',
+  },
   'http.http3Front': {
     ...path,
     description:

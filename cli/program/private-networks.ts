@@ -3,11 +3,12 @@
 import { Argument, type Command, Option } from 'commander'
 import { webhookFormats } from '../../base/api/notifications.ts'
 import { usualInvitation } from '../../client/team/usual-invitation.ts'
+import { originAddress, webServers } from '../../config/web-server.ts'
 import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
 
 /** Adds the options of the commands that set up a server. */
 function settingUp(command: Command): Command {
-  return withJson(command)
+  return sharingServer(withJson(command))
     .option('--address <ip>', 'public IPv4 address of the machine (default: detected)')
     .option('--ipv6 <ip>', 'public IPv6 address of the machine, or none (default: detected)')
     .option('--listen <ips>', 'addresses where the edge listens (default: detected)')
@@ -25,6 +26,38 @@ function settingUp(command: Command): Command {
     )
     .option('--foreground', 'run the edge in this process, without a user and a service', false)
     .option('--no-start', 'write the files, and neither install a service nor start the edge')
+}
+
+export function sharingServer(command: Command): Command {
+  return command
+    .addOption(
+      new Option(
+        '--behind <server>',
+        'web server that keeps ports 80 and 443; see `inxt edge behind`',
+      ).choices(webServers),
+    )
+    .addOption(
+      new Option('--in-front', `allow a web server at ${originAddress} as an origin`).conflicts('behind'),
+    )
+}
+
+export function addWebServerScripts(edge: Command): void {
+  const load = () => import('../commands/edge/web-server/print-script.ts')
+  example(
+    asOwnEdge(edge.command('behind')),
+    'sudo inxt edge behind nginx --domain cdn.example.org > behind.sh',
+  )
+    .description('print the script that makes a web server pass all hosts but its own to the edge')
+    .addArgument(new Argument('<server>', 'the web server on this machine').choices(webServers))
+    .option('--domain <domain>', 'suffix of the network (default: that of the edge, once it is set up)')
+    .action(async (server, options) => (await load()).edgeBehind(server, options))
+
+  example(withJson(edge.command('in-front-of')), 'sudo inxt edge in-front-of nginx > in-front.sh')
+    .description(
+      'print the script that sets up an edge in front of a web server, and forwards its hosts to it',
+    )
+    .addArgument(new Argument('<server>', 'the web server on this machine').choices(['nginx']))
+    .action(async (_, options) => (await load()).edgeInFrontOfNginx(options))
 }
 
 /** Adds the options of the commands that act as the edge of this server. */

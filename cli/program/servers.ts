@@ -17,7 +17,7 @@ import {
   withJson,
   yesOption,
 } from './options.ts'
-import { addEdgeJoin } from './private-networks.ts'
+import { addEdgeJoin, addWebServerScripts, sharingServer } from './private-networks.ts'
 
 const registration = () => import('../commands/edge/register.ts')
 
@@ -194,9 +194,10 @@ export function addEdge(program: Command): void {
   })
 
   addEdgeJoin(edge)
+  addWebServerScripts(edge)
 
   example(
-    withJson(onNetwork(edge.command('init'))),
+    sharingServer(withJson(onNetwork(edge.command('init')))),
     'inxt edge init /var/lib/inxt --network inxt.example.org --address 203.0.113.7',
   )
     .description('prepare and check this machine for an edge; a second run changes only what is given')

@@ -77,7 +77,8 @@ export class CertificateIssuer {
       seal: options.seal,
       mayBeTrial: options.mayBeTrial,
       prepare: challenge => this.#publishChallenge(challenge),
-      types: ['tls-alpn-01', 'http-01'],
+      // Caddy takes the handshakes of TLS-ALPN-01 for its own.
+      types: settings['http.behind'] === 'caddy' ? ['http-01'] : ['tls-alpn-01', 'http-01'],
       dns: this.#dns,
     })
   }

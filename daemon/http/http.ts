@@ -32,6 +32,7 @@ import { edgeSetup } from '../readers/reader-setup.ts'
 import { shareContent } from '../readers/share-content.ts'
 import { receiveTraffic, shareSites } from '../readers/share-edge.ts'
 import { countStorage } from '../usage/storage-usage.ts'
+import { httpAddresses, webServerLimits } from './behind-web-server.ts'
 import { serveApiOverChannel } from './channel-api.ts'
 import { createRoutes } from './edge-api.ts'
 import { dagsOver, limitedBlocks } from './gateway-dags.ts'
@@ -226,11 +227,16 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
     onHandshake: onRoundTrip,
   }
   const openPort = async (port: number, tls?: typeof secure): Promise<void> => {
-    const open = async (address: string) => void (await listeners.open({ address, port }, tls))
-    stack.use(await listenOnAll(listenAddresses(settings), open, context.log, { bindsWildcards: true }))
+    const limits = webServerLimits(settings, tls !== undefined)
+    const open = async (address: string) => void (await listeners.open({ address, port }, tls, limits))
+    stack.use(await listenOnAll(httpAddresses(settings), open, context.log, { bindsWildcards: true }))
   }
   await openPort(settings['http.port'])
   if (secure !== undefined && settings['http.tlsPort'] !== 0) await openPort(settings['http.tlsPort'], secure)
+  if (secure !== undefined && settings['http.behind'] === 'caddy') {
+    const { serveCertificatesToCaddy } = await import('./caddy-certificates.ts')
+    await serveCertificatesToCaddy(context, secure.certificates)
+  }
   await listeners.openHttp3(isRunning => health.setHttp3(isRunning))
 }
 

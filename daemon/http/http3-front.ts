@@ -24,6 +24,7 @@ import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, emptyResponse, type Handler } from '../../edge/semantics/message.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { pemForCaddy } from './caddy-certificates.ts'
 import { faultOfCaddy } from './caddy-version.ts'
 
 export interface FrontOptions {
@@ -68,10 +69,9 @@ function certificateHandler(secret: string, certificates: Certificates): Handler
   return async ({ target }) => {
     const [path, query] = target.split('?')
     if (path !== `/${secret}`) return emptyResponse(404, [])
-    const name = new URLSearchParams(query).get('server_name')?.toLowerCase().replace(/\.$/, '')
-    const found = await certificates.find(name || undefined)
+    const found = await pemForCaddy(certificates, query)
     if (found === undefined) return emptyResponse(204, [])
-    const pem = utf8(`${found.chain.trim()}\n${found.key.trim()}\n`)
+    const pem = utf8(found)
     return bytesResponse(200, [['Content-Length', `${pem.length}`]], pem)
   }
 }

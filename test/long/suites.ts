@@ -324,6 +324,14 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base/io', 'client', 'docs/operating/tutorial.md'],
     debian: ['squid', 'tcpdump'],
   },
+  'web-servers': {
+    summary:
+      'docs/operating/web-servers.md word for word: edges behind nginx and Caddy, and in front of nginx',
+    command: 'test/web-servers.ts',
+    covers: ['cli/commands/edge', 'daemon/http', 'docs/operating/web-servers.md'],
+    debian: ['libnginx-mod-stream', 'python3-certbot-nginx'],
+    conda: ['caddy'],
+  },
   'redis-libraries': {
     summary: '21 usual uses of Redis with their real libraries',
     command: 'test/redis-libraries/run.ts',

@@ -5,7 +5,7 @@ import { edgeApi, type PortsResponse } from '../../../base/api/edge.ts'
 import { readResponse } from '../../../base/api/response.ts'
 import type { QueryOf } from '../../../base/api/route.ts'
 import { targetOf } from '../../../base/api/route.ts'
-import { isFault } from '../../../base/fault.ts'
+import { type Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { edgeOrigin } from '../../../base/io/pinned/dial.ts'
@@ -15,11 +15,8 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
 import { openTrialListeners } from './trial-listeners.ts'
-
-const takenHint = 'Stop the program that uses it, which `ss -lnptu` shows, or bind it to another address.'
-const resolvedHint =
-  ' For systemd-resolved, set DNSStubListener=no in ' +
-  '/etc/systemd/resolved.conf, link /etc/resolv.conf to /run/systemd/resolve/resolv.conf, and restart it.'
+import { checkForwarding } from './web-server/check-forwarding.ts'
+import { explainTakenPort } from './web-server/taken-port.ts'
 
 const askedMax = 5
 const answerMs = 10_000
@@ -55,14 +52,14 @@ export async function checkPorts(
     port => port !== 0,
   )
   const dns = settings['dns.port']
-  const trial = await openTrialListeners(listenAddresses(settings), tcp, dns).catch(error => {
+  const asFault = (error: unknown): Fault => {
     if (isFault(error)) return error
     throw error
-  })
-  if (isFault(trial, 'net/port-taken')) {
-    const { port } = trial.cause as { port?: number }
-    return [failed('ports', trial.message, takenHint + (port === 53 ? resolvedHint : ''))]
   }
+  const unforwarded = await checkForwarding(settings).catch(asFault)
+  if (unforwarded !== undefined && !isFault(unforwarded)) return [unforwarded]
+  const trial = unforwarded ?? (await openTrialListeners(listenAddresses(settings), tcp, dns).catch(asFault))
+  if (isFault(trial, 'net/port-taken')) return [await explainTakenPort(trial, settings)]
   if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
   await using _ = trial
   const all = [dns, ...tcp].join(', ')

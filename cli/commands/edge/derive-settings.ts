@@ -15,6 +15,7 @@ import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { publicPlace } from '../../../config/public-ports.ts'
+import { sharingSettings } from '../../../config/sharing-settings.ts'
 import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
@@ -40,6 +41,8 @@ export interface SettingOptions {
   set?: string[]
   hosting?: boolean
   foreground?: boolean
+  behind?: string
+  inFront?: boolean
 }
 
 /** Information that an edge gets from the network. */
@@ -114,7 +117,9 @@ export async function deriveSettings(
   const defaults = Object.entries({ ...usualSettings(data, given, network), ...offer }).filter(
     ([name, value]) => value !== '' && !spans.has(name),
   )
-  const derived = withSettings(text, { ...Object.fromEntries(defaults), ...given, ...values })
+  const chosen = { ...Object.fromEntries(defaults), ...given, ...values }
+  const shared = sharingSettings({ ...before, ...chosen }, options)
+  const derived = withSettings(text, { ...chosen, ...shared })
   const settings = settingsFrom([{ source: config, values: parseJsonText(derived) }])
   if (member === undefined) return { text: derived, settings, changes: {}, last, warnings }
   const changed = addressSettings.filter(name => settings[name] !== before[name])
@@ -150,12 +155,13 @@ export function withOwnEdge(
   return { ...derived, text: withSettings(derived.text, rpc), settings: { ...derived.settings, ...rpc } }
 }
 
-function optionLayer({ address, listen, ipv6, email, authority, hosting, set = [] }: SettingOptions) {
+function optionLayer({ address, listen, ipv6, email, authority, hosting, behind, set = [] }: SettingOptions) {
   const named = {
     'edge.address': address,
     'edge.listen': listen,
     'edge.ipv6': ipv6 === 'none' ? '' : ipv6,
     'certificates.authority': authority,
+    'http.behind': behind,
     'hosting.run': hosting ? 'on' : undefined,
     'certificates.contact': email && `mailto:${email}`,
   }

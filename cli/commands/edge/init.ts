@@ -23,6 +23,7 @@ import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { sharingSettings } from '../../../config/sharing-settings.ts'
 import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
 import { findNetwork, type NetworkOptions } from '../../open-chain.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
@@ -44,6 +45,8 @@ export interface InitOptions extends NetworkOptions {
   httpsPort?: number
   overlayPort?: number
   authority?: string
+  behind?: string
+  inFront?: boolean
   json: boolean
 }
 
@@ -64,7 +67,8 @@ export async function edgeInit(options: InitOptions): Promise<void> {
       },
     )
   }
-  const text = withSettings(before, await changesFor(options, network, old, valueSpans(before)))
+  const changes = await changesFor(options, network, old, valueSpans(before))
+  const text = withSettings(before, { ...changes, ...sharingSettings({ ...old, ...changes }, options) })
   // Every error is named before anything is written.
   const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
   if (addresses !== undefined)
@@ -113,6 +117,7 @@ async function changesFor(
       ['dns.port', options.dnsPort, 53],
       ['http.port', options.httpPort, 80],
       ['http.tlsPort', tlsPort],
+      ['http.behind', options.behind],
       ['overlay.port', options.overlayPort, 4001],
       ['chain.rpc', options.rpc, network?.rpc],
       ['chain.publicRpc', undefined, network && publishedEndpoints(network)],

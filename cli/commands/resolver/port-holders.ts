@@ -1,4 +1,4 @@
-// Finds the programs that have a port which the resolver's service needs, and says how to stop each one.
+// Finds the programs that have a port which a resolver or an edge needs, and says how to stop each one.
 
 import { readFile } from 'node:fs/promises'
 import { Fault } from '../../../base/fault.ts'
@@ -42,26 +42,39 @@ export function stopHint({ program, pid }: Holder, groups: string, isMainProcess
   return `Stop it with \`sudo kill ${pid}\`.`
 }
 
+/** Returns each program that has the port, with its name and a hint how to stop it. Fault tool/missing. */
+export async function findHolders(
+  port: number,
+  protocols: readonly ('tcp' | 'udp')[],
+  addresses: readonly string[],
+) {
+  const words = ['ss', '-Hlnp', ...protocols.map(name => `--${name}`), `sport = :${port}`]
+  const sockets = await runProgram(words).catch(({ message }: Fault) => {
+    throw new Fault('tool/missing', message, { hint: 'Install the package iproute2.' })
+  })
+  const described = holdersIn(sockets, addresses).map(async holder => {
+    const groups = await readFile(`/proc/${holder.pid}/cgroup`, 'utf8').catch(() => '')
+    const service = serviceIn(groups)
+    const isMainProcess = service !== '' && (await propertyOf(service, 'MainPID')) === holder.pid
+    // Node.js names its process after the first thread.
+    const name = holder.program.replace(/^(node-)?MainThread$/, 'a Node.js program') || 'another program'
+    return { program: holder.program, name, service, hint: stopHint(holder, groups, isMainProcess) }
+  })
+  return Promise.all(described)
+}
+
 /** Faults: net/port-taken, tool/missing. */
 export async function requireFreePort(
   port: number,
   protocols: readonly ('tcp' | 'udp')[],
   addresses: readonly string[],
 ): Promise<void> {
-  const words = ['ss', '-Hlnp', ...protocols.map(name => `--${name}`), `sport = :${port}`]
-  const sockets = await runProgram(words).catch(({ message }: Fault) => {
-    throw new Fault('tool/missing', message, { hint: 'Install the package iproute2.' })
+  const holder = (await findHolders(port, protocols, addresses)).find(
+    ({ service }) => service !== resolverUnit,
+  )
+  if (holder === undefined) return
+  throw new Fault('net/port-taken', `port ${port} is in use by ${holder.name}`, {
+    meaning: 'The resolver needs this port. Nothing was changed.',
+    hint: `${holder.hint} Then run this command again.`,
   })
-  for (const holder of holdersIn(sockets, addresses)) {
-    const groups = await readFile(`/proc/${holder.pid}/cgroup`, 'utf8').catch(() => '')
-    const service = serviceIn(groups)
-    if (service === resolverUnit) continue
-    const isMainProcess = service !== '' && (await propertyOf(service, 'MainPID')) === holder.pid
-    // Node.js names its process after the first thread.
-    const name = holder.program.replace(/^(node-)?MainThread$/, 'a Node.js program') || 'another program'
-    throw new Fault('net/port-taken', `port ${port} is in use by ${name}`, {
-      meaning: 'The resolver needs this port. Nothing was changed.',
-      hint: `${stopHint(holder, groups, isMainProcess)} Then run this command again.`,
-    })
-  }
 }

@@ -1,0 +1,229 @@
+// The shell scripts that put an edge behind nginx, or in front of it. The operator reads and runs them.
+
+import { dirname, join } from 'node:path'
+import { Fault } from '../../../../base/fault.ts'
+import { behind, originAddress } from '../../../../config/web-server.ts'
+import { service } from '../settings-file.ts'
+import type { Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
+import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
+
+const ownName = 'zz-inxt.conf'
+const isWildcard = ({ address }: Listen): boolean => address === '*' || address === '[::]'
+const isStandard = ({ port }: Listen): boolean => port === 80 || port === 443
+const hasTls = ({ listens }: NginxSite): boolean =>
+  listens.some(({ port }) => port === 443 || port === behind.sidePort)
+
+/** Fault config/invalid for sites that the script would break or expose. */
+export function behindNginx(setup: NginxSetup, edge: EdgeBehind): Script {
+  const sites = publicSites(setup, ({ address, port }) => port === 80 && /^(127\.|\[::1\])/.test(address))
+  const streamFile = join(dirname(setup.mainFile), 'inxt.stream')
+  const siteFile = join(setup.siteFolder, ownName)
+  const foreignStream = setup.streamFiles.find(file => file !== streamFile)
+  if (foreignStream !== undefined) throw unusual(`${foreignStream} has a block \`stream\` already`)
+  const include = shellWord(`include ${streamFile};`)
+  const mainFile = shellWord(setup.mainFile)
+  const steps = [
+    writing(siteFile, httpConfiguration(sites, edge)),
+    ...(edge.tlsPort === 0
+      ? []
+      : [
+          '# The sites with HTTPS move to a local port. They keep their certificates.',
+          ...moving(
+            sites,
+            { 443: `${behind.address}:${behind.sidePort} proxy_protocol` },
+            ' port_in_redirect off;',
+          ),
+          writing(streamFile, streamConfiguration(sites, edge)),
+          `grep -qxF ${include} ${mainFile} || printf '\\n%s\\n' ${include} >>${mainFile}`,
+        ]),
+  ]
+  return {
+    text: `# Makes nginx pass every host that is not its own to the edge. Run it with \`sudo sh FILE\`.
+${undoing(setup, [siteFile, streamFile], [])}
+
+${steps.join('\n')}
+
+nginx -t
+systemctl reload nginx
+trap - EXIT`,
+    warnings: namelessSites(sites),
+  }
+}
+
+function httpConfiguration(sites: readonly NginxSite[], { httpPort, hasIpv6, suffix }: EdgeBehind): string {
+  return `set_real_ip_from ${behind.source};
+real_ip_header proxy_protocol;
+
+server {
+    listen 80;${hasIpv6 ? '\n    listen [::]:80;' : ''}
+    server_name ${[...suffixPatterns(sites, suffix), '~.'].join(' ')};
+    client_max_body_size 0;
+    large_client_header_buffers 4 64k;
+    underscores_in_headers on;
+    gzip off;
+    location / {
+        proxy_pass http://${behind.address}:${httpPort};
+        proxy_bind ${behind.source};
+        proxy_http_version 1.1;
+        proxy_set_header Host $http_host;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection $http_connection;
+        proxy_set_header X-Forwarded-For $remote_addr;
+        proxy_set_header X-Forwarded-Proto http;
+        proxy_cache off;
+        proxy_buffering off;
+        proxy_request_buffering off;
+        proxy_buffer_size 64k;
+        proxy_buffers 4 64k;
+        proxy_read_timeout 1h;
+        proxy_ignore_headers X-Accel-Redirect X-Accel-Buffering;
+    }
+}`
+}
+
+function streamConfiguration(sites: readonly NginxSite[], { tlsPort, hasIpv6, suffix }: EdgeBehind): string {
+  const names = sites.filter(hasTls).flatMap(({ names }) => names)
+  const plain = names.flatMap(name => {
+    if (name.startsWith('~')) return `"${name.replaceAll(/(?<!\\)"/g, '\\"')}"`
+    return name.startsWith('.') ? [name.slice(1).toLowerCase(), `*${name.toLowerCase()}`] : name.toLowerCase()
+  })
+  const ports = new Map([
+    ...plain.map(name => [name, behind.sidePort] as const),
+    ...[...suffixPatterns(sites, suffix), 'default'].map(name => [name, tlsPort] as const),
+  ])
+  return `stream {
+    map_hash_bucket_size 512;
+    map $ssl_preread_server_name $inxt_target {
+        hostnames;
+${Array.from(ports, ([name, port]) => `        ${name} ${behind.address}:${port};`).join('\n')}
+    }
+    server {
+        listen 443;${hasIpv6 ? '\n        listen [::]:443;' : ''}
+        ssl_preread on;
+        proxy_pass $inxt_target;
+        proxy_bind ${behind.source};
+        proxy_protocol on;
+        proxy_timeout 1h;
+    }
+}`
+}
+
+/** A site such as *.example.org would otherwise get the hosts below cdn.example.org. */
+function suffixPatterns(sites: readonly NginxSite[], suffix: string | undefined): string[] {
+  const hasPatterns = sites.some(({ names }) => names.some(name => /^[.~]|\*/.test(name)))
+  return hasPatterns && suffix !== undefined ? [suffix, `*.${suffix}`] : []
+}
+
+/** Fault config/invalid for sites that the script would break or expose. */
+export function inFrontOfNginx(setup: NginxSetup): Script {
+  const sites = publicSites(setup, ({ address }) => /^(127\.|\[::1\])/.test(address))
+  if (setup.streamFiles.some(file => file.endsWith('/inxt.stream')))
+    throw unusual('the edge is behind nginx already')
+  const names = new Set(sites.flatMap(({ names }) => names.map(name => name.toLowerCase())))
+  const patterns = [...names].filter(name => /^[.~]|\*|^[\d.]+$/.test(name))
+  if (patterns.length > 0)
+    throw unusual(`an edge needs each host by its name, and nginx has ${patterns.join(', ')}`)
+  const secure = new Set(sites.filter(hasTls).flatMap(({ names }) => names.map(name => name.toLowerCase())))
+  const siteFile = join(setup.siteFolder, ownName)
+  const labelOf = (host: string): string =>
+    host
+      .replaceAll(/[^a-z0-9]+/g, '-')
+      .slice(-63)
+      .replace(/^-/, '')
+  // The claim of a domain includes its www.
+  const hosts = [...names].filter(name => {
+    const domain = name.replace(/^www\./, '')
+    return domain === name || !names.has(domain) || secure.has(domain) !== secure.has(name)
+  })
+  // Root may have selected another network.
+  const own = `--data ${service.data} --yes`
+  // Other edges would take part in a health check, and cannot reach the origin.
+  const forwarding = hosts.flatMap(host => [
+    secure.has(host)
+      ? `inxt proxy ${labelOf(host)} https://${originAddress} --tls-name ${host} --check none ${own}`
+      : `inxt proxy ${labelOf(host)} http://${originAddress} --check none ${own}`,
+    `inxt domain claim ${host} ${labelOf(host)} ${own}`,
+  ])
+  return {
+    text: `# Moves nginx to ${originAddress}, sets up the edge, and forwards the hosts of nginx to it.
+# Run it with the command of the set-up, such as \`sudo sh FILE inxt network create --domain cdn.example.org\`.
+test $# -gt 0 || { echo 'Add the command that sets up the edge.' >&2; exit 1; }
+${undoing(setup, [siteFile], ['systemctl disable --now inxt-edge || true', 'systemctl restart nginx'])}
+
+${moving(sites, { 80: `${originAddress}:80`, 443: `${originAddress}:443` }).join('\n')}
+${writing(siteFile, `set_real_ip_from 127.0.0.1;\nreal_ip_header X-Real-IP;`)}
+nginx -t
+systemctl restart nginx
+
+"$@" --in-front
+
+${forwarding.join('\n')}
+trap - EXIT`,
+    warnings: namelessSites(sites),
+  }
+}
+
+/** Returns the sites that visitors reach. `mayStay` accepts listeners at single addresses. */
+function publicSites({ sites }: NginxSetup, mayStay: (listen: Listen) => boolean): NginxSite[] {
+  const own = sites.filter(({ file }) => !file.endsWith(`/${ownName}`))
+  for (const { listens } of own)
+    for (const listen of listens.filter(isStandard)) {
+      const { file, address, port } = listen
+      const isAlone = !listens.some(other => other.address === '*' && other.port === port)
+      if (address === '[::]' ? isAlone : address !== '*' && !mayStay(listen))
+        throw unusual(`${file} listens only at ${address}:${port}`)
+    }
+  const isPublic = (listen: Listen): boolean =>
+    (isStandard(listen) && (isWildcard(listen) || listen.address === originAddress)) ||
+    listen.port === behind.sidePort
+  return own.filter(({ listens }) => listens.some(isPublic))
+}
+
+function unusual(what: string): Fault {
+  return new Fault('config/invalid', what, {
+    meaning: 'The script is only for usual sites, and could break or expose this one. Nothing was changed.',
+    hint: 'Change that, choose the other way, or configure nginx by hand (docs/operating/web-servers.md).',
+  })
+}
+
+function namelessSites(sites: readonly NginxSite[]): string[] {
+  const files = new Set(sites.filter(({ names }) => names.length === 0).map(({ file }) => file))
+  return Array.from(files, file => `a site in ${file} has no host in server_name, so it will get no visitors`)
+}
+
+/** Returns the command that gives the listeners of these ports new places. The new place serves IPv6 visitors too. */
+function moving(
+  sites: readonly NginxSite[],
+  places: Readonly<Record<number, string>>,
+  addition = '',
+): string[] {
+  const listens = sites.flatMap(({ listens }) => listens).filter(one => isWildcard(one) && one.port in places)
+  if (listens.length === 0) return []
+  const edits = Object.entries(places).flatMap(([port, place]) => [
+    `s/\\blisten\\s+\\[::\\]:${port}\\b[^;]*;//g`,
+    `s/\\blisten\\s+(\\*:|0\\.0\\.0\\.0:)?${port}\\b([^;]*);/listen ${place}\\2;${addition}/g`,
+  ])
+  const files = [...new Set(listens.map(({ file }) => file))].map(shellWord)
+  const words = [...edits.map(edit => `-e '/\\squic\\b/!${edit}'`), ...files]
+  return [['sed -i -E --follow-symlinks', ...words].join(' \\\n  ')]
+}
+
+/** Returns the start of a script that restores the files of nginx if a command fails. */
+function undoing(
+  { mainFile, sites }: NginxSetup,
+  added: readonly string[],
+  restart: readonly string[],
+): string {
+  const edited = sites.flatMap(({ listens }) => listens.map(({ file }) => file))
+  const files = [...new Set([mainFile, ...edited, ...added])].map(shellWord).join(' ')
+  return `set -e
+backup=$(mktemp /var/tmp/nginx-before-inxt-XXXXXX.tar)
+realpath -qez ${files} | tar -cPf "$backup" --null -T -
+echo "The earlier files of nginx are in $backup."
+undo() {
+  rm -f ${added.map(shellWord).join(' ')}
+  tar -xPf "$backup"
+${restart.map(line => `  ${line}\n`).join('')}  echo 'A command failed, so nginx has its earlier files again.' >&2
+}
+trap undo EXIT`
+}
