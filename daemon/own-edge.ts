@@ -26,6 +26,7 @@ export function ownEdgeOf(settings: Settings): OwnEdge {
   return {
     address: settings['edge.address'],
     hasAddress: isThisMachine(settings['edge.address']),
+    hasFront: settings['http.behind'] !== '',
     listensAt: address === '0.0.0.0' ? '127.0.0.1' : address,
     ports: ports.filter(({ registered, listening }) => registered !== 0 && listening !== 0),
   }
