@@ -2,7 +2,7 @@
 // become one network: behind nginx, behind Caddy, and in front of nginx. `--front-first` reverses their order.
 
 import assert from 'node:assert/strict'
-import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openOutsideWorld } from './bed/outside-world.ts'
 import { bootServer, installPackage, type Server } from './bed/servers.ts'
@@ -235,10 +235,7 @@ await run(
   `echo '${caddySite('later.two.example.org')}' >>/etc/caddy/Caddyfile; systemctl reload caddy`,
 )
 await prints(laptop, `${curl} https://later.two.example.org/`, `later.two.example.org ${laptop.address}`)
-assert.match(
-  await readFile(`${behindCaddy.root}/var/lib/home/caddy.log`, 'utf8'),
-  /obtained successfully.*later\.two/,
-)
+assert.match(await run(behindCaddy, 'cat caddy.log'), /obtained successfully.*later\.two/)
 
 await laptop.run(`${curl} --connect-to ::${behindCaddy.address}: https://stranger.example/`)
 assert.doesNotMatch(await run(behindCaddy, 'grep tls.obtain caddy.log'), /stranger|cdn\.example/)

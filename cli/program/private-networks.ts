@@ -42,7 +42,7 @@ export function sharingServer(command: Command): Command {
 }
 
 export function addWebServerScripts(edge: Command): void {
-  const load = () => import('../commands/edge/web-server/print-script.ts')
+  const load = () => import('../web-server/print-script.ts')
   example(
     asOwnEdge(edge.command('behind')),
     'sudo inxt edge behind nginx --domain cdn.example.org > behind.sh',

@@ -328,7 +328,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary:
       'docs/operating/web-servers.md word for word: edges behind nginx and Caddy, and in front of nginx',
     command: 'test/web-servers.ts',
-    covers: ['cli/commands/edge', 'daemon/http', 'docs/operating/web-servers.md'],
+    covers: ['cli/web-server', 'daemon/http', 'docs/operating/web-servers.md'],
     debian: ['libnginx-mod-stream', 'python3-certbot-nginx'],
     conda: ['caddy'],
   },

@@ -14,9 +14,9 @@ import { openHint } from '../../../client/check-running-edge.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { listenAddresses } from '../../../daemon/edge-context.ts'
+import { checkForwarding } from '../../web-server/check-forwarding.ts'
+import { explainTakenPort } from '../../web-server/taken-port.ts'
 import { openTrialListeners } from './trial-listeners.ts'
-import { checkForwarding } from './web-server/check-forwarding.ts'
-import { explainTakenPort } from './web-server/taken-port.ts'
 
 const askedMax = 5
 const answerMs = 10_000

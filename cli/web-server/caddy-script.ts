@@ -1,6 +1,6 @@
 // The shell script that puts an edge behind Caddy. Caddy cannot pass TLS on, so it gets the certificates of the edge.
 
-import { behind } from '../../../../config/web-server.ts'
+import { behind } from '../../config/web-server.ts'
 import { type EdgeBehind, type Script, writing } from './script.ts'
 
 export function behindCaddy({ httpPort, tlsPort }: EdgeBehind): Script {

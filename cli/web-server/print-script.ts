@@ -1,12 +1,12 @@
 // `inxt edge behind` and `inxt edge in-front-of`: print the script that lets an edge share a server with a web server.
 
 import { existsSync } from 'node:fs'
-import { Fault } from '../../../../base/fault.ts'
-import { settingDefinitions } from '../../../../config/all-settings.ts'
-import { behind, type WebServer } from '../../../../config/web-server.ts'
-import { printLine } from '../../../../daemon/io/stdout.ts'
-import { printJson, printWarning } from '../../../terminal.ts'
-import { readSettingsFile, withUsualPaths } from '../settings-file.ts'
+import { Fault } from '../../base/fault.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
+import { behind, type WebServer } from '../../config/web-server.ts'
+import { printLine } from '../../daemon/io/stdout.ts'
+import { readSettingsFile, withUsualPaths } from '../commands/edge/settings-file.ts'
+import { printJson, printWarning } from '../terminal.ts'
 import { behindCaddy } from './caddy-script.ts'
 import { behindNginx, inFrontOfNginx } from './nginx-scripts.ts'
 import { readNginxSetup } from './nginx-sites.ts'

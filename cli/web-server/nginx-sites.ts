@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process'
 import { dirname, matchesGlob, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { Fault } from '../../../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 
 export interface Listen {
   readonly file: string

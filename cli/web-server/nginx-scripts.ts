@@ -1,9 +1,9 @@
 // The shell scripts that put an edge behind nginx, or in front of it. The operator reads and runs them.
 
 import { dirname, join } from 'node:path'
-import { Fault } from '../../../../base/fault.ts'
-import { behind, originAddress } from '../../../../config/web-server.ts'
-import { service } from '../settings-file.ts'
+import { Fault } from '../../base/fault.ts'
+import { behind, originAddress } from '../../config/web-server.ts'
+import { service } from '../commands/edge/settings-file.ts'
 import type { Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
 import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
 

@@ -1,10 +1,10 @@
 // Names the program that has a port of the edge, and says how both can share the server.
 
-import type { Fault } from '../../../../base/fault.ts'
-import { type CheckResult, failed } from '../../../../client/check-result.ts'
-import type { Settings } from '../../../../config/all-settings.ts'
-import { originAddress } from '../../../../config/web-server.ts'
-import { findHolders } from '../../resolver/port-holders.ts'
+import type { Fault } from '../../base/fault.ts'
+import { type CheckResult, failed } from '../../client/check-result.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { originAddress } from '../../config/web-server.ts'
+import { findHolders } from '../commands/resolver/port-holders.ts'
 
 const resolvedHint =
   'For systemd-resolved, set DNSStubListener=no in ' +
