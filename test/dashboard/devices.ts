@@ -84,6 +84,19 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
     await phone.getByRole('heading', { name: 'shop' }).waitFor()
   })
 
+  test('a shared computer stores no key', async () => {
+    const shared = await openBrowser(await linkOf('ada'))
+    await shared.getByLabel('Shared computer').check()
+    await signIn(shared, 'library')
+    await shared.getByRole('heading', { name: 'shop' }).waitFor()
+    await shared.close()
+    await using next = await shared.context().newPage()
+    await next.goto(address)
+    await isOutside(next)
+    assert.doesNotMatch(await next.evaluate<string>('JSON.stringify(localStorage)'), /privateKey/)
+    await network.json('ada', 'network device revoke library')
+  })
+
   test("a laptop joins by the phone's link, and works under the member's name", async () => {
     await click(phone, 'ada')
     await click(phone, 'Link a device')

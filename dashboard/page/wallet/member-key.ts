@@ -13,11 +13,15 @@ export function readMemberKey(suffix: string): MemberKey | undefined {
   return parseMemberKey(localStorage.getItem(itemOf(suffix)) ?? '')
 }
 
+export function newMemberKey(): MemberKey {
+  return { version: 1, privateKey: hexOf(crypto.getRandomValues(new Uint8Array(32))) }
+}
+
 /** The key is stored before it joins, so that no invitation is spent on a key that is lost. */
 export function openMemberKey(suffix: string): MemberKey {
   const known = readMemberKey(suffix)
   if (known !== undefined) return known
-  const key = { version: 1, privateKey: hexOf(crypto.getRandomValues(new Uint8Array(32))) } as const
+  const key = newMemberKey()
   localStorage.setItem(itemOf(suffix), JSON.stringify(key))
   void navigator.storage?.persist().catch(() => {})
   return key

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { LocalWallet } from '../../overviews/network-overview.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
-import { Copyable, download, Field, submitting, valuesOf } from '../controls/fields.tsx'
+import { Check, Copyable, download, Field, submitting, valuesOf } from '../controls/fields.tsx'
 import { Loading, Problem } from '../controls/states.tsx'
 import { toast } from '../controls/toasts.tsx'
 import { accountText, suffixText } from '../format-text.ts'
@@ -16,6 +16,7 @@ import { roleText } from '../team/role-fields.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { walletError } from './browser-wallets.ts'
 import { forgetMemberKey, parseMemberKey, readMemberKey, staySignedIn } from './member-key.ts'
+import { readSession } from './session.ts'
 import { signedInWith, signInCode, useAccountName, useVisitor } from './visitor.tsx'
 
 type Attempt = (signIn: () => Promise<void>) => void
@@ -138,8 +139,8 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
       <form
         class="stack"
         onInput={({ currentTarget }) => setTyped(valuesOf(currentTarget)['invitation'] ?? '')}
-        onSubmit={submitting(({ invitation = linked ?? '', name = '' }) =>
-          attempt(() => join(suffix, invitation, name)),
+        onSubmit={submitting(({ invitation = linked ?? '', name = '', shared }) =>
+          attempt(() => join(suffix, invitation, name, shared !== undefined)),
         )}
       >
         {!linked && <Field label="Invitation or link" name="invitation" placeholder="inxt1_…" required />}
@@ -148,11 +149,14 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
             label="Name of this device"
             name="name"
             placeholder="phone"
-            hint="This browser stays signed in as the member whose link this is."
+            hint="This browser signs in as the member whose link this is."
             required
           />
         ) : (
           <Field label="Your name" name="name" hint="The other members see it." required />
+        )}
+        {isForDevice && (
+          <Check name="shared" label="Shared computer: forget the key when its last tab closes" />
         )}
         <button type="submit" class={known && !linked ? '' : 'main'}>
           {isForDevice ? 'Sign in' : 'Join'}
@@ -213,8 +217,10 @@ export function VisitorAccount() {
     close()
     signOut()
   }
+  const ownKey = readSession().key
   const forget = (): void => {
-    forgetMemberKey(suffix)
+    // On a shared computer, the stored key may be the only one of somebody else.
+    if (readMemberKey(suffix)?.privateKey === ownKey) forgetMemberKey(suffix)
     leave()
   }
   return (

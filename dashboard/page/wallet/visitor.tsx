@@ -12,6 +12,7 @@ import {
   forgetMemberKey,
   keyToResume,
   type MemberKey,
+  newMemberKey,
   openMemberKey,
   staySignedIn,
   staySignedOut,
@@ -124,8 +125,9 @@ export function useVisitorState() {
     setVisitor(await ask<VisitorOverview>('/visitor'))
   }
 
-  const join = async (suffix: string, invitation: string, name: string): Promise<void> => {
-    const key = openMemberKey(suffix).privateKey
+  /** On a shared computer, only the open tabs have the key. */
+  const join = async (suffix: string, invitation: string, name: string, isShared = false): Promise<void> => {
+    const key = (isShared ? newMemberKey() : openMemberKey(suffix)).privateKey
     const pass = await proveKey(key, invitation)
     if (pass.isRemoved) {
       forgetMemberKey(suffix)
@@ -133,7 +135,7 @@ export function useVisitorState() {
     }
     keepSession({ ...pass, source: 'member', key })
     await runAction('join', { invitation, name })
-    staySignedIn(suffix)
+    if (!isShared) staySignedIn(suffix)
     if (location.hash.includes(invitation)) location.replace('#sites')
     setVisitor(await ask<VisitorOverview>('/visitor'))
   }
