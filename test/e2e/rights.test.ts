@@ -12,7 +12,7 @@ import type { DomainQueries } from '../../client/domains/domain-queries.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import type { History } from '../../client/team/history.ts'
 import { startInxt } from '../harness/launcher.ts'
-import { type Ran, ran, until } from '../harness/processes.ts'
+import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
 import { type Place, tryProtocol, tryRoute, tryWithKey } from '../rights/requests.ts'
@@ -43,6 +43,7 @@ const protocolRefusal = /WRONGPASS|update failed: (REFUSED|NOTAUTH)/
 
 const files = {
   'site/index.html': 'shop',
+  'own/index.html': 'own preview',
   'migrations/1.sql': 'CREATE TABLE IF NOT EXISTS t (a);',
   'secrets.env': 'B=1\n',
   'compose.yaml': 'services:\n  web:\n    image: registry.test/web\n    ports: ["80"]\n',
@@ -78,7 +79,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
   before(async () => {
     const network = await startTeamNetwork(1, stack)
     callers = stack.use(new Callers(network))
-    for (const folder of ['site', 'migrations']) await mkdir(join(network.folder, folder))
+    for (const folder of ['site', 'own', 'migrations']) await mkdir(join(network.folder, folder))
     for (const [file, text] of Object.entries(files)) await writeFile(join(network.folder, file), text)
     await callers.invite('founder', 'publisher')
     const [cid] = /baf\w{50,}/.exec((await callers.run('founder', 'publish site shop --json')).stdout)!
@@ -131,9 +132,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
       for (const [i, command] of right.commands.map(commandOf).entries()) {
         const line = command.line.replace(/CID|FRESH|INVITATION/g, word => words[word]!)
         const others = round === 0 ? some(refused!, 2, 2 * (turn + i)) : []
-        // Such a key finds only what it has made itself, which needs all callers in the earlier rows.
-        const canRun = ({ name }: Caller): boolean => triesAll || name !== `key-scope-${command.alsoFor}`
-        for (const caller of [...others.filter(canRun), actor])
+        for (const caller of [...others, actor])
           wrong.push(...(await wrongCommand({ ...command, line }, right, caller)))
       }
     }
@@ -150,18 +149,25 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     }
   }
 
+  /** All callers have one address, and so share its rate limits. */
+  function runPatiently(caller: Caller, line: string): Promise<Ran> {
+    return until(`the edge takes inxt ${line}`, 60_000, async () => {
+      const ended = await callers.run(caller, line)
+      return /too many (requests|signature checks)/.test(ended.stderr) ? undefined : ended
+    })
+  }
+
   async function wrongCommand(
     { line, ends, alsoFor }: Command,
     right: Right,
     caller: Caller,
   ): Promise<string[]> {
-    // All callers have one address, and so share its rate limits.
-    const { code, stdout, stderr } = await until(`the edge takes inxt ${line}`, 60_000, async () => {
-      const ended = await callers.run(caller, line)
-      return /too many (requests|signature checks)/.test(ended.stderr) ? undefined : ended
-    })
+    const seesOwn = caller.name === `key-scope-${alsoFor}`
+    // The sample of an earlier row may have left this key without a preview.
+    if (seesOwn) outputOf(await runPatiently(caller, 'publish own shop --preview'), 'its own preview')
+    const { code, stdout, stderr } = await runPatiently(caller, line)
     const isRefused = code !== 0 && refusal.test(stderr)
-    const isAllowed = caller.has(right) || caller.name === `key-scope-${alsoFor}`
+    const isAllowed = caller.has(right) || seesOwn
     const isRight = isAllowed ? (ends ? ends.test(stderr) : code === 0) : isRefused
     return isRight
       ? []
