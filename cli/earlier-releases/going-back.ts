@@ -11,7 +11,8 @@ export const isUpTo050 = (release: string): boolean => release === release050 ||
 
 export const lostIn050 =
   'this release does not answer for domains of `inxt domain add` or for a.ns.SUFFIX and b.ns.SUFFIX, ignores bans, ' +
-  'and ignores or widens rules with a query. If you use any of these, read "From 0.5.0" in docs/upgrade.md'
+  'and ignores or widens rules with a query. It refuses devices of members, and the secrets, DNS records and API ' +
+  'tokens that came from them. If you use any of these, read "From 0.5.0" in docs/upgrade.md'
 
 const resolverKeys =
   `listen dot doh tlsCert tlsKey page allow forward fallback router negativeTrustAnchor privateDomain
