@@ -67,7 +67,7 @@ async function removeOthers(soak: Soak, stolen: Host): Promise<void> {
 
 async function requireNoNewSecret(soak: Soak, stolen: Host, site: Site): Promise<void> {
   const { team, network } = soak
-  const actors = [...team.members, ...team.keys].filter(actor => mayChange(actor, site.name))
+  const actors = team.actors.filter(actor => mayChange(actor, site.name))
   const secret = team.state(site, 'secret', 'A')
   const set = async (actor: (typeof actors)[number]) => {
     const input = soak.unique('secret')
