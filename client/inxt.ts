@@ -195,7 +195,13 @@ export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
 export type { AssignedSite, AssignRequest } from './team/assign-site.ts'
 export type { ConvertedNetwork, ConvertRequest } from './team/convert.ts'
-export type { CreatedDeviceLink, DeviceLinkRequest, ListedDevice, RevokedDevice } from './team/devices.ts'
+export type {
+  CreatedDeviceLink,
+  DeviceLinkRequest,
+  ListedDevice,
+  RevokeDeviceRequest,
+  RevokedDevice,
+} from './team/devices.ts'
 export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
 export type {

@@ -178,8 +178,9 @@ function addDevices(network: Command): void {
     .action(async options => (await commands()).deviceList(options))
 
   example(administering(device.command('revoke')), 'inxt network device revoke phone')
-    .description('revoke a device, with the API tokens and invitations that it created')
+    .description('revoke a device, with the API tokens, invitations and devices that it created')
     .argument('<device>', 'its name or id')
+    .option('--keep-linked', 'keep the devices that it linked, if nobody else has had it')
     .action(async (typed, options) => (await commands()).deviceRevoke(typed, options))
 }
 

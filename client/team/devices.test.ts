@@ -37,8 +37,13 @@ describe('the devices of members', () => {
   const team = async () => (await readTeam(chain.rpc, chain.addresses))!
   const linkBy = async (by: Wallet, member?: Wallet) =>
     (await sendDeviceLink(chain, by, member?.address)).link
-  const revoke = (by: Wallet, { address }: Wallet) =>
-    by.send(teamCall({ kind: 'deviceRevoked', account: address }))
+  const revoke = (by: Wallet, { address }: Wallet, keepsLinked = false) =>
+    by.send(teamCall({ kind: 'deviceRevoked', account: address, keepsLinked }))
+
+  async function areValid(...devices: Wallet[]): Promise<boolean[]> {
+    const { people } = await team()
+    return devices.map(({ address }) => !people.member(address)!.isRemoved)
+  }
 
   async function join(name: string, invitation: string, wallet?: Wallet): Promise<Wallet> {
     const guest = wallet ?? (await newWallet())
@@ -160,6 +165,34 @@ describe('the devices of members', () => {
     assert.ok(hasEverActed(await team(), phone.address, { owner: '', label: 'shop' }, 'secrets'))
   })
 
+  test('a revocation ends the devices that a thief has linked, also after signing out', async () => {
+    const ida = await admit('ida', { role: 'publisher' })
+    const phone = await use(await linkBy(ida))
+    const first = await use(await linkBy(phone))
+    const second = await use(await linkBy(first))
+    const key = await newKey(second, 'of-thief')
+    for (const device of [first, phone]) await revoke(device, device, true)
+    assert.deepEqual(await areValid(phone, first, second), [false, false, true])
+    await revoke(ida, phone)
+    for (const wallet of [second, key])
+      await assert.rejects(names(wallet).setContenthash('shop', content('d')), /was revoked/)
+    await assert.rejects(revoke(ida, phone), /revoked already/)
+  })
+
+  test("an administrator's removal ends the devices that they linked for colleagues", async () => {
+    const [jon, kim] = [
+      await admit('jon', { role: 'administrator' }),
+      await admit('kim', { role: 'administrator' }),
+    ]
+    const [ofJon, ofKim] = [await use(await linkBy(jon, kim)), await use(await linkBy(jon, kim))]
+    const further = await use(await linkBy(ofJon))
+    await newKey(further, 'of-jon')
+    const plan = await planRemoval(chain, findMember((await listMembers(chain)).members, 'jon'))
+    assert.equal(plan.linkedDevices.at(-1), `phone of kim (${further.address.slice(2, 10)}; keys: of-jon)`)
+    await removeMember(chain, ofKim, plan)
+    assert.deepEqual(await areValid(ofJon, further, ofKim, kim), [false, false, true, true])
+  })
+
   test('only an administrator links a device of a colleague, and only while in that role', async () => {
     const [eve, fay] = [
       await admit('eve', { role: 'administrator' }),
@@ -171,15 +204,14 @@ describe('the devices of members', () => {
     const rescued = await use(await linkBy(eve, fay))
     assert.equal(nameOf((await team()).people, rescued.address), 'fay')
     const link = await linkBy(eve, fay)
-    const { invitation } = await invite(chain, await use(await linkBy(eve)), { role: 'viewer' })
-    assert.equal(
-      (await setRole(chain, server, { member: 'eve', role: 'publisher' })).endedInvitations.length,
-      1,
-    )
+    const own = await use(await linkBy(eve))
+    const { invitation } = await invite(chain, own, { role: 'viewer' })
+    const demotion = await setRole(chain, server, { member: 'eve', role: 'publisher' })
+    assert.equal(demotion.endedInvitations.length, 1)
+    assert.deepEqual(demotion.endedDevices, [`phone of fay (${rescued.address.slice(2, 10)})`])
+    assert.deepEqual(await areValid(rescued, own), [false, true])
     await assert.rejects(use(link), ended)
     await assert.rejects(join('mallory', invitation), /no longer valid/)
-    const plan = await planRemoval(chain, findMember((await listMembers(chain)).members, 'eve'))
-    assert.deepEqual(plan.linkedDevices, [`phone of fay (${rescued.address.slice(2, 10)})`])
   })
 
   test('a removal ends the devices and their keys, also if the member joins again', async () => {

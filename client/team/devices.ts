@@ -1,6 +1,6 @@
 // Links, lists and revokes the devices of members (docs/decisions/0107).
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { newInvitation } from '../../registry-contract/built-in/io/members.ts'
 import { noEdgeDefaults } from '../../registry-contract/built-in/new-edge-defaults.ts'
@@ -8,16 +8,16 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type Device, deviceLinkMs } from '../../registry-contract/names/devices.ts'
-import { deviceNameOf, endOfMember, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
+import { deviceNameOf, endOfMember, nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { formatKeyName } from '../keys/key-names.ts'
 import { createSteps } from '../progress.ts'
 import { deniedByTeam } from '../rights.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
+import { devicesLinkedBy, idOf, keysOf } from './describe-devices.ts'
 import { dashboardUrl, invitationText } from './invitations.ts'
 import { findMember, listMembers, requireRoles, type TeamChain } from './members.ts'
-import { surveyEdges } from './survey-edges.ts'
+import { requireAtAllEdges } from './survey-edges.ts'
 
 export interface DeviceLinkRequest extends SignedRequest {
   /** The name or the account of another member, for whom an administrator acts. */
@@ -48,11 +48,20 @@ export interface ListedDevice {
   readonly linkedBy: string
   /** API tokens and deploy keys that it created, which are revoked with it. Names as for `revokeKey`. */
   readonly keys: readonly string[]
-  /** Devices that it linked, which stay valid when it is revoked. */
+  /** Valid devices that it linked, also through others, with their keys. The signer is left out. */
   readonly linkedDevices: readonly string[]
 }
 
+export interface RevokeDeviceRequest extends SignedRequest {
+  /** Its name, id or account. */
+  readonly device: string
+  /** Keeps the devices that it linked. A device that revokes itself always does. */
+  readonly keepsLinked?: boolean | undefined
+}
+
 export interface RevokedDevice extends ListedDevice, Partial<AppliedChange> {
+  /** Whether `linkedDevices` stay valid. */
+  readonly keepsLinked: boolean
   /** False if the device was revoked already. */
   readonly isChanged: boolean
 }
@@ -65,12 +74,9 @@ export function createDeviceLink(request: DeviceLinkRequest): Promise<CreatedDev
   return withWallet(request, async (chain, wallet) => {
     const list = await listMembers(chain)
     requireRoles(list)
-    const { missing } = await surveyEdges(chain, 'devices')
-    if (missing !== undefined)
-      throw new Fault('edge/failed', missing.what, {
-        meaning: 'Such an edge would refuse the device. Nothing was changed.',
-        hint: missing.hint,
-      })
+    // From the first device on, no earlier edge can join, and a link must also work during an outage.
+    if ((await readRoster(chain)).devices.all().length === 0)
+      await requireAtAllEdges(chain, 'devices', 'Such an edge would refuse the device, and what it changes.')
     const other = request.member === undefined ? undefined : findMember(list.members, request.member)
     return sendDeviceLink(chain, wallet, other?.account)
   })
@@ -106,13 +112,16 @@ export function listDevices(request: SignedRequest): Promise<ListedDevice[]> {
 }
 
 /**
- * Revokes a device, with the keys and invitations that it created. `device` is its name, id or account. Returns when
- * the edges have applied the change. Faults: access/denied, input/invalid, chain/*.
+ * Revokes a device, with the keys, invitations and devices that it created. Returns when the edges have applied the
+ * change. Faults: access/denied, input/invalid, chain/*.
  */
-export function revokeDevice(request: SignedRequest & { readonly device: string }): Promise<RevokedDevice> {
+export function revokeDevice(request: RevokeDeviceRequest): Promise<RevokedDevice> {
   return withWallet(request, async (chain, wallet) => {
-    const before = await readRoster(chain)
-    const [found, ...others] = devicesNamed(devicesFor(before, wallet.address, 'valid'), request.device)
+    const roster = await readRoster(chain)
+    const valid = devicesNamed(devicesFor(roster, wallet.address, 'valid'), request.device)
+    const revoked = devicesNamed(devicesFor(roster, wallet.address, 'revoked'), request.device)
+    const unfinished = request.keepsLinked ? [] : revoked.filter(one => one.linkedDevices.length > 0)
+    const [found, ...others] = valid.length > 0 ? valid : unfinished
     if (others.length > 0) {
       const accounts = [found!, ...others].map(({ account, member }) => `${account} (${member})`)
       throw new Fault('input/invalid', `${quoted(request.device)} names ${accounts.length} devices`, {
@@ -120,19 +129,16 @@ export function revokeDevice(request: SignedRequest & { readonly device: string 
       })
     }
     if (found === undefined) {
-      const revoked = devicesNamed(devicesFor(before, wallet.address, 'revoked'), request.device).at(-1)
-      if (revoked !== undefined) return { ...revoked, isChanged: false }
+      if (revoked.length > 0) return { ...revoked.at(-1)!, keepsLinked: true, isChanged: false }
       throw new Fault('input/invalid', `there is no device ${quoted(request.device)} that you can revoke`, {
         hint: '`inxt network device list` shows the devices.',
       })
     }
-    const { blockNumber } = await wallet.send(teamCall({ kind: 'deviceRevoked', account: found.account }))
-    // A device that has revoked itself can no longer read the team. Any other may have been used meanwhile.
-    const roster = found.isCurrent ? undefined : await readRoster(chain).catch(withoutFault)
-    const linkedDevices =
-      roster === undefined ? found.linkedDevices : devicesLinkedBy(roster, [found.account])
+    const keepsLinked = request.keepsLinked === true || found.isCurrent
+    const call = teamCall({ kind: 'deviceRevoked', account: found.account, keepsLinked })
+    const { blockNumber } = await wallet.send(call)
     const applied = await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
-    return { ...found, linkedDevices, isChanged: true, ...applied }
+    return { ...found, keepsLinked, isChanged: true, ...applied }
   })
 }
 
@@ -147,19 +153,6 @@ async function readRoster({ rpc, addresses }: TeamChain): Promise<Roster> {
 }
 
 const quoted = (typed: string): string => JSON.stringify(typed.slice(0, 80))
-
-const idOf = (account: string): string => account.slice(2, 10)
-
-/** Names the valid devices whose links one of the accounts created. */
-export function devicesLinkedBy(roster: Roster, accounts: readonly string[]): string[] {
-  return roster.devices
-    .all()
-    .filter(({ linkedBy, isRevoked }) => !isRevoked && accounts.includes(linkedBy))
-    .filter(({ member }) => !accounts.includes(member))
-    .map(
-      ({ name, member, account }) => `${printableText(name)} of ${nameOf(roster, member)} (${idOf(account)})`,
-    )
-}
 
 function devicesFor(roster: Roster, address: string, state: 'valid' | 'revoked'): ListedDevice[] {
   const signer = address.toLowerCase()
@@ -177,16 +170,8 @@ function devicesFor(roster: Roster, address: string, state: 'valid' | 'revoked')
     isCurrent: account === signer,
     addedAt,
     linkedBy: roster.devices.get(linkedBy) ? deviceNameOf(roster, linkedBy) : nameOf(roster, linkedBy),
-    keys: [
-      ...roster
-        .keys()
-        .flatMap(key => (key.sponsor === account && stateOf(key, Date.now()) === 'valid' ? key.name : [])),
-      ...roster
-        .deployKeys()
-        .filter(key => key.sponsor === account && !key.isRevoked)
-        .map(({ label }) => formatKeyName({ kind: 'deploy', site: label })),
-    ],
-    linkedDevices: devicesLinkedBy(roster, [account]),
+    keys: keysOf(roster, account),
+    linkedDevices: devicesLinkedBy(roster, [account], signer),
   })
   return roster.devices
     .all()

@@ -37,6 +37,7 @@ export function teamWarnings(
   wording: Wording,
 ): string[] {
   const { name, role } = plan.member
+  const endOfLinked = role === 'edge' ? 'stay valid unless you revoke them' : 'are revoked too'
   return [
     ...sentenceIf(
       wording,
@@ -56,7 +57,7 @@ export function teamWarnings(
     ...sentenceIf(
       wording,
       plan.linkedDevices,
-      list => `${name} linked these devices of colleagues, which stay valid unless you revoke them: ${list}.`,
+      list => `${name} linked these devices of colleagues, which ${endOfLinked}: ${list}.`,
     ),
     ...commonWarnings(plan, name, wording),
     ...(plan.exposure === undefined ? [] : exposureWarnings(name, plan.exposure)),

@@ -21,7 +21,7 @@ import type { InheritancePlan } from '../plan-inheritance.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { devicesLinkedBy } from './devices.ts'
+import { devicesLinkedBy } from './describe-devices.ts'
 import type { ListedMember } from './members.ts'
 import { grantSites, requirePublisher } from './roles.ts'
 
@@ -39,7 +39,7 @@ export interface RemovalPlan
   readonly liveVersions: readonly { readonly name: string; readonly root: string; readonly by: string }[]
   /** Sites that the member or its keys set to follow a key, such as a pinning key. */
   readonly followedKeys: readonly string[]
-  /** Devices of colleagues whose links the member created as an administrator. They stay valid. */
+  /** Devices of colleagues that the member linked as an administrator. They are revoked, unless it is an edge. */
   readonly linkedDevices: readonly string[]
   /** Sites that an heir gets: the member's named sites, or else those it registered. */
   readonly sites: readonly string[]

@@ -6,6 +6,7 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Reach } from '../../registry-contract/names/roster.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
+import { devicesLinkedBy } from './describe-devices.ts'
 import {
   findMember,
   type ListedMember,
@@ -20,6 +21,8 @@ export interface RoleChange {
   readonly after: ListedMember
   /** Revoked invitations of a former administrator. */
   readonly endedInvitations: readonly string[]
+  /** Revoked devices of colleagues, which a former administrator had linked. */
+  readonly endedDevices: readonly string[]
   /** Undefined if the member already had the role. */
   readonly block: number | undefined
 }
@@ -57,18 +60,21 @@ export async function setRole(
   const { account } = before
   const kept = role === 'administrator' ? 'all' : before.sites!
   const listed = wanted.sites ?? kept
-  const unchanged = { before, after: before, endedInvitations: [], block: undefined }
+  const unchanged = { before, after: before, endedInvitations: [], endedDevices: [], block: undefined }
   if (before.role === role && wanted.sites === undefined) return unchanged
   const sites = listed === 'all' || listed.length === 0 ? listed : sitesFor(role, listed)
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
   if (before.role === role && textOf(before.sites) === textOf(sites) && before.domains?.length === 0)
     return unchanged
+  const roster = (await readTeam(chain.rpc, chain.addresses))!.people
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
-  const roster = (await readTeam(chain.rpc, chain.addresses))?.people
+  const demoted = role === 'administrator' ? [] : roster.withDevices(account)
   const endedInvitations = list.invitations.flatMap(({ id, key }) =>
-    role !== 'administrator' && roster?.memberOf(roster.invitation(key)?.by ?? '') === account ? id : [],
+    demoted.includes(roster.invitation(key)?.by ?? '') ? id : [],
   )
-  return { before, after: { ...before, role, sites, domains: [] }, endedInvitations, block: blockNumber }
+  const endedDevices = devicesLinkedBy(roster, demoted, wallet.address.toLowerCase())
+  const after = { ...before, role, sites, domains: [] }
+  return { before, after, endedInvitations, endedDevices, block: blockNumber }
 }
 
 /** Fault input/invalid. */

@@ -22,9 +22,10 @@ export function deviceRefusal(
   if (change.kind === 'deviceRevoked') {
     const device = roster.devices.get(change.account)
     if (device === undefined) return 'there is no such device'
+    // A thief may have signed out a stolen device after linking another.
+    const isDone = device.isRevoked && roster.devices.linkedBy([device.account], by).length === 0
     return (
-      actingRefusal(team, by, device.member, now) ??
-      (device.isRevoked ? 'the device is revoked already' : undefined)
+      actingRefusal(team, by, device.member, now) ?? (isDone ? 'the device is revoked already' : undefined)
     )
   }
   if (roster.devices.link(change.key) !== undefined) return 'this link exists already'

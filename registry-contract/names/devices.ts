@@ -58,6 +58,22 @@ export class Devices {
     return this.all().filter(device => device.member === member && !device.isRevoked)
   }
 
+  /**
+   * Returns the valid devices that the accounts linked, directly or through other devices, also revoked ones. Leaves
+   * out the device `spared` and those that it linked.
+   */
+  linkedBy(accounts: readonly string[], spared?: string): Device[] {
+    const linkers = new Set(accounts)
+    const linked: Device[] = []
+    // One pass is enough, because a device is added after the one that linked it.
+    for (const device of this.#devices.values()) {
+      if (!linkers.has(device.linkedBy) || linkers.has(device.account) || device.account === spared) continue
+      linkers.add(device.account)
+      if (!device.isRevoked) linked.push(device)
+    }
+    return linked
+  }
+
   link(key: string): DeviceLink | undefined {
     return this.#links.get(key)
   }

@@ -164,7 +164,7 @@ export class Roster {
         this.#join(event)
         break
       case 'removed':
-        this.#remove(event.account)
+        this.#remove(event.account, event.by)
         break
       case 'opened':
         if (!this.#invitations.has(event.key))
@@ -216,10 +216,18 @@ export class Roster {
     this.#setRole(account, isEdge ? 'administrator' : role, sites)
   }
 
-  #remove(account: string): void {
+  #remove(account: string, by: string | undefined): void {
     const member = this.#members.get(account)
     if (member !== undefined) this.#members.set(account, { ...member, isRemoved: true })
+    // A server is no person who could use the links, and may have let in the last administrator.
+    if (!member?.isEdge) this.#endLinked(this.withDevices(account), by)
     this.#end(this.withDevices(account))
+  }
+
+  /** Whoever created a link may have used it. The sender of the change must not lock itself out. */
+  #endLinked(linkers: readonly string[], sender: string | undefined): void {
+    const linked = this.devices.linkedBy(linkers, sender)
+    if (linked.length > 0) this.#end(linked.map(({ account }) => account))
   }
 
   /** Ends the devices among the accounts, and the keys, invitations and links that any of them made. */
@@ -262,7 +270,9 @@ export class Roster {
         break
       case 'role':
         this.#setRole(change.account, change.role, change.sites)
-        if (change.role !== 'administrator') this.#endInvitations(this.withDevices(change.account))
+        if (change.role === 'administrator') break
+        this.#endInvitations(this.withDevices(change.account))
+        this.#endLinked(this.withDevices(change.account), by)
         break
       case 'granted':
         this.extend(change.account, change)
@@ -272,6 +282,7 @@ export class Roster {
         this.devices.apply(change, by, at ?? 0)
         break
       case 'deviceRevoked':
+        if (!change.keepsLinked) this.#endLinked([change.account], by)
         this.#end([change.account])
         break
       case 'key': {

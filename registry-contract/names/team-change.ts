@@ -89,6 +89,7 @@ export const teamChangeSchema = v.variant('kind', [
     name: v.pipe(v.string(), v.maxLength(deviceNameLengthMax)),
     signature: hex(65),
   }),
-  v.strictObject({ kind: v.literal('deviceRevoked'), account }),
+  /** Also revokes the devices that this one linked, unless `keepsLinked` is set. */
+  v.strictObject({ kind: v.literal('deviceRevoked'), account, keepsLinked: v.optional(v.boolean()) }),
 ])
 export type TeamChange = Infer<typeof teamChangeSchema>

@@ -39,17 +39,23 @@ export async function deviceList(options: AdministrationOptions): Promise<void> 
   terminal.line()
 }
 
-export async function deviceRevoke(device: string, options: AdministrationOptions): Promise<void> {
-  const revoked = await revokeDevice({ ...(await administrator(options)).request, device })
-  const { name, member, keys, linkedDevices } = revoked
+export async function deviceRevoke(
+  device: string,
+  options: AdministrationOptions & { keepLinked?: boolean },
+): Promise<void> {
+  const { request } = await administrator(options)
+  const revoked = await revokeDevice({ ...request, device, keepsLinked: options.keepLinked })
+  const { name, member, keys, linkedDevices, keepsLinked } = revoked
   warnOfLateEdges(revoked)
-  if (linkedDevices.length > 0)
+  if (keepsLinked && linkedDevices.length > 0)
     printWarning(`${name} linked these devices, which stay valid: ${linkedDevices.join(', ')}.`)
   if (options.json) return printJson(revoked)
   const { line } = createTerminal()
   if (!revoked.isChanged) return line(`\n  The device ${name} of ${member} was revoked already.\n`)
   line(`\n  The device ${name} of ${member} is revoked.`)
   if (keys.length > 0) line(`  So are the keys that it created: ${keys.join(', ')}.`)
-  line('  Its previews, invitations, passwords, service registrations and keys of domains end too.')
+  if (!keepsLinked && linkedDevices.length > 0)
+    line(`  So are the devices that it linked: ${linkedDevices.join(', ')}.`)
+  line('  Its previews, invitations, Redis passwords, service registrations and keys of domains end too.')
   line('  If it was stolen, check what it changed with `inxt network history`.\n')
 }

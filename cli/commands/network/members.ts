@@ -60,17 +60,19 @@ export async function networkRole(
     sites: options.allSites ? 'all' : (omitEmpty(sites) ?? 'keep'),
   })
   warnOfLateEdges(change)
-  const { before, after, isChanged, endedInvitations, unconfirmedEdges = [] } = change
+  const { before, after, isChanged, endedInvitations, endedDevices, unconfirmedEdges = [] } = change
   // A script for release 0.4.0 expects all sites here.
   if (sites.length === 0 && after.sites !== 'all')
     printWarning(`${after.name} keeps the same sites. For all sites, add --all-sites.`)
-  if (options.json) return printJson({ ...after, isChanged, endedInvitations, unconfirmedEdges })
+  if (options.json)
+    return printJson({ ...after, isChanged, endedInvitations, endedDevices, unconfirmedEdges })
   const { line } = createTerminal()
   if (!isChanged) return line(`\n  ${after.name} is ${roleText(after)} already. Nothing was changed.\n`)
   line(`\n  ${after.name} is ${roleText(after)} now, and was ${roleText(before)}.`)
   line(`  The keys that ${after.name} made have at most these rights. \`inxt key list\` shows them.`)
   line('  The same holds for passwords, service registrations, and the keys of domains and zone transfers.')
   if (endedInvitations.length > 0) line(`  These invitations were revoked: ${endedInvitations.join(', ')}.`)
+  if (endedDevices.length > 0) line(`  These devices were revoked: ${endedDevices.join(', ')}.`)
   line()
 }
 

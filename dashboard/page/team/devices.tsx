@@ -2,7 +2,7 @@
 
 import type { ListedDevice } from '../../../client/team/devices.ts'
 import type { ListedMember } from '../../../client/team/members.ts'
-import { Copyable, Field } from '../controls/fields.tsx'
+import { Check, Copyable, Field } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { timeText } from '../format-text.ts'
@@ -55,7 +55,8 @@ export function LinkDevice({ members = [] }: { readonly members?: readonly Liste
 function Effects({ device: { keys } }: { readonly device: ListedDevice }) {
   return (
     <p>
-      What it has published or changed stays. Its previews, invitations, passwords and keys end
+      Its sites, secrets, rules and records stay. Its previews, invitations, service registrations, Redis
+      passwords and keys end
       {keys.length > 0 && `, including ${keys.join(', ')}`}.
     </p>
   )
@@ -64,7 +65,7 @@ function Effects({ device: { keys } }: { readonly device: ListedDevice }) {
 const revocation = (device: string) => ({ command: 'network device revoke', arguments: [device] })
 
 function RevokeDevice({ device }: { readonly device: ListedDevice }) {
-  const { id, account, name } = device
+  const { id, account, name, isCurrent, linkedDevices } = device
   return (
     <OperationButton
       label="Revoke"
@@ -72,18 +73,29 @@ function RevokeDevice({ device }: { readonly device: ListedDevice }) {
       title={`Revoke the device ${name}`}
       isDangerous
       operation="device.revoke"
-      input={() => ({ device: account })}
-      command={() => revocation(id)}
+      input={values => ({ device: account, keepsLinked: values['keep'] !== undefined })}
+      command={values => ({ ...revocation(id), options: { 'keep-linked': values['keep'] !== undefined } })}
       done={revoked =>
         outcomeOf(
           `The device ${name} is revoked.`,
           revoked,
-          textIf(revoked.linkedDevices, list => `It linked these devices, which stay valid: ${list}.`),
+          textIf(
+            revoked.keepsLinked ? revoked.linkedDevices : [],
+            list => `It linked these devices, which stay valid: ${list}.`,
+          ),
         )
       }
     >
       <p>The device is signed out at once, and needs a new link to sign in again.</p>
       <Effects device={device} />
+      {!isCurrent && linkedDevices.length > 0 && (
+        <>
+          <p>
+            The devices that it linked are revoked too: <bdi>{linkedDevices.join(', ')}</bdi>.
+          </p>
+          <Check name="keep" label="Keep them, because nobody else has had this device" />
+        </>
+      )}
     </OperationButton>
   )
 }

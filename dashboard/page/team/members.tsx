@@ -136,11 +136,10 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         options: { site: siteOption(values), 'all-sites': values['reach'] === 'all' },
       })}
       done={change =>
-        outcomeOf(
-          `The role of ${name} is saved.`,
-          change,
-          textIf(change.endedInvitations, list => `These invitations were revoked: ${list}.`),
-        )
+        outcomeOf(`The role of ${name} is saved.`, change, [
+          ...textIf(change.endedInvitations, list => `These invitations were revoked: ${list}.`),
+          ...textIf(change.endedDevices, list => `These devices were revoked: ${list}.`),
+        ])
       }
     >
       <RoleFields roles={people} present={member} hasSites />

@@ -103,7 +103,7 @@ export const memberOperations = {
   }),
   'device.list': operation({ input: {}, run: (_, { request }) => listDevices(request) }),
   'device.revoke': operation({
-    input: { device: name },
+    input: { device: name, keepsLinked: v.optional(v.boolean()) },
     run: (input, { request }) => revokeDevice({ ...input, ...request }),
   }),
   'sequencer.invite': serverOperation({
