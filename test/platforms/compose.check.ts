@@ -24,7 +24,7 @@ describe('an edge under Docker Compose', () => {
   const visitor = '203.0.113.254'
   const up = 'docker compose up --detach --wait'
   const inxt = 'docker compose exec -T edge inxt'
-  const OPTIONS = '--authority local --set edge.shutdownDelayMs=0'
+  const OPTIONS = '--set certificates.authority=local --set edge.shutdownDelayMs=0'
   const notes: string[] = []
   let folder: string
   let first: DockerHost

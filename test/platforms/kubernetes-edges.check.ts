@@ -111,7 +111,7 @@ describe('edges in Kubernetes', () => {
     process.once(signal, () => stack.disposeAsync().finally(() => process.exit(1)))
 
   test('the first pod creates a network, and the others are ready once they have joined', async () => {
-    await edit('private-network/kustomization.yaml', 'OPTIONS=', 'OPTIONS=--authority local')
+    await edit('private-network/kustomization.yaml', 'OPTIONS=', 'OPTIONS=--set certificates.authority=local')
     await edit('private-network/kustomization.yaml', '# components:', 'components:')
     await applyTag('first')
     await until('the second pod runs', 600_000, () => kubectl('exec edge-1 -- true'))
