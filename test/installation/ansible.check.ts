@@ -206,7 +206,7 @@ describe('an open network, whose second host runs its edge without systemd', () 
       inxt_data: '/srv/data',
     }
     return {
-      ...(number === 2 && plain),
+      ...(number === 1 ? { inxt_home: '/srv/releases' } : plain),
       inxt_files: { 'operator.json': walletOf(members[number - 1]!), 'contracts.json': addressesFile },
       inxt_settings: {
         ...quickRestart,
@@ -262,7 +262,7 @@ describe('an open network, whose second host runs its edge without systemd', () 
     await changesNothingMore(archiveOf(next))
   })
 
-  test('without systemd, a release that does not serve fails each run until the earlier one is named', async () => {
+  test('without systemd, a release that does not serve fails each run, and the earlier one returns', async () => {
     const name = 'inxt-9.0.0-linux-x64'
     const broken = archiveOf('9.0.0', fleet.shared)
     await mkdir(join(fleet.shared, name, 'bin'), { recursive: true })
@@ -273,11 +273,22 @@ describe('an open network, whose second host runs its edge without systemd', () 
     for (const run of ['first', 'second']) {
       const { code, text } = await fleet.play(broken, ['--limit', 'edge2', '-e', 'inxt_ready_timeout=2'])
       assert.match(text, /The edge does not serve with inxt-9\.0\.0/, `${run} run: ${text}`)
+      assert.match(text, /The earlier release was started again/)
       assert.notEqual(code, 0)
+      await allAnswer(site, 'a site')
     }
     await fleet.apply(archiveOf(next), ['--limit', 'edge2'])
-    await allAnswer(site, 'a site')
     const kept = await fleet.hosts[1].machine.run('ls -d /srv/inxt/archive-*')
     assert.equal(kept.trim().split('\n').length, 2)
+  })
+
+  test('a host whose drop-in replaces ExecStart gets another release', async () => {
+    const command = '/opt/inxt/current/bin/inxt edge --config /etc/inxt/edge.json --data /var/lib/inxt'
+    await fleet.hosts[0].machine.run(`cd /etc/systemd/system; mkdir -p inxt-edge.service.d
+      printf '[Service]\\nExecStart=\\nExecStart=${command}\\n' >inxt-edge.service.d/own.conf
+      systemctl daemon-reload`)
+    await fleet.apply(archiveOf(version), ['--limit', 'edge1'])
+    assert.deepEqual(await versions(), [version, next])
+    await allAnswer(site, 'a site')
   })
 })

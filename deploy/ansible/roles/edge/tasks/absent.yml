@@ -30,6 +30,7 @@
     cmd: |
       set -e
       if test /usr/local/bin/inxt -ef {{ inxt_current | quote }}/bin/inxt; then rm /usr/local/bin/inxt; fi
+      if test -L /opt/inxt && test /opt/inxt -ef {{ inxt_home | quote }}; then rm /opt/inxt; fi
       rm -rf {{ inxt_home | quote }}
     removes: "{{ inxt_home }}"
 

@@ -47,17 +47,29 @@
   ansible.builtin.include_tasks: private.yml
   when: inxt_domain != ''
 
+- name: Select the release where `inxt edge upgrade` cannot run
+  ansible.builtin.import_tasks: select-release.yml
+
 - name: Run the service
   when: not inxt_command_installs_service or (inxt_other_files is changed and inxt_setup is not changed)
   vars:
     inxt_is_outdated: >-
-      {{ inxt_settings_file.changed or inxt_other_files.changed or inxt_setup.changed | default(false) }}
+      {{ inxt_selected.changed or inxt_settings_file.changed or inxt_other_files.changed
+      or inxt_setup.changed | default(false) }}
   block:
     - name: Install and start the service
       ansible.builtin.include_tasks: "service-{{ inxt_service }}.yml"
     - name: Wait until the edge serves
       ansible.builtin.include_tasks: ready.yml
       when: not ansible_check_mode
+    - name: Record that the release has served
+      ansible.builtin.command:
+        argv: [ln, -sfn, ., "{{ inxt_unpacked }}/installed"]
+      changed_when: true
+      when: inxt_selected is changed
+  rescue:
+    - name: Go back, and stop the play
+      ansible.builtin.include_tasks: go-back.yml
 
 # The role of release 0.5.0 unpacked its archives into releases/.
 - name: Remove old archives # noqa: risky-shell-pipe

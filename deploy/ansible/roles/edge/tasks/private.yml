@@ -6,9 +6,10 @@
 # On a host of the network, `network create` only applies the settings. For a new network, it prints invitations.
 - name: Create or join the network
   ansible.builtin.command:
-    argv: "{{ [inxt_current + '/bin/inxt'] + words + options + settings }}"
+    argv: "{{ [release + '/bin/inxt'] + words + options + settings }}"
     stdin: "{{ inxt_invitation | default('') }}"
   vars:
+    release: "{{ inxt_current if inxt_command_upgrades else inxt_unpacked }}"
     create: "{{ ['network', 'create', '--domain=' + inxt_domain] + (['--email=' + inxt_email] if inxt_email else []) }}"
     words: "{{ ['edge', 'join', '/dev/stdin'] if inxt_invitation | default('') else create }}"
     options: >-

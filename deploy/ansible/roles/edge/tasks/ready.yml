@@ -2,6 +2,7 @@
 - name: Wait for the edge
   vars:
     status_url: "{{ (inxt_setup.stdout | from_json).statusUrl if inxt_domain != '' else inxt_status_url }}"
+    admin_address: "{{ inxt_settings['admin.address'] | default('127.0.0.1', true) }}"
   block:
     - name: Ask whether DNS names the edge
       ansible.builtin.uri:
@@ -16,7 +17,7 @@
     - name: Wait for the smoke test of the edge
       ansible.builtin.uri:
         url: >-
-          http://{{ inxt_settings['admin.address'] | default('127.0.0.1', true) }}:{{
+          http://{{ '[' + admin_address + ']' if ':' in admin_address else admin_address }}:{{
           inxt_settings['admin.port'] | default(9480) }}/readyz
         status_code: [200, -1]
         use_proxy: false
@@ -29,10 +30,3 @@
       ansible.builtin.uri:
         url: "{{ status_url }}"
       when: inxt_service == 'plain' and inxt_readiness.status != 200
-  rescue:
-    - name: Stop the play
-      ansible.builtin.fail:
-        msg: >-
-          The edge does not serve with {{ inxt_archive | basename }}. Run `sudo inxt doctor` on the host, and read
-          {{ '`journalctl -u inxt-edge`' if inxt_service == 'systemd' else inxt_data + '/edge.log' }}.
-          To return to an earlier release, see "Go back" in deploy/ansible/README.md.

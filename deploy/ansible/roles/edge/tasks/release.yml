@@ -5,13 +5,6 @@
     fail_msg: "Set inxt_archive to the archive that `npm run bundle` wrote."
     quiet: true
 
-- name: Require the folder of the shipped unit
-  ansible.builtin.assert:
-    that: inxt_home == '/opt/inxt'
-    fail_msg: "The systemd service runs from /opt/inxt. Remove inxt_home, or set inxt_service to plain."
-    quiet: true
-  when: inxt_service == 'systemd'
-
 - name: Read the checksum of the archive
   ansible.builtin.stat:
     path: "{{ inxt_archive_file }}"
@@ -53,5 +46,5 @@
       changed_when: true
 
 - name: Switch to the release
-  ansible.builtin.include_tasks: "switch-{{ inxt_service }}.yml"
-  when: not ansible_check_mode and 'installed' not in inxt_release.stdout_lines
+  ansible.builtin.include_tasks: upgrade.yml
+  when: inxt_command_upgrades and not ansible_check_mode and 'installed' not in inxt_release.stdout_lines

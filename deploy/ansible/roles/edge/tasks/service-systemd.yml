@@ -3,15 +3,15 @@
 - name: Install the AppArmor profile
   ansible.builtin.shell:
     cmd: >-
-      apparmor_parser --replace {{ inxt_shipped }}/apparmor/inxt-edge &&
-      install -m 644 {{ inxt_shipped }}/apparmor/inxt-edge /etc/apparmor.d/
+      apparmor_parser --replace {{ inxt_shipped | quote }}/apparmor/inxt-edge &&
+      install -m 644 {{ inxt_shipped | quote }}/apparmor/inxt-edge /etc/apparmor.d/
     creates: /etc/apparmor.d/inxt-edge
   register: inxt_profile
   when: "'apparmor' in inxt_host.stdout_lines"
 
 - name: Install the unit
   ansible.builtin.command:
-    cmd: install -m 644 {{ inxt_shipped }}/systemd/inxt-edge.service /etc/systemd/system/
+    cmd: install -m 644 {{ inxt_shipped | quote }}/systemd/inxt-edge.service /etc/systemd/system/
     creates: /etc/systemd/system/inxt-edge.service
   register: inxt_unit
 

@@ -1,6 +1,5 @@
 ---
-# `inxt edge upgrade` needs systemd. The role never goes back by itself, because the data may have been converted.
-- name: Select the release, and restart the edge
+- name: Select the release
   ansible.builtin.shell: |
     set -e
     {{ inxt_unpacked | quote }}/bin/inxt --version
@@ -12,8 +11,8 @@
       mkdir -p /usr/local/bin
       ln -sfn {{ inxt_current | quote }}/bin/inxt /usr/local/bin/inxt
     fi
-    if test -e inxt-edge; then ./inxt-edge restart; fi
-    ln -sfn . {{ inxt_unpacked | quote }}/installed
   args:
     chdir: "{{ inxt_home }}"
+  register: inxt_selected
   changed_when: true
+  when: not inxt_command_upgrades and not ansible_check_mode and 'installed' not in inxt_release.stdout_lines

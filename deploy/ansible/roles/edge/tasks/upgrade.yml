@@ -1,4 +1,10 @@
 ---
+- name: Link /opt/inxt, from which the service runs
+  ansible.builtin.shell: test /opt/inxt -ef {{ inxt_home | quote }} || ln -svT {{ inxt_home | quote }} /opt/inxt
+  register: inxt_link
+  changed_when: inxt_link.stdout != ''
+  when: inxt_home != '/opt/inxt'
+
 # The command of the later release runs, because it knows what differs between the two. On a new host, it only installs
 # the release and links `inxt`.
 - name: Run inxt edge upgrade # noqa: risky-shell-pipe
