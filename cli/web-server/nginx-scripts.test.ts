@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { behindNginx, inFrontOfNginx } from './nginx-scripts.ts'
 import { parseNginxSetup } from './nginx-sites.ts'
@@ -48,6 +51,57 @@ test('a site that the script would expose or lose stops it', () => {
     `${behindNginx(setupWith('server { server_name _; }'), edge).warnings}`,
     /will get no visitors/,
   )
+})
+
+test('a listener that the script cannot move stops it', () => {
+  for (const listen of ['"443" ssl', '443\n ssl', '443 ssl; listen 443 quic']) {
+    const setup = setupWith(`server { listen ${listen}; server_name a.example; }`)
+    assert.throws(() => behindNginx(setup, edge), /ada's needs its `listen` for port 443/)
+  }
+  assert.throws(() => inFrontOfNginx(setupWith('server { server_name a.example; }')), /`listen` for port 80/)
+  assert.throws(() => behindNginx(setupWith('server { listen 443 proxy_protocol; }'), edge), /PROXY protocol/)
+  assert.throws(() => inFrontOfNginx(setupWith('server { listen 127.0.0.81:80; }')), /behind an edge already/)
+})
+
+test('access rules that would stop working stop the script', () => {
+  const siteWith = (text: string) => setupWith(`server { listen 80; server_name a.example; ${text} }`)
+  for (const rule of ['allow 127.0.0.1', 'auth_request /check', 'ssl_verify_client on'])
+    assert.throws(() => inFrontOfNginx(siteWith(`location /admin { ${rule}; }`)), /would bypass/)
+  assert.throws(() => inFrontOfNginx(siteWith('real_ip_header CF-Connecting-IP;')), /`real_ip_header`/)
+  assert.throws(() => behindNginx(setupWith('set_real_ip_from ::1; server { }'), edge), /`set_real_ip_from`/)
+  assert.throws(() => inFrontOfNginx(siteWith('server_name b.c.example b-c.example;')), /site b-c-example/)
+  inFrontOfNginx(siteWith('location /.well-known { allow all; } location ~ /\\.ht { deny all; }'))
+  behindNginx(siteWith('allow 127.0.0.1;'), edge)
+})
+
+test('an interrupted set-up gives nginx its earlier files', {
+  skip: process.platform !== 'linux' && 'the script needs GNU tools',
+}, t => {
+  const folder = mkdtempSync(join(tmpdir(), 'nginx-script-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const [mainFile, siteFile] = [join(folder, 'nginx.conf'), join(folder, 'sites/a')]
+  const main = 'http { include sites/*; }\n'
+  const site = (listen: string): string =>
+    `server {\r\n${listen}\r\nlisten 80.1.2.3:8080;\r\nserver_name a.example;\r\n}\r\n`
+  const before = site('listen 80; listen [::]:80 ipv6only=on;')
+  for (const name of ['sites', 'bin']) mkdirSync(join(folder, name))
+  for (const name of ['nginx', 'systemctl'])
+    writeFileSync(join(folder, 'bin', name), '#!/bin/sh\n', { mode: 0o755 })
+  writeFileSync(mainFile, main)
+  writeFileSync(siteFile, before)
+  const dump = `# configuration file ${mainFile}:\n${main}# configuration file ${siteFile}:\n${before}`
+  const { text } = inFrontOfNginx(parseNginxSetup(dump))
+  const { stdout, status } = spawnSync('sh', ['-s', 'sh', '-c', 'cat sites/a; kill -HUP $PPID'], {
+    input: text,
+    cwd: folder,
+    env: { PATH: `${folder}/bin:/usr/bin:/bin` },
+    encoding: 'utf8',
+  })
+  assert.ok(stdout.endsWith(site('listen 127.0.0.81:80; ')), stdout)
+  assert.equal(status, 1)
+  assert.equal(readFileSync(siteFile, 'utf8'), before)
+  assert.deepEqual(readdirSync(join(folder, 'sites')), ['a'])
+  assert.deepEqual(readdirSync(folder).sort(), ['bin', 'nginx.conf', 'sites'])
 })
 
 test('in front, each public host is forwarded with its scheme, and internal ones are not', () => {

@@ -4,10 +4,11 @@ import { dirname, join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { behind, originAddress } from '../../config/web-server.ts'
 import { service } from '../commands/edge/settings-file.ts'
-import type { Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
+import type { Directive, Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
 import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
 
 const ownName = 'zz-inxt.conf'
+const isOwn = ({ file }: NginxSite | Directive): boolean => file.endsWith(`/${ownName}`)
 const isWildcard = ({ address }: Listen): boolean => address === '*' || address === '[::]'
 const isStandard = ({ port }: Listen): boolean => port === 80 || port === 443
 const hasTls = ({ listens }: NginxSite): boolean =>
@@ -123,6 +124,7 @@ export function inFrontOfNginx(setup: NginxSetup): Script {
   const patterns = [...names].filter(name => /^[.~]|\*|^[\d.]+$/.test(name))
   if (patterns.length > 0)
     throw unusual(`an edge needs each host by its name, and nginx has ${patterns.join(', ')}`)
+  refuseDirectives(sites, restrictsAccess, 'which the cache of the edge or its publishers would bypass')
   const secure = new Set(sites.filter(hasTls).flatMap(({ names }) => names.map(name => name.toLowerCase())))
   const siteFile = join(setup.siteFolder, ownName)
   const labelOf = (host: string): string =>
@@ -135,6 +137,8 @@ export function inFrontOfNginx(setup: NginxSetup): Script {
     const domain = name.replace(/^www\./, '')
     return domain === name || !names.has(domain) || secure.has(domain) !== secure.has(name)
   })
+  for (const [label, sharing] of Map.groupBy(hosts, labelOf))
+    if (sharing.length > 1) throw unusual(`${sharing.join(' and ')} would both be the site ${label}`)
   // Root may have selected another network.
   const own = `--data ${service.data} --yes`
   // Other edges would take part in a health check, and cannot reach the origin.
@@ -165,18 +169,40 @@ trap - EXIT`,
 
 /** Returns the sites that visitors reach. `mayStay` accepts listeners at single addresses. */
 function publicSites({ sites }: NginxSetup, mayStay: (listen: Listen) => boolean): NginxSite[] {
-  const own = sites.filter(({ file }) => !file.endsWith(`/${ownName}`))
+  const own = sites.filter(site => !isOwn(site))
   for (const { listens } of own)
     for (const listen of listens.filter(isStandard)) {
-      const { file, address, port } = listen
+      const { file, address, port, options } = listen
+      if (address === originAddress) throw unusual(`${file} is behind an edge already`)
+      if (options.includes('proxy_protocol'))
+        throw unusual(`${file} expects the PROXY protocol at port ${port}`)
       const isAlone = !listens.some(other => other.address === '*' && other.port === port)
       if (address === '[::]' ? isAlone : address !== '*' && !mayStay(listen))
         throw unusual(`${file} listens only at ${address}:${port}`)
     }
   const isPublic = (listen: Listen): boolean =>
-    (isStandard(listen) && (isWildcard(listen) || listen.address === originAddress)) ||
-    listen.port === behind.sidePort
-  return own.filter(({ listens }) => listens.some(isPublic))
+    (isStandard(listen) && isWildcard(listen)) || listen.port === behind.sidePort
+  const reached = own.filter(({ listens }) => listens.some(isPublic))
+  refuseDirectives(reached, setsRealIp, 'so its visitors would seem to come from this machine')
+  return reached
+}
+
+/** Those of a site replace the ones that the script adds for all sites. */
+function setsRealIp([name]: readonly string[]): boolean {
+  return name === 'set_real_ip_from' || name === 'real_ip_header'
+}
+
+function restrictsAccess([name = '', value = '']: readonly string[]): boolean {
+  return ['allow', 'auth_request', 'ssl_verify_client'].includes(name) && !['all', 'off'].includes(value)
+}
+
+function refuseDirectives(
+  sites: readonly NginxSite[],
+  isRefused: (words: readonly string[]) => boolean,
+  reason: string,
+): void {
+  const found = sites.flatMap(({ directives }) => directives).find(one => !isOwn(one) && isRefused(one.words))
+  if (found !== undefined) throw unusual(`${found.file} has \`${found.words[0]}\`, ${reason}`)
 }
 
 function unusual(what: string): Fault {
@@ -199,16 +225,20 @@ function moving(
 ): string[] {
   const listens = sites.flatMap(({ listens }) => listens).filter(one => isWildcard(one) && one.port in places)
   if (listens.length === 0) return []
+  // sed would miss these. `nginx -t` and a reload would report no error, and nginx could never start again.
+  for (const { file, port, lines } of listens)
+    if (!/\blisten\s+[^"'\s]/.test(lines) || /\n|\squic\b/.test(lines))
+      throw unusual(`${file} needs its \`listen\` for port ${port} on a line of its own, without quotes`)
   const edits = Object.entries(places).flatMap(([port, place]) => [
     `s/\\blisten\\s+\\[::\\]:${port}\\b[^;]*;//g`,
-    `s/\\blisten\\s+(\\*:|0\\.0\\.0\\.0:)?${port}\\b([^;]*);/listen ${place}\\2;${addition}/g`,
+    `s/\\blisten\\s+(\\*:|0\\.0\\.0\\.0:)?${port}(\\s[^;]*)?;/listen ${place}\\2;${addition}/g`,
   ])
   const files = [...new Set(listens.map(({ file }) => file))].map(shellWord)
   const words = [...edits.map(edit => `-e '/\\squic\\b/!${edit}'`), ...files]
   return [['sed -i -E --follow-symlinks', ...words].join(' \\\n  ')]
 }
 
-/** Returns the start of a script that restores the files of nginx if a command fails. */
+/** Returns the start of a script that restores the files of nginx if it fails or is interrupted. */
 function undoing(
   { mainFile, sites }: NginxSetup,
   added: readonly string[],
@@ -217,13 +247,15 @@ function undoing(
   const edited = sites.flatMap(({ listens }) => listens.map(({ file }) => file))
   const files = [...new Set([mainFile, ...edited, ...added])].map(shellWord).join(' ')
   return `set -e
-backup=$(mktemp /var/tmp/nginx-before-inxt-XXXXXX.tar)
+backup=$(mktemp ${shellWord(dirname(mainFile))}/before-inxt-"$(date +%F-%H%M%S)"-XXX.tar)
 realpath -qez ${files} | tar -cPf "$backup" --null -T -
 echo "The earlier files of nginx are in $backup."
 undo() {
   rm -f ${added.map(shellWord).join(' ')}
   tar -xPf "$backup"
+  rm "$backup"
 ${restart.map(line => `  ${line}\n`).join('')}  echo 'A command failed, so nginx has its earlier files again.' >&2
 }
-trap undo EXIT`
+trap undo EXIT
+trap 'exit 1' HUP INT PIPE TERM`
 }

@@ -10,6 +10,10 @@ export interface Listen {
   /** `*` or `[::]` for all addresses. */
   readonly address: string
   readonly port: number
+  /** Options such as `ssl`. */
+  readonly options: readonly string[]
+  /** The lines of the file on which it stands. Empty for the default of nginx. */
+  readonly lines: string
 }
 
 export interface NginxSite {
@@ -18,6 +22,8 @@ export interface NginxSite {
   readonly names: readonly string[]
   /** Only those over TCP. */
   readonly listens: readonly Listen[]
+  /** Those of the site and its locations, and those that it inherits. */
+  readonly directives: readonly Directive[]
 }
 
 export interface NginxSetup {
@@ -29,9 +35,10 @@ export interface NginxSetup {
   readonly streamFiles: readonly string[]
 }
 
-interface Directive {
+export interface Directive {
   readonly file: string
   readonly words: readonly string[]
+  readonly lines: string
   readonly block: Directive[]
 }
 
@@ -60,15 +67,20 @@ export async function readNginxSetup(): Promise<NginxSetup> {
 export function parseNginxSetup(dump: string): NginxSetup {
   const [, ...parts] = dump.split(/^# configuration file (.*):$/m)
   const files = new Map<string, Directive[]>()
-  for (let i = 0; i < parts.length; i += 2) files.set(parts[i]!, parseFile(parts[i]!, parts[i + 1]!))
+  for (let i = 0; i < parts.length; i += 2) files.set(resolve(parts[i]!), parseFile(parts[i]!, parts[i + 1]!))
   const [mainFile = ''] = files.keys()
   const patternOf = ({ words }: Directive): string => resolve(dirname(mainFile), unquoted(words[1] ?? ''))
-  const named = (name: string, directives: readonly Directive[]): Directive[] =>
+  const withIncluded = (directives: readonly Directive[]): Directive[] =>
     directives.flatMap(one => {
-      if (one.words[0] !== 'include') return one.words[0] === name ? one : []
-      const included = [...files].filter(([file]) => matchesGlob(file, patternOf(one)))
-      return included.flatMap(([, inner]) => named(name, inner))
+      if (one.words[0] !== 'include') return one
+      const pattern = patternOf(one)
+      if (!/[*?[]/.test(pattern)) return withIncluded(files.get(pattern) ?? [])
+      return [...files].flatMap(([file, inner]) => (matchesGlob(file, pattern) ? withIncluded(inner) : []))
     })
+  const named = (name: string, directives: readonly Directive[]): Directive[] =>
+    withIncluded(directives).filter(({ words }) => words[0] === name)
+  const withNested = (directives: readonly Directive[]): Directive[] =>
+    withIncluded(directives).flatMap(one => [one, ...withNested(one.block)])
   const main = files.get(mainFile) ?? []
   const http = named('http', main).flatMap(({ block }) => block)
   const lastFolder = http
@@ -79,14 +91,17 @@ export function parseNginxSetup(dump: string): NginxSetup {
     throw new Fault('config/invalid', 'nginx includes no folder of sites', {
       hint: 'Add `include /etc/nginx/conf.d/*.conf;` at the end of the block `http` in nginx.conf.',
     })
+  const inherited = withIncluded(http)
   const sites = named('server', http).map(({ file, block }) => {
     const listens = named('listen', block)
+    const implied = { file, address: '*', port: 80, options: [], lines: '' }
     return {
       file,
       names: named('server_name', block)
         .flatMap(({ words }) => words.slice(1).map(unquoted))
         .filter(isHostPattern),
-      listens: listens.length === 0 ? [{ file, address: '*', port: 80 }] : listens.flatMap(parseListen),
+      listens: listens.length === 0 ? [implied] : listens.flatMap(parseListen),
+      directives: [...inherited, ...withNested(block)],
     }
   })
   const streamFiles = named('stream', main).map(({ file }) => file)
@@ -99,13 +114,16 @@ const isHostPattern = (name: string): boolean => /^(~[^\p{C}]+|[\w*-]*\.[\w.*-]+
 function parseFile(file: string, text: string): Directive[] {
   const open: Directive[][] = [[]]
   let words: string[] = []
-  for (const [token] of text.matchAll(tokenPattern)) {
+  let start = 0
+  for (const { 0: token, index } of text.matchAll(tokenPattern)) {
     if (token.startsWith('#')) continue
+    if (words.length === 0) start = text.lastIndexOf('\n', index) + 1
     if (!'{};'.includes(token)) {
       words.push(token)
       continue
     }
-    const directive = { file, words, block: [] }
+    const end = text.indexOf('\n', index)
+    const directive = { file, words, lines: text.slice(start, end === -1 ? undefined : end), block: [] }
     words = []
     if (token !== '}') open.at(-1)!.push(directive)
     if (token === '{') open.push(directive.block)
@@ -114,10 +132,11 @@ function parseFile(file: string, text: string): Directive[] {
   return open[0]!
 }
 
-function parseListen({ file, words }: Directive): Listen[] {
+function parseListen({ file, words, lines }: Directive): Listen[] {
   const place = unquoted(words[1] ?? '')
   if (place.startsWith('unix:') || words.includes('quic')) return []
-  if (/^\d+$/.test(place)) return [{ file, address: '*', port: Number(place) }]
+  const written = { file, options: words.slice(2), lines }
+  if (/^\d+$/.test(place)) return [{ ...written, address: '*', port: Number(place) }]
   const [, address = place, port = 80] = /^(.*):(\d+)$/.exec(place) ?? []
-  return [{ file, address: address === '0.0.0.0' ? '*' : address, port: Number(port) }]
+  return [{ ...written, address: address === '0.0.0.0' ? '*' : address, port: Number(port) }]
 }
