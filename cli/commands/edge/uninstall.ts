@@ -12,6 +12,7 @@ import { listMembers } from '../../../client/team/members.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPlace } from '../../../config/public-ports.ts'
+import { originAddress } from '../../../config/web-server.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { tenuresIn } from '../../../daemon/backup/volume-parts.ts'
@@ -74,6 +75,11 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   createTerminal(process.stderr).line(
     `\n  This deletes ${parts}${config} and the edge's files in ${folders}.\n`,
   )
+  if (settings['origin.privateNetworks'].split(',').includes(`${originAddress}/32`))
+    printWarning(
+      `the sites of the web server at ${originAddress} will be down until it has ports 80 and 443 again ` +
+        '(docs/operating/web-servers.md)',
+    )
   await requireConsent(options.yes)
   // A set-up that stopped early has left nothing that could be an only copy.
   const isUnused = addresses === undefined && !valuables.some(name => existsSync(join(data, name)))
