@@ -239,7 +239,11 @@ async function start(
   const countryOfClient = await openCountries(context, context.folder)
   const reports = await reportStatus(context, core, { ...early, countryOfClient }, naming, checkSuffix)
   lifecycle.status = reports.status
-  lifecycle.findVisitorProblem = () => findVisitorProblem(context.settings, reports.status())
+  lifecycle.findVisitorProblem = () => {
+    const status = reports.status()
+    const isRegistered = core.network.registered().some(({ peer }) => peer === status.peer)
+    return findVisitorProblem(context.settings, status, isRegistered)
+  }
   lifecycle.targets = () => core.targets.list()
   const notify = core.chain.builtIn && (await openNotify(context, core))
   const sites = await openSites(context, core, { ...early, countryOfClient }, naming)

@@ -5,7 +5,7 @@
 //
 //   GET /healthz            200 while the process and its threads for HTTP and DNS answer
 //   GET /readyz             200 while the edge serves; 503 while it starts or stops, or if /healthz fails
-//   GET /readyz?visitors    also 503 unless DNS lists the edge, and its ports for HTTP and HTTPS answer
+//   GET /readyz?visitors    also 503 if DNS lists only other edges, or its own HTTP or HTTPS fails
 //   GET /status             what /inxt/status shows for the local secret
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`

@@ -3,22 +3,26 @@
 import { type EdgeStatus, probePath } from '../../base/api/edge.ts'
 import { ProbeClient } from '../../client/checks/probe-client.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { overlayListenAddress } from '../edge-context.ts'
+import { ownEndpoint } from '../own-edge.ts'
 
 /** Returns what keeps visitors away. A network has no certificate before its delegation, which is no fault. */
 export async function findVisitorProblem(
   settings: Settings,
-  status: EdgeStatus,
+  { serving, certificates }: Pick<EdgeStatus, 'serving' | 'certificates'>,
+  isRegistered: boolean,
 ): Promise<string | undefined> {
-  if (!status.serving.includes(settings['edge.address'])) return 'DNS does not list this edge'
-  const browserPorts = { http: settings['http.port'], https: settings['http.tlsPort'] }
-  const client = new ProbeClient(settings['edge.suffix'], () => ({
-    address: overlayListenAddress(settings),
-    browserPorts,
-  }))
+  // The first pod of a cold start may be on another node. It can register that address only when the others run, and
+  // Kubernetes starts them only when it is ready.
+  const waitsForOthers = isRegistered && serving.length === 0
+  if (!serving.includes(settings['edge.address']) && !waitsForOthers) return 'DNS does not list this edge'
+  // If this machine is among the trusted proxies, the edge refuses its connections without a PROXY header.
+  if (settings['http.proxyProtocol'] === 'on') return undefined
+  const { address, httpPort } = ownEndpoint(settings)
+  const browserPorts = { http: httpPort, https: settings['http.tlsPort'] }
+  const client = new ProbeClient(settings['edge.suffix'], () => ({ address, browserPorts }))
   if (typeof (await client.getPlainly(client.neutralHost, probePath, {})) === 'string') return 'HTTP fails'
   if ((await client.tlsPort()) !== 'open') return 'HTTPS fails'
-  if (browserPorts.https === 0 || status.certificates.held === 0) return undefined
+  if (browserPorts.https === 0 || certificates.held === 0) return undefined
   const reply = await client.getSecurely(client.neutralHost, probePath, {})
   return typeof reply === 'object' ? undefined : 'HTTPS fails'
 }
