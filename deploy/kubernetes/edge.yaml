@@ -51,6 +51,7 @@ spec:
                 fieldRef: { fieldPath: status.hostIP }
             - { name: HOME, value: /var/cache/inxt }
             - { name: TMPDIR, value: /tmp }
+          # These are the defaults of admin.address and admin.port.
           readinessProbe:
             httpGet: { host: 127.0.0.1, port: 9480, path: "/readyz?visitors" }
             timeoutSeconds: 10

@@ -9,6 +9,7 @@ import { Fault } from '../../../base/fault.ts'
 import { requireGlibc } from '../../../base/io/c-library.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { service } from './settings-file.ts'
 
 const unit = 'inxt-edge'
@@ -35,6 +36,11 @@ export function programWords(): string[] {
   return isRelease ? [`${releaseLink}/bin/inxt`] : [process.execPath, script]
 }
 
+/** Many hints recommend `inxt edge join`, which a container runs at each start. */
+const containerHint =
+  'A container needs --foreground. If its edge runs already, put the options into OPTIONS of Compose or ' +
+  'Kubernetes, and restart it (docs/operating/containers.md).'
+
 /** Throws Fault config/invalid if this machine cannot run the service. */
 export function requireSystemd({ data, config }: ServicePaths): void {
   const without = 'With --foreground, the edge runs in this terminal instead.'
@@ -42,7 +48,8 @@ export function requireSystemd({ data, config }: ServicePaths): void {
     throw new Fault('config/invalid', what, { meaning: 'The edge runs as a systemd service.', hint })
   }
   requireGlibc('the service of an edge', 28)
-  if (!existsSync('/run/systemd/system')) refuse('systemd is not running on this machine', without)
+  if (!existsSync('/run/systemd/system'))
+    refuse('systemd is not running on this machine', isInContainer() ? containerHint : without)
   if (process.getuid?.() !== 0)
     refuse('only root can install the service', `Run the command with sudo. ${without}`)
   const hidden = [...programWords(), data, config].find(path => hiddenPath.test(path))
