@@ -53,7 +53,7 @@ export interface ListedDevice {
 }
 
 export interface RevokeDeviceRequest extends SignedRequest {
-  /** Its name, id or account. */
+  /** Name, id or account of the device. */
   readonly device: string
   /** Keeps the devices that it linked. A device that revokes itself always does. */
   readonly keepsLinked?: boolean | undefined
