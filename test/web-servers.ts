@@ -249,6 +249,13 @@ await run(behindNginx, `echo '${laterSite}' >/etc/nginx/sites-enabled/later`)
 for (const line of await guide('After a new site of nginx')) await run(behindNginx, line)
 await prints(laptop, `${curl} https://${later}/`, `later ${laptop.address}`)
 
+// A shield alone would pass on only the requests that fill a cache.
+for (const { server } of ways)
+  for (const url of ['https://shop.three.example.org/', 'http://plain.three.example.org/']) {
+    const posting = `${curl} ${spoofing} -d text --connect-to ::${server.address}: ${url}`
+    await prints(laptop, posting, `${new URL(url).host} ${laptop.address}`)
+  }
+
 for (const way of ways) {
   await checkOldSites(way)
   const report = await run(way.server, 'inxt doctor')

@@ -20,11 +20,13 @@ interface Destination {
 }
 
 const listeners = new Map<string, Destination & Pick<OwnEdge, 'hasAddress' | 'hasFront'>>()
+let ownAddress: string | undefined
 let isFixed = false
 
 /** Makes the later connections of this process to the edge go to its listeners. */
 export function useOwnEdge({ address, hasAddress, hasFront = false, listensAt: host, ports }: OwnEdge): void {
   if (isFixed) return
+  ownAddress = address
   const localPorts = ports.flatMap(({ registered, listening }) =>
     hasFront ? [registered, listening] : listening,
   )
@@ -36,6 +38,11 @@ export function useOwnEdge({ address, hasAddress, hasFront = false, listensAt: h
 /** For the process of the edge itself, whose listeners stay where they are when its settings change. */
 export function fixOwnEdge(): void {
   isFixed = true
+}
+
+/** Returns the registered address, or undefined on a machine without an edge. */
+export function ownEdgeAddress(): string | undefined {
+  return ownAddress
 }
 
 export function knowsOwnEdge(): boolean {

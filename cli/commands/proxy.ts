@@ -4,12 +4,14 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
+import { ownEdgeAddress } from '../../base/io/own-edge.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { readOriginHealth } from '../../client/health/origin-health.ts'
 import type { OriginChange } from '../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../client/proxy/site-origin.ts'
+import { originAddress } from '../../config/web-server.ts'
 import { parseProxyFile } from '../../edge/sites/proxy-file.ts'
 import { findEdges } from '../open-chain.ts'
 import { printHealth } from '../print-health.ts'
@@ -37,16 +39,20 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   const { host, tlsName, http2, fallback: fallbacks, check, healthPath, shield } = options
   const concurrency = options.concurrency === 'automatic' ? undefined : options.concurrency
   const ca = options.ca === undefined ? undefined : await readTextFile(options.ca)
-  const settings = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield, concurrency }
-  const files = proxySiteFiles(settings)
+  const given = { origin, host, tlsName, ca, http2, fallbacks, check, healthPath, shield, concurrency }
+  // Errors in the options come before any use of the network.
+  proxySiteFiles(given)
   const name = await siteLabel(typed)
   if (options.folder !== undefined) await requireEmpty(options.folder)
   const network = await findEdges(options)
+  // Other edges reach a web server of this machine through its edge.
+  const front = URL.parse(origin)?.hostname === originAddress ? ownEdgeAddress() : undefined
+  const settings = { ...given, shield: front ?? shield }
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
   const request = { ...sessionOptions(options, network, terminal), site: name }
   const published = await proxySite({ ...request, settings, replace: options.replace })
-  if (options.folder !== undefined) await writeFiles(options.folder, files)
+  if (options.folder !== undefined) await writeFiles(options.folder, proxySiteFiles(settings))
   warnOfExpiry(name, published)
   const hasCheck = (check ?? healthPath) !== undefined
   const health = check === 'none' ? [] : await readOriginHealth(request, { isNew: true, hasCheck })

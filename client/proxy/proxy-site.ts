@@ -15,7 +15,8 @@ export interface ProxySite {
   /** A health check such as `http:/health status=200`, or `none`. */
   readonly check?: string | undefined
   readonly healthPath?: string | undefined
-  readonly shield?: boolean | undefined
+  /** True, or the address of an edge. */
+  readonly shield?: boolean | string | undefined
   /** Number of requests that each edge sends to the origin at once. */
   readonly concurrency?: number | undefined
 }

@@ -3,6 +3,7 @@
 import { totalmem } from 'node:os'
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
+import { originAddress } from '../../config/web-server.ts'
 import {
   type BodyFilesOptions,
   createBodyFiles,
@@ -78,10 +79,24 @@ export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'te
 export function originServers(
   { settings }: Pick<Part, 'settings'>,
   { guard, refuses }: OriginRules,
-  { openApplication, connectTunnel }: Pick<OriginSources, 'openApplication' | 'connectTunnel'>,
+  {
+    openApplication,
+    connectTunnel,
+    otherEdges,
+  }: Pick<OriginSources, 'openApplication' | 'connectTunnel' | 'otherEdges'>,
 ) {
   const isOff = settings['origin.proxy'] === 'off'
   const options = originTimeouts(settings)
+  const wayTo = (url: string, site: string, edge: ConnectionSettings['shield']) => {
+    const tunnel = tunnelIn(url)
+    if (tunnel && connectTunnel) return { connect: () => connectTunnel(`${tunnel}.${site}`) }
+    const scheme = url.startsWith('https:') ? 'https' : 'http'
+    const relay = otherEdges?.connectWebServer
+    const isElsewhere = typeof edge === 'string' && edge !== settings['edge.address']
+    if (relay && isElsewhere && url === `${scheme}://${originAddress}`)
+      return { connect: () => relay({ site, edge, scheme }) }
+    return { guard }
+  }
   return {
     refuses(url: string): string | undefined {
       if (openApplication !== undefined && applicationIn(url) !== undefined) return undefined
@@ -91,11 +106,9 @@ export function originServers(
     open(url: string, site: string, connection?: ConnectionSettings): ReturnType<OpenApplication> {
       const target = applicationIn(url)
       const isApplication = openApplication !== undefined && target !== undefined
-      const tunnel = tunnelIn(url)
-      const way = tunnel && connectTunnel ? { connect: () => connectTunnel(`${tunnel}.${site}`) } : { guard }
       return isApplication
         ? openApplication({ target, site, http2: connection?.http2 ?? false })
-        : createOrigin({ url, ...options, ...connection, ...way })
+        : createOrigin({ url, ...options, ...connection, ...wayTo(url, site, connection?.shield) })
     },
   }
 }
@@ -109,7 +122,7 @@ export function openOrigins(
   const { settings, stack, log } = context
   const isOff = settings['origin.proxy'] === 'off'
   if (isOff && openApplication === undefined) return undefined
-  const servers = originServers(context, rules, { openApplication, connectTunnel })
+  const servers = originServers(context, rules, { openApplication, connectTunnel, ...sources })
   // Sites drop the origins of their earlier settings, so this list must not keep those in memory.
   const opened = new Set<WeakRef<ReturnType<OpenApplication>>>()
   const dropped = new FinalizationRegistry<WeakRef<ReturnType<OpenApplication>>>(one => opened.delete(one))

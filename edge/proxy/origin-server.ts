@@ -23,6 +23,8 @@ export interface ConnectionSettings {
   readonly clientCertificate?: (() => string | undefined) | undefined
   /** Requests use HTTP/2, except those for a WebSocket. */
   readonly http2?: boolean
+  /** An address names the edge whose machine has the origin, if that is a web server behind an edge. */
+  readonly shield?: OriginSettings['shield']
 }
 
 export interface ServerSources {
@@ -42,7 +44,7 @@ export function openServer(
   label: string,
   sources: ServerSources,
 ): Origin {
-  const { host, addressHeader, clientCertificate, ca, http2 } = settings
+  const { host, addressHeader, clientCertificate, ca, http2, shield } = settings
   const secretHeaders = Object.entries(settings.secretHeaders)
   const needed = [
     ...secretHeaders.map(([, secret]) => secret),
@@ -53,7 +55,13 @@ export function openServer(
   let certificate: string | undefined
   const named = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
   const tlsName = settings.tlsName === 'visitor' ? undefined : named
-  const origin = sources.open(url, label, { tlsName, ca, http2, clientCertificate: () => certificate })
+  const origin = sources.open(url, label, {
+    tlsName,
+    ca,
+    http2,
+    shield,
+    clientCertificate: () => certificate,
+  })
   const send = (request: OriginRequest, secrets: Values) => {
     const missing = needed.find(name => !Object.hasOwn(secrets, name))
     if (missing !== undefined) return refusal(`the secret ${missing} is not set`)

@@ -1,9 +1,17 @@
 // What the cache for origins needs from the other edges of a network. services/proxy/ implements it.
 
+import type { Duplex } from 'node:stream'
 import type { Purge } from '../../base/api/proxy.ts'
 import type { Origin } from './origin-messages.ts'
 
 export type PurgeKnowledge = boolean | 'cut off'
+
+export interface WebServerOfEdge {
+  readonly site: string
+  /** Address of the edge in front of the web server. */
+  readonly edge: string
+  readonly scheme: 'http' | 'https'
+}
 
 export interface OtherEdges {
   /** Calls `apply` with each purge, before the edge confirms it. Only the main thread gets them. */
@@ -18,6 +26,8 @@ export interface OtherEdges {
    * the address of an edge, or true for the one nearest to the origin.
    */
   shieldOf(label: string, origin: string, choice: string | true): Promise<Origin | undefined>
+  /** Opens a connection to a web server that listens only on the machine of another edge. */
+  readonly connectWebServer?: (server: WebServerOfEdge) => Promise<Duplex>
 }
 
 /** The responses on disk, as the service for purges sees them. */

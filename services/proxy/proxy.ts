@@ -2,6 +2,7 @@
 
 import { proxyApi } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
+import type { WebServerOfEdge } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -12,6 +13,7 @@ import { measureOrigin } from './io/measure-origin.ts'
 import { shareProxyService } from './io/reader-proxy.ts'
 import { serveAsShield, shieldService } from './io/shield-channel.ts'
 import { ShieldClients } from './io/shield-clients.ts'
+import { connectToWebServer, relayToWebServer } from './io/web-server-channel.ts'
 import { Purges } from './purges.ts'
 import { ShieldChoice } from './shield-choice.ts'
 
@@ -21,6 +23,8 @@ export function openProxyService(host: Host): Service {
   const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), origin => measureOrigin(host, origin))
   let pipeline: Handler | undefined
   serveAsShield(host, purges, () => pipeline)
+  relayToWebServer(host)
+  const connectWebServer = (server: WebServerOfEdge) => connectToWebServer(host, server)
   const connect = (peer: PeerId) => peers.channel.connect(peer, shieldService)
   const shields = new ShieldClients({ settings, meter, now: clock.now, connect })
   peers.onChange(() => shields.keepOnly(peers.members().map(({ peer }) => peer)))
@@ -39,7 +43,8 @@ export function openProxyService(host: Host): Service {
       resume: saved => purges.resume(saved),
       knowsPurges: () => purges.knowsAll(),
       shieldOf: async (...question) => shields.wayTo(await chooseShield(...question)),
-      share: group => shareProxyService(group, { peers, purges, chooseShield, connect }),
+      connectWebServer,
+      share: group => shareProxyService(group, { peers, purges, chooseShield, connect, connectWebServer }),
     },
     routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
       const { all, urls = [], prefixes = [], tags = [] } = body

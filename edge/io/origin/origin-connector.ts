@@ -16,7 +16,7 @@ export interface ConnectorOptions extends ConnectionSettings {
   readonly guard?: Guard
   /** A Unix socket where the origin listens, whatever its URL says. */
   readonly socketPath?: string
-  /** Opens each connection, whatever the URL says. */
+  /** Opens each connection, whatever host the URL has. With https, TLS runs inside it. */
   readonly connect?: () => Promise<Duplex>
 }
 
@@ -74,7 +74,8 @@ export class Connector {
   ): Promise<Opened> {
     const { connectMs, socketPath, connect } = this.#options
     if (connect !== undefined) {
-      const stream = await connect()
+      const plain = await connect()
+      const stream = this.#isSecure ? await this.#secure(plain, protocol, name) : plain
       return { socket: received === undefined ? stream : stream.on('data', received), isCurrent: always }
     }
     const addresses = socketPath === undefined ? await this.addresses.toTry() : [this.#hostname]
@@ -102,6 +103,18 @@ export class Connector {
     }
   }
 
+  async #secure(stream: Duplex, protocol: 'http/1.1' | 'h2', name: string): Promise<Socket> {
+    try {
+      const to = { host: this.#hostname, socket: stream }
+      const socket = connectWith(this.#currentCredentials(), to, protocol, name)
+      await this.#handshake(socket, name, AbortSignal.timeout(this.#options.connectMs))
+      return socket
+    } catch (error) {
+      stream.destroy()
+      throw error
+    }
+  }
+
   async #handshake(socket: Socket, name: string, signal: AbortSignal): Promise<void> {
     const isOfHost = this.#options.tlsName === undefined && name !== '' && name !== this.#hostname
     await once(socket, 'secureConnect', { signal }).catch((error: Error) => {
@@ -124,7 +137,7 @@ export class Connector {
 
 function connectWith(
   credentials: Credentials,
-  to: { host: string; port: number },
+  to: { host: string; port: number } | { host: string; socket: Duplex },
   protocol: 'http/1.1' | 'h2',
   name: string,
 ): Socket {

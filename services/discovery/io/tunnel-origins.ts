@@ -6,6 +6,7 @@
 
 import type { Duplex } from 'node:stream'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { joinStreams } from '../../../base/io/join-streams.ts'
 import type { HostedSites, Peers, Service } from '../../host.ts'
 import { originTunnelName } from '../api.ts'
 import { siteOf } from '../instance.ts'
@@ -37,7 +38,7 @@ export function openTunnelOrigins({ peers, sites }: TunnelHost, carriers: Carrie
       if (!carriers.has(tunnel)) throw notConnected(host)
       return stream =>
         void carriers.take(tunnel).then(
-          machine => join(stream, machine),
+          machine => joinStreams(stream, machine),
           () => stream.destroy(),
         )
     },
@@ -64,10 +65,3 @@ export function openTunnelOrigins({ peers, sites }: TunnelHost, carriers: Carrie
 
 const notConnected = (host: string): Fault =>
   new Fault('net/unreachable', `the tunnel ${host} has no healthy service of the type inxt-origin`)
-
-function join(edge: Duplex, machine: Duplex): void {
-  if (edge.destroyed) return void machine.destroy()
-  edge.pipe(machine).pipe(edge)
-  edge.once('close', () => machine.destroy())
-  machine.on('error', () => {}).once('close', () => machine.readableEnded || edge.destroy())
-}

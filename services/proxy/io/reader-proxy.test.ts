@@ -18,7 +18,7 @@ async function bench(t: TestContext) {
   const { host, purges } = start(1)
   t.mock.method(realClock, 'now', host.clock.now)
   const noShield = { chooseShield: () => assert.fail(), connect: () => assert.fail() }
-  shareProxyService(group, { peers: host.peers, purges, ...noShield })
+  shareProxyService(group, { peers: host.peers, purges, ...noShield, connectWebServer: () => assert.fail() })
   const { main, thread } = linkPair(t)
   group.add(main)
   const { settings, meter } = host

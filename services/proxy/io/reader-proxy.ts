@@ -12,7 +12,7 @@ import {
 import { type Link, topic } from '../../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
-import type { OtherEdges } from '../../../edge/proxy/other-edges.ts'
+import type { OtherEdges, WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { Host } from '../../host.ts'
 import type { PurgeLease, Purges } from '../purges.ts'
@@ -24,6 +24,7 @@ const epochTopic = topic<undefined, Epoch>('proxy.epoch')
 const leaseTopic = topic<undefined, PurgeLease>('proxy.lease')
 const shieldTopic = topic<ShieldQuestion, ChosenShield | undefined>('proxy.shield')
 const shieldStreams = streamTopic<PeerId>('proxy.connect')
+const webServerStreams = streamTopic<WebServerOfEdge>('proxy.webServer')
 const membersTopic = topic<readonly PeerId[]>('proxy.members')
 
 const renewMs = 500
@@ -33,16 +34,18 @@ interface MainParts {
   readonly purges: Pick<Purges, 'lease'>
   readonly chooseShield: (...question: ShieldQuestion) => Promise<ChosenShield | undefined>
   readonly connect: (peer: PeerId) => Promise<Duplex>
+  readonly connectWebServer: (server: WebServerOfEdge) => Promise<Duplex>
 }
 
 export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
-  const { peers, purges, chooseShield, connect } = parts
+  const { peers, purges, chooseShield, connect, connectWebServer } = parts
   const epoch = createEpoch()
   group.each(link => {
     link.handle(epochTopic, () => epoch)
     link.handle(leaseTopic, () => purges.lease())
     link.handle(shieldTopic, question => chooseShield(...question))
     serveStreams(link, shieldStreams, connect)
+    serveStreams(link, webServerStreams, connectWebServer)
   })
   peers.onChange(() => {
     revokeLeases(epoch)
@@ -64,6 +67,7 @@ export async function openReaderProxyService({
   return {
     knowsPurges: leasedKnowledge(link, await link.call(epochTopic, undefined)),
     shieldOf: async (...question) => shields.wayTo(await link.call(shieldTopic, question)),
+    connectWebServer: server => openStream(link, webServerStreams, server),
   }
 }
 

@@ -1,0 +1,41 @@
+// Lets all edges reach a web server that listens on loopback behind one of them (docs/decisions/0105).
+//
+//   visitor ─► any edge ─► channel ─► the edge in front ─► 127.0.0.81
+
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { Fault } from '../../../base/fault.ts'
+import { joinStreams } from '../../../base/io/join-streams.ts'
+import { originAddress } from '../../../config/web-server.ts'
+import type { WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
+import type { Host } from '../../host.ts'
+
+const service = 'web-server'
+
+export function relayToWebServer({ peers, sites, origins, settings }: Host): void {
+  peers.channel.listen(service, {
+    accept(from, subject) {
+      const [site = '', scheme] = subject.split(' ')
+      // The caller applies the rules of the site.
+      if (!sites.trustedEdgesOf(site).some(({ peer }) => peer === from.peer))
+        throw new Fault('access/denied', 'the site does not admit the calling edge')
+      const port = scheme === 'https' ? 443 : 80
+      const isAllowed =
+        settings['origin.proxy'] !== 'off' &&
+        origins.guard.permits(originAddress) &&
+        origins.refuses(`http://${originAddress}:${port}`) === undefined
+      if (!isAllowed) throw new Fault('access/denied', 'this edge is not in front of a web server')
+      return stream => joinStreams(stream, connect({ host: originAddress, port, noDelay: true }))
+    },
+  })
+}
+
+/** Faults: net/unreachable, access/denied. */
+export async function connectToWebServer(
+  { peers, sites }: Host,
+  { site, edge, scheme }: WebServerOfEdge,
+): Promise<Duplex> {
+  const front = sites.trustedEdgesOf(site).find(({ address }) => address === edge)
+  if (front === undefined) throw new Fault('net/unreachable', 'the edge that `shield` names is not running')
+  return await peers.channel.connect(front.peer, service, `${site} ${scheme}`)
+}
