@@ -187,7 +187,7 @@ function publicSites({ sites }: NginxSetup, mayStay: (listen: Listen) => boolean
   return reached
 }
 
-/** Those of a site replace the ones that the script adds for all sites. */
+/** The directives of a site replace those that the script adds for all sites. */
 function setsRealIp([name]: readonly string[]): boolean {
   return name === 'set_real_ip_from' || name === 'real_ip_header'
 }
@@ -247,7 +247,7 @@ function undoing(
   const edited = sites.flatMap(({ listens }) => listens.map(({ file }) => file))
   const files = [...new Set([mainFile, ...edited, ...added])].map(shellWord).join(' ')
   return `set -e
-backup=$(mktemp ${shellWord(dirname(mainFile))}/before-inxt-"$(date +%F-%H%M%S)"-XXX.tar)
+backup=$(mktemp ${shellWord(dirname(mainFile))}/before-inxt-"$(date +%F-%H%M%S)"-XXXXXX.tar)
 realpath -qez ${files} | tar -cPf "$backup" --null -T -
 echo "The earlier files of nginx are in $backup."
 undo() {

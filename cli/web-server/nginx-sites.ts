@@ -22,7 +22,7 @@ export interface NginxSite {
   readonly names: readonly string[]
   /** Only those over TCP. */
   readonly listens: readonly Listen[]
-  /** Those of the site and its locations, and those that it inherits. */
+  /** Includes the directives of its locations, and the inherited ones. */
   readonly directives: readonly Directive[]
 }
 
