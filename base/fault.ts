@@ -24,7 +24,7 @@ export const faultCodes = {
   ],
   'net/port-taken': [
     'Another program uses the port.',
-    'Stop that program, or choose another port with the option named above.',
+    'Stop that program, or choose another port. On Linux, `sudo ss -tulpn` names the program.',
   ],
   'net/unreachable': [
     'The other side refused the connection, closed it, or did not respond.',

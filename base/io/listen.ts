@@ -5,6 +5,7 @@
 
 import type { AddressInfo, Server } from 'node:net'
 import { Fault } from '../fault.ts'
+import { isInContainer } from './in-container.ts'
 import { takeSockets } from './inherited-sockets.ts'
 
 export interface Listener {
@@ -60,9 +61,11 @@ export function bindFault(cause: Error, protocol: string, at: ListenAddress): Fa
     case 'EACCES':
       return new Fault('config/invalid', `${what}: permission denied.`, {
         // The `node` in PATH may be an older one, which has only started this one.
-        hint:
-          'Ports below 1024 need privileges: choose another port, or grant CAP_NET_BIND_SERVICE with ' +
-          `\`sudo setcap cap_net_bind_service=+ep '${process.execPath}'\`.`,
+        hint: isInContainer()
+          ? 'Ports below 1024 need privileges: use the Compose file, or set net.ipv4.ip_unprivileged_port_start=53 ' +
+            'on the host.'
+          : 'Ports below 1024 need privileges: choose another port, or grant CAP_NET_BIND_SERVICE with ' +
+            `\`sudo setcap cap_net_bind_service=+ep '${process.execPath}'\`.`,
         cause,
       })
     case 'EADDRNOTAVAIL':

@@ -6,8 +6,10 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { syncFolder, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { containerBackupHint } from './check-backups.ts'
 import { service } from './settings-file.ts'
 import { commandLine, programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
 
@@ -68,7 +70,9 @@ export function requireTimers(): void {
   if (!existsSync('/run/systemd/system')) {
     throw new Fault('config/invalid', 'A schedule needs systemd, which is not running on this machine.', {
       meaning: 'No backup was scheduled.',
-      hint: 'Let cron run this command with --keep or --pipe, and without --schedule.',
+      hint: isInContainer()
+        ? containerBackupHint
+        : 'Let cron run this command with --keep or --pipe, and without --schedule.',
     })
   }
   if (process.getuid?.() !== 0)

@@ -1,9 +1,13 @@
 // The checks of `inxt doctor` for the backups of a server in a private network.
 
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import { readDestinations } from '../../../daemon/backup/destinations.ts'
 import { confirmationHint, readOriginal, testRestoreEffect } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
+
+export const containerBackupHint =
+  'Let cron on the host run `docker compose exec -T edge inxt edge backup - > FILE`, with a file on another disk.'
 
 const dayMs = 86_400_000
 /** A weekly backup is never this old. */
@@ -24,8 +28,9 @@ async function checkCopy(data: string): Promise<CheckResult[]> {
 
 async function checkOffDisk(data: string, now: number): Promise<CheckResult> {
   const { offDiskAt } = await readDestinations(data)
-  const hint =
-    'Run `sudo inxt edge backup --schedule daily` with a folder on another disk, or with --pipe COMMAND.'
+  const hint = isInContainer()
+    ? containerBackupHint
+    : 'Run `sudo inxt edge backup --schedule daily` with a folder on another disk, or with --pipe COMMAND.'
   if (offDiskAt === undefined)
     return warning('backup', 'this is the only server, and it has no backup off its disk', hint)
   const days = Math.floor((now - offDiskAt) / dayMs)

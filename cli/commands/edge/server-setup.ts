@@ -9,6 +9,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { createLog } from '../../../base/io/log.ts'
 import { installForService } from '../../../base/io/optional-packages.ts'
 import { listNetworks } from '../../../client/io/network-list.ts'
@@ -134,7 +135,10 @@ export class ServerSetup {
   foreignFolder(): Fault {
     return new Fault('chain/mismatch', `${this.data} belongs to another network, ${this.joined?.suffix}`, {
       meaning: 'A server is an edge of one network.',
-      hint: `To leave that network permanently, run \`sudo inxt edge uninstall --data ${this.data}\` here.`,
+      hint: isInContainer()
+        ? 'Set the earlier DOMAIN or INVITATION again. To start anew and lose all data, delete the volume: ' +
+          '`docker compose down --volumes`.'
+        : `To leave that network permanently, run \`sudo inxt edge uninstall --data ${this.data}\` here.`,
     })
   }
 

@@ -31,7 +31,7 @@ import { goBackSection, newerDataFault, restoreCommand, skippedAtStart } from '.
 
 type UpgradeLog = Pick<Log, 'info' | 'warn'>
 
-const earlierTag = 'for a container, use the earlier tag of the image'
+const earlierTag = 'for a container, use the earlier tag of the image (INXT_VERSION with Compose)'
 /** Each attempt sends visitors to an edge that may be broken, but the cause may also pass, such as a busy machine. */
 const retryMinutes = 15
 /** The saved data still has what was deleted since, and takes as much space as the databases. */

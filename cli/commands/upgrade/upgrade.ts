@@ -12,6 +12,7 @@ import { fileLimits, isSystemError, makeFolder, unlessMissing, unwritten } from 
 import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { readGuardedText } from '../../../base/io/guarded-files.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
 import { ownEndpoint } from '../../../daemon/own-edge.ts'
@@ -71,7 +72,9 @@ const commandLink = '/usr/local/bin/inxt'
 export async function edgeUpgrade(file: string, options: UpgradeOptions): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
     throw new Fault('config/invalid', 'only root can upgrade a server', {
-      hint: 'Run the command with sudo.',
+      hint: isInContainer()
+        ? 'To upgrade a container, change the tag of its image. With Compose, that is INXT_VERSION in .env.'
+        : 'Run the command with sudo.',
     })
   // The umask of the caller must not lock the service out.
   process.umask(0o022)
