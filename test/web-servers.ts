@@ -16,9 +16,9 @@ import { searchPath } from './tools.ts'
 /** Runs the commands of Debian's units for the web servers, and leaves the others to the test bed. */
 const systemctl = `#!/bin/sh
 case $* in
-'reload nginx') nginx -s reload ;;
+'reload-or-restart nginx') nginx -s reload ;;
 'restart nginx') nginx -s stop; while test -e /run/nginx.pid; do sleep 0.1; done; nginx ;;
-'reload caddy') caddy reload --config /etc/caddy/Caddyfile --force ;;
+'reload caddy' | 'reload-or-restart caddy') caddy reload --config /etc/caddy/Caddyfile --force ;;
 *) exec /usr/local/bin/systemctl "$@" ;;
 esac
 `

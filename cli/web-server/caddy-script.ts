@@ -28,7 +28,7 @@ chmod 644 inxt.caddy
 
 cp -p Caddyfile Caddyfile.before-inxt
 grep -qxF 'import inxt.caddy' Caddyfile || printf '\\nimport inxt.caddy\\n' >>Caddyfile
-systemctl reload caddy && exit
+systemctl reload-or-restart caddy && exit
 cp -p Caddyfile.before-inxt Caddyfile
 echo 'Caddy refused the configuration, and has its earlier Caddyfile again. See \`journalctl -u caddy\`.' >&2
 exit 1`,

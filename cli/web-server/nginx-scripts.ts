@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { behind, originAddress } from '../../config/web-server.ts'
 import { service } from '../commands/edge/settings-file.ts'
+import { undoing } from './nginx-backup.ts'
 import type { Directive, Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
 import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
 
@@ -38,15 +39,17 @@ export function behindNginx(setup: NginxSetup, edge: EdgeBehind): Script {
           `grep -qxF ${include} ${mainFile} || printf '\\n%s\\n' ${include} >>${mainFile}`,
         ]),
   ]
+  const edited = wildcardListens(sites, [443]).map(({ file }) => file)
   return {
     text: `# Makes nginx pass every host that is not its own to the edge. Run it with \`sudo sh FILE\`.
-${undoing(setup, [siteFile, streamFile], [])}
+${undoing({ mainFile: setup.mainFile, edited, added: [siteFile, streamFile], movesPorts: false })}
 
 ${steps.join('\n')}
 
-nginx -t
-systemctl reload nginx
-trap - EXIT`,
+nginx -t || { echo 'If "stream" is unknown, install libnginx-mod-stream.' >&2; exit 1; }
+systemctl reload-or-restart nginx
+trap - EXIT
+echo 'nginx passes all other hosts on to the edge.'`,
     warnings: namelessSites(sites),
   }
 }
@@ -115,8 +118,14 @@ function suffixPatterns(sites: readonly NginxSite[], suffix: string | undefined)
   return hasPatterns && suffix !== undefined ? [suffix, `*.${suffix}`] : []
 }
 
-/** Fault config/invalid for sites that the script would break or expose. */
-export function inFrontOfNginx(setup: NginxSetup): Script {
+/**
+ * `findAuthorities` returns the root certificates that the edge needs for hosts with HTTPS. Fault config/invalid for
+ * sites that the script would break or expose.
+ */
+export async function inFrontOfNginx(
+  setup: NginxSetup,
+  findAuthorities: (hosts: readonly string[]) => Promise<ReadonlyMap<string, string>>,
+): Promise<Script> {
   const sites = publicSites(setup, ({ address }) => /^(127\.|\[::1\])/.test(address))
   if (setup.streamFiles.some(file => file.endsWith('/inxt.stream')))
     throw unusual('the edge is behind nginx already')
@@ -139,22 +148,39 @@ export function inFrontOfNginx(setup: NginxSetup): Script {
   })
   for (const [label, sharing] of Map.groupBy(hosts, labelOf))
     if (sharing.length > 1) throw unusual(`${sharing.join(' and ')} would both be the site ${label}`)
-  // Root may have selected another network.
-  const own = `--data ${service.data} --yes`
-  // Other edges would take part in a health check, and cannot reach the origin.
-  const forwarding = hosts.flatMap(host => [
-    secure.has(host)
-      ? `inxt proxy ${labelOf(host)} https://${originAddress} --tls-name ${host} --check none ${own}`
-      : `inxt proxy ${labelOf(host)} http://${originAddress} --check none ${own}`,
-    `inxt domain claim ${host} ${labelOf(host)} ${own}`,
-  ])
+  const moves = moving(sites, { 80: `${originAddress}:80`, 443: `${originAddress}:443` })
+  const authorities = await findAuthorities(hosts.filter(host => secure.has(host)))
+  // Root may have selected another network. The output would advise on name servers, which these hosts do not need.
+  const own = `--data ${service.data} --yes >/dev/null`
+  const forwarding = hosts.flatMap(host => {
+    const origin = secure.has(host)
+      ? `https://${originAddress} --tls-name ${host}`
+      : `http://${originAddress}`
+    const root = authorities.get(host)
+    const trust = root === undefined ? '' : ` --ca /dev/stdin <<'END'\n${root}\nEND`
+    return [
+      `echo 'Forwarding ${host} to nginx.'`,
+      // Other edges would take part in a health check, and cannot reach the origin.
+      `inxt proxy ${labelOf(host)} ${origin} --check none ${own}${trust}`,
+      `inxt domain claim ${host} ${labelOf(host)} ${own}`,
+    ]
+  })
+  const urls = Array.from(names, name => `${secure.has(name) ? 'https' : 'http'}://${name}/`)
+  const edited = wildcardListens(sites, [80, 443]).map(({ file }) => file)
   return {
     text: `# Moves nginx to ${originAddress}, sets up the edge, and forwards the hosts of nginx to it.
 # Run it with the command of the set-up, such as \`sudo sh FILE inxt network create --domain cdn.example.org\`.
 test $# -gt 0 || { echo 'Add the command that sets up the edge.' >&2; exit 1; }
-${undoing(setup, [siteFile], ['systemctl disable --now inxt-edge || true', 'systemctl restart nginx'])}
+for tool in curl ss; do
+  command -v $tool >/dev/null || { echo 'Install curl and iproute2 first.' >&2; exit 1; }
+done
 
-${moving(sites, { 80: `${originAddress}:80`, 443: `${originAddress}:443` }).join('\n')}
+${visiting(urls)}
+before=$(visit ${originAddress})
+
+${undoing({ mainFile: setup.mainFile, edited, added: [siteFile], movesPorts: true })}
+
+${moves.join('\n')}
 ${writing(siteFile, `set_real_ip_from 127.0.0.1;\nreal_ip_header X-Real-IP;`)}
 nginx -t
 systemctl restart nginx
@@ -162,10 +188,37 @@ systemctl restart nginx
 "$@" --in-front
 
 ${forwarding.join('\n')}
-trap - EXIT`,
+
+${comparing}
+trap - EXIT
+echo 'The edge is in front of nginx, and the start page of each site answers as before.'`,
     warnings: namelessSites(sites),
   }
 }
+
+/** The query of a redirect may differ at each visit. The edge answers 502 where nginx closes the connection. */
+function visiting(urls: readonly string[]): string {
+  return `# Prints how each site answers at an address.
+visit() {
+  for url in ${urls.join(' ')}; do
+    curl -q -s -m 20 -o /dev/null --noproxy '*' --connect-to "::$1:" -w "$url %{http_code} %{redirect_url}\\n" "$url" ||
+      true
+  done | sed -E 's/[?;].*//; s/ (000|502) $/ fails/'
+}`
+}
+
+const comparing = `echo 'Waiting until the edge has its certificates, and each site answers as before.'
+edge=$(ss -4Hltn 'sport = :80 and not src 127.0.0.0/8' | awk '{ sub(/:80$/, "", $4); print $4; exit }')
+deadline=$(($(date +%s) + 180))
+until after=$(visit "\${edge:?nothing listens at port 80}") && test "$after" = "$before"; do
+  if test "$(date +%s)" -ge $deadline; then
+    printf 'Before, the sites answered:\\n%s\\nThrough the edge:\\n%s\\n' "$before" "$after" >&2
+    echo 'HTTPS also fails if this machine does not trust the authority of the edge.' >&2
+    echo 'The edge stops now, and keeps its data. See \`journalctl -u inxt-edge\`, or put it behind nginx.' >&2
+    exit 1
+  fi
+  sleep 3
+done`
 
 /** Returns the sites that visitors reach. `mayStay` accepts listeners at single addresses. */
 function publicSites({ sites }: NginxSetup, mayStay: (listen: Listen) => boolean): NginxSite[] {
@@ -214,7 +267,15 @@ function unusual(what: string): Fault {
 
 function namelessSites(sites: readonly NginxSite[]): string[] {
   const files = new Set(sites.filter(({ names }) => names.length === 0).map(({ file }) => file))
-  return Array.from(files, file => `a site in ${file} has no host in server_name, so it will get no visitors`)
+  return Array.from(
+    files,
+    file =>
+      `a site in ${file} has no host in server_name, so it will get no visitors; a default page needs none`,
+  )
+}
+
+function wildcardListens(sites: readonly NginxSite[], ports: readonly number[]): Listen[] {
+  return sites.flatMap(({ listens }) => listens).filter(one => isWildcard(one) && ports.includes(one.port))
 }
 
 /** Returns the command that gives the listeners of these ports new places. The new place serves IPv6 visitors too. */
@@ -223,7 +284,7 @@ function moving(
   places: Readonly<Record<number, string>>,
   addition = '',
 ): string[] {
-  const listens = sites.flatMap(({ listens }) => listens).filter(one => isWildcard(one) && one.port in places)
+  const listens = wildcardListens(sites, Object.keys(places).map(Number))
   if (listens.length === 0) return []
   // sed would miss these. `nginx -t` and a reload would report no error, and nginx could never start again.
   for (const { file, port, lines } of listens)
@@ -236,26 +297,4 @@ function moving(
   const files = [...new Set(listens.map(({ file }) => file))].map(shellWord)
   const words = [...edits.map(edit => `-e '/\\squic\\b/!${edit}'`), ...files]
   return [['sed -i -E --follow-symlinks', ...words].join(' \\\n  ')]
-}
-
-/** Returns the start of a script that restores the files of nginx if it fails or is interrupted. */
-function undoing(
-  { mainFile, sites }: NginxSetup,
-  added: readonly string[],
-  restart: readonly string[],
-): string {
-  const edited = sites.flatMap(({ listens }) => listens.map(({ file }) => file))
-  const files = [...new Set([mainFile, ...edited, ...added])].map(shellWord).join(' ')
-  return `set -e
-backup=$(mktemp ${shellWord(dirname(mainFile))}/before-inxt-"$(date +%F-%H%M%S)"-XXXXXX.tar)
-realpath -qez ${files} | tar -cPf "$backup" --null -T -
-echo "The earlier files of nginx are in $backup."
-undo() {
-  rm -f ${added.map(shellWord).join(' ')}
-  tar -xPf "$backup"
-  rm "$backup"
-${restart.map(line => `  ${line}\n`).join('')}  echo 'A command failed, so nginx has its earlier files again.' >&2
-}
-trap undo EXIT
-trap 'exit 1' HUP INT PIPE TERM`
 }

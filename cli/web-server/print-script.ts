@@ -11,6 +11,7 @@ import { behindCaddy } from './caddy-script.ts'
 import { behindNginx, inFrontOfNginx } from './nginx-scripts.ts'
 import { readNginxSetup } from './nginx-sites.ts'
 import type { EdgeBehind, Script } from './script.ts'
+import { findPrivateAuthorities } from './site-authorities.ts'
 
 interface Options {
   readonly data?: string
@@ -25,7 +26,7 @@ export async function edgeBehind(server: WebServer, options: Options): Promise<v
 }
 
 export async function edgeInFrontOfNginx(options: Options): Promise<void> {
-  print(inFrontOfNginx(await readNginxSetup()), options)
+  print(await inFrontOfNginx(await readNginxSetup(), findPrivateAuthorities), options)
 }
 
 /** Before the set-up, the edge has the ports that `--behind` will give it. */

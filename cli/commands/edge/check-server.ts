@@ -15,6 +15,7 @@ import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-f
 import { findEdges } from '../../open-chain.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { patience, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { checkWebServer, webServerCheck } from '../../web-server/check-web-server.ts'
 import { checkBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
@@ -33,22 +34,25 @@ const notStarted = unknown(
 
 export async function checkServer(options: ServerOptions): Promise<CheckResult[]> {
   await using stack = new AsyncDisposableStack()
-  const { data, machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
-  const [ofMachine, services, network] = await Promise.all([
+  const { data, settings, machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
+  const [ofMachine, webServer, services, network] = await Promise.all([
     machine.run(),
+    checkWebServer(settings),
     checkServices(),
     hasStarted ? checkNetwork(opened) : undefined,
   ])
-  const own = [...ofMachine, ...services, ...(hasStarted ? [] : [notStarted])]
+  const own = [...ofMachine, ...webServer, ...services, ...(hasStarted ? [] : [notStarted])]
   const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
     const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
-    const lostAddress = own.find(({ name, state }) => name === 'address' && state === 'failed')
+    const cause = own.find(
+      ({ name, state }) => ['address', webServerCheck].includes(name) && state === 'failed',
+    )
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
     const backups = await checkBackups(data, isOnlyServer, Date.now())
-    return [...(lostAddress === undefined ? checks : causedBy(lostAddress, checks)), ...backups]
+    return [...(cause === undefined ? checks : causedBy(cause, checks)), ...backups]
   }
   return [
     ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
@@ -94,5 +98,14 @@ async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
     others: network.edges.filter(edge => edge.address !== address),
   })
   const checkServices = () => checkEdgeServices(settings, data, isFault(chain) ? undefined : chain.addresses)
-  return { data, machine, checkServices, hasStarted: identity !== undefined, network, chain, viewpoint }
+  return {
+    data,
+    settings,
+    machine,
+    checkServices,
+    hasStarted: identity !== undefined,
+    network,
+    chain,
+    viewpoint,
+  }
 }

@@ -78,7 +78,7 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   if (settings['origin.privateNetworks'].split(',').includes(`${originAddress}/32`))
     printWarning(
       `the sites of the web server at ${originAddress} will be down until it has ports 80 and 443 again ` +
-        '(docs/operating/web-servers.md)',
+        '(for nginx: `sudo sh /etc/nginx/without-inxt.sh`)',
     )
   await requireConsent(options.yes)
   // A set-up that stopped early has left nothing that could be an only copy.

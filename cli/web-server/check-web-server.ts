@@ -1,0 +1,48 @@
+// The checks of `inxt doctor` for the web server in front of the edge on this machine.
+
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { withoutFault } from '../../base/fault.ts'
+import { type CheckResult, failed, ok, warning } from '../../client/check-result.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { overlayListenAddress } from '../../daemon/edge-context.ts'
+import { readNginxSetup } from './nginx-sites.ts'
+import { behindCommand } from './taken-port.ts'
+
+export const webServerCheck = 'web server'
+
+const answerMs = 5000
+
+export async function checkWebServer(settings: Settings): Promise<CheckResult[]> {
+  const server = settings['http.behind']
+  if (server === '') return []
+  const hasTls = settings['http.tlsPort'] !== 0
+  const file = server === 'nginx' && hasTls ? await findFileWithPort443() : undefined
+  const rerun = `Run \`${behindCommand(server, settings)}\`.`
+  for (const port of hasTls ? [80, 443] : [80]) {
+    if (await accepts(overlayListenAddress(settings), port)) continue
+    const what = `${server} does not answer at port ${port}, so visitors cannot reach this edge`
+    const start = `Run \`sudo systemctl restart ${server}\`. If that fails, see \`sudo journalctl -u ${server}\`.`
+    return [failed(webServerCheck, what, file === undefined ? start : rerun)]
+  }
+  if (file === undefined) return [ok(webServerCheck, `${server} answers`)]
+  return [warning(webServerCheck, `${file} listens at port 443, so nginx cannot reload or restart`, rerun)]
+}
+
+/** The block `stream` has that port, and `nginx -t` does not notice the conflict. Only root can read the sites. */
+async function findFileWithPort443(): Promise<string | undefined> {
+  const setup = await readNginxSetup().catch(withoutFault)
+  return setup?.sites.flatMap(({ listens }) => listens).find(({ port }) => port === 443)?.file
+}
+
+async function accepts(address: string, port: number): Promise<boolean> {
+  const socket = connect(port, address)
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(answerMs) })
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
+  }
+}
