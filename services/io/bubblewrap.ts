@@ -65,7 +65,7 @@ export async function tryNamespaces(code: FaultCode): Promise<void> {
     const cause = error as NodeJS.ErrnoException & { stderr?: string }
     if (cause.code === 'ENOENT' || /failed to execute bwrap/.test(cause.stderr ?? ''))
       throw new Fault(code, 'bubblewrap is not installed', { hint: installHint })
-    const text = cause.stderr?.trim().split('\n').at(-1) || cause.message
+    const text = cause.stderr?.trim().split('\n').at(-1)?.replace(/\.$/, '') || cause.message
     if (isInContainer())
       throw new Fault(code, `this container does not allow a sandbox: ${text}`, { hint: containerHint })
     const hint = restrictsNamespaces() ? appArmorHint : namespacesHint

@@ -7,7 +7,7 @@ import { confirmationHint, readOriginal, testRestoreEffect } from '../../../daem
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
 
 export const containerBackupHint =
-  'Let cron on the host run `docker compose exec -T edge inxt edge backup - > FILE`, with a file on another disk.'
+  'Let cron on the host run the line of "Back up and restore" in docs/operating/containers.md.'
 
 const dayMs = 86_400_000
 /** A weekly backup is never this old. */
