@@ -18,8 +18,10 @@ export function undoing({ mainFile, edited, added, movesPorts }: Changes): strin
   const own = [...added, wayBack].map(shellWord).join(' ')
   const files = [...new Set([mainFile, ...edited])].map(shellWord).join(' ')
   const restart = '  systemctl disable --now inxt-edge || true\n  systemctl restart nginx\n'
+  // Undoing a second run would stop the edge, and leave nginx without its ports.
+  const once = `test ! -e ${shellWord(wayBack)} || { echo 'nginx was changed for an edge already.' >&2; exit 1; }\n`
   return `set -e
-backup=$(mktemp ${shellWord(folder)}/before-inxt-"$(date +%F-%H%M%S-%N)"-XXXXXX.tar)
+${movesPorts ? once : ''}backup=$(mktemp ${shellWord(folder)}/before-inxt-"$(date +%F-%H%M%S-%N)"-XXXXXX.tar)
 realpath -qez ${files} ${own} | tar -cPf "$backup" --null -T -
 undo() {
   rm -f ${own}

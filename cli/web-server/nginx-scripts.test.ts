@@ -134,9 +134,12 @@ test('in front, a site that answers differently afterwards undoes the set-up', w
     })
     const before = 'server { listen 80; server_name a.example; }'
     server.write('sites/a', before)
-    const { status, stderr } = server.run((await inFront(server.setup())).text, 'true')
+    const { text } = await inFront(server.setup())
+    const { status, stderr } = server.run(text, 'true')
     assert.equal(status, answer === 200 ? 0 : 1, stderr)
     assert.equal(server.read('sites/a') === before, answer !== 200)
+    if (answer === 200)
+      assert.match(server.run(text, 'false').stderr, /^nginx was changed for an edge already.\n$/)
   }
 })
 
