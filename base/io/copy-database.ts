@@ -4,11 +4,11 @@
 // which changes its header (sqlite.org/fileformat.html#wal_reset). A busy database does that many times a second, so
 // the copier then asks it to pause its checkpoints.
 
-import { constants } from 'node:fs'
-import { copyFile, open, rm, writeFile } from 'node:fs/promises'
+import { open, rm, writeFile } from 'node:fs/promises'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../fault.ts'
 import { delay } from './clock.ts'
+import { copyFile } from './copy-file.ts'
 import {
   checkStructure,
   isFull,
@@ -67,7 +67,7 @@ async function copyPaused(from: string, to: string): Promise<void> {
 
 async function tryCopy(from: string, to: string): Promise<boolean> {
   const header = await logHeader(from)
-  await copyFile(from, to, constants.COPYFILE_FICLONE)
+  await copyFile(from, to)
   await rm(`${to}-wal`, { force: true })
   await copyFile(`${from}-wal`, `${to}-wal`).catch(unlessMissing)
   return header === (await logHeader(from))

@@ -8,6 +8,7 @@ import * as fs from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { copyDatabase, reportSuspicion } from '../../base/io/copy-database.ts'
+import { copyFile } from '../../base/io/copy-file.ts'
 import {
   isAlive,
   isDiskFull,
@@ -272,7 +273,7 @@ async function copyData(data: string, target: string, folder: string, room: Requ
       if (stats.isDirectory()) await copyData(data, target, path, room)
       if (!stats.isFile()) continue
       await room(stats.size)
-      await (path.endsWith('.sqlite') ? copyDatabase(from, to) : fs.copyFile(from, to))
+      await (path.endsWith('.sqlite') ? copyDatabase(from, to) : copyFile(from, to))
     } catch (error) {
       if (isFault(error, 'state/broken') && path.endsWith('.sqlite')) {
         if (classOfFile(path) === 'rebuildable') {
