@@ -72,6 +72,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the Ansible role creates, joins and upgrades a private network under systemd, and an open one',
     command: 'test/installation/ansible.check.ts',
     preparation: 'test/installation/prepare.ts --earlier',
+    usualS: 2019,
     covers: [...archive, 'cli/commands/edge'],
     debian: ['systemd-container'],
   },
