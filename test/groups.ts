@@ -82,6 +82,8 @@ const unitGroups = [
   /^registry-contract\//,
   /^(edge|daemon|local-resolver)\//,
   /^(resolver|services)\//,
+  // Needs a process in which no other test has read the settings of an edge.
+  /^cli\/own-edge-file\./,
   /^(cli|client|dashboard)\//,
   /^(sim|overlay|content)\//,
   /^test\/fuzz\//,
