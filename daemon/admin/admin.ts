@@ -12,7 +12,9 @@
 //
 // All other paths are those of the dashboard, which accepts requests of its own pages.
 
+import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
+import { writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -38,6 +40,8 @@ export interface Dashboard extends AsyncDisposable {
   readonly handler: Handler
 }
 
+type AdminContext = Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>
+
 const plainText = ['Content-Type', 'text/plain; charset=utf-8'] as const
 /** Long enough that a thread that is merely busy causes no restart. */
 const silenceMsMax = 10_000
@@ -48,13 +52,26 @@ const levels = settingDefinitions['log.level'].pattern
  * Throws Fault `net/port-taken` for a port that the operator chose, and `config/invalid`.
  */
 export async function openAdmin(
-  context: EdgeContext,
+  context: AdminContext,
   lifecycle: Lifecycle,
   dashboard?: Dashboard,
 ): Promise<void> {
-  const { settings, log, stack } = context
+  const endpoint = await listen(context, lifecycle, dashboard)
+  // The probes of Compose and Kubernetes read this file, because they know nothing of the edge's settings.
+  await writeWhole(join(context.folder, 'admin-address'), `${endpoint ?? 'off'}\n`).catch(error => {
+    if (!isFault(error)) throw error
+    context.log.warn({ what: error.message }, 'the probe of a container may not find the admin interface')
+  })
+}
+
+/** Resolves to ADDRESS:PORT, or to undefined if there is no admin interface. */
+async function listen(
+  { settings, log, stack }: AdminContext,
+  lifecycle: Lifecycle,
+  dashboard: Dashboard | undefined,
+): Promise<string | undefined> {
   const port = settings['admin.port']
-  if (port === 0) return
+  if (port === 0) return undefined
   const address = settings['admin.address'] || loopbackOf(settings['edge.address'])
   const ingress = createAdminHandler(lifecycle, log, stack.use(dashboard)?.handler)
   let server: HttpServer
@@ -71,10 +88,11 @@ export async function openAdmin(
   } catch (error) {
     if (!isFault(error, 'net/port-taken') || port !== settingDefinitions['admin.port'].default) throw error
     log.warn({ what: error.message }, 'no admin interface: set admin.port')
-    return
+    return undefined
   }
   stack.defer(() => server.close(0))
   log.info({ address, port: server.port }, 'the admin interface is listening')
+  return `${address}:${server.port}`
 }
 
 /** Edges of a devnet have loopback addresses of their own. */

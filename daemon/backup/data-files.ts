@@ -131,6 +131,7 @@ const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 const leftOut = [
   'lock',
   'local-secret',
+  'admin-address',
   'edge.log',
   'countries',
   'requests.sqlite',

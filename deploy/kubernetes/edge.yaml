@@ -51,9 +51,18 @@ spec:
                 fieldRef: { fieldPath: status.hostIP }
             - { name: HOME, value: /var/cache/inxt }
             - { name: TMPDIR, value: /tmp }
-          # These are the defaults of admin.address and admin.port.
+          # Unlike httpGet, this follows admin.address and admin.port.
           readinessProbe:
-            httpGet: { host: 127.0.0.1, port: 9480, path: "/readyz?visitors" }
+            exec:
+              command:
+                - bash
+                - -ec
+                - |
+                  read -r admin < /var/lib/inxt/admin-address || admin=127.0.0.1:9480
+                  [ "$admin" != off ] || exit 0
+                  exec 3<>"/dev/tcp/${admin/://}"
+                  printf 'GET /readyz?visitors HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' >&3
+                  tail -n 1 <&3 | tee /dev/stderr | grep -qx serving
             timeoutSeconds: 10
           securityContext:
             allowPrivilegeEscalation: false

@@ -111,7 +111,8 @@ describe('edges in Kubernetes', () => {
     process.once(signal, () => stack.disposeAsync().finally(() => process.exit(1)))
 
   test('the first pod creates a network, and the others are ready once they have joined', async () => {
-    await edit('private-network/kustomization.yaml', 'OPTIONS=', 'OPTIONS=--set certificates.authority=local')
+    const options = '--set certificates.authority=local --set admin.port=9481'
+    await edit('private-network/kustomization.yaml', 'OPTIONS=', `OPTIONS=${options}`)
     await edit('private-network/kustomization.yaml', '# components:', 'components:')
     await applyTag('first')
     await until('the second pod runs', 600_000, () => kubectl('exec edge-1 -- true'))
