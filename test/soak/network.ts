@@ -39,10 +39,15 @@ const quickSettings = [
   'certificates.checkIntervalMs=5s',
   'certificates.ordersPerHour=300',
 ]
-/** By default, unbound keeps name servers for a day, and avoids a silent one for 15 minutes. */
-const unboundSettings = ['cache-max-ttl', 'cache-max-negative-ttl', 'infra-host-ttl'].map(
-  name => `${name}: ${ttlS}`,
-)
+/**
+ * By default, unbound keeps name servers for a day, and avoids a silent one for 15 minutes. After all of them were
+ * down, its doubled timeouts also let queries fail for a minute longer, with NSD as with edges.
+ */
+const unboundSettings = [
+  ...['cache-max-ttl', 'cache-max-negative-ttl', 'infra-host-ttl'].map(name => `${name}: ${ttlS}`),
+  `infra-cache-max-rtt: ${1000 * ttlS}`,
+  'infra-keep-probing: yes',
+]
 /** Commands install these at their first use, but the machines have no registry. */
 const optionalPackages = ['esbuild', thisPlatform.esbuildPackage, thisPlatform.workerdPackage]
 const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'read-health.mjs', 'visit-dashboard.mjs']
