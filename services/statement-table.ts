@@ -32,6 +32,8 @@ export interface StatementKind<S> {
   onNoRoom?(label: string, statement: S): void
   /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
   readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
+  /** An earlier release deletes the statements that it cannot read, so a second file keeps a copy of those. */
+  readonly newer?: { readonly file: string; includes(statement: S): boolean }
 }
 
 /**
@@ -133,6 +135,7 @@ class KindRows<S> implements Statements<S> {
   readonly #names = new Map<string, Map<string, Row>>()
   #bytes = 0
   #file: StateFile<Labelled<unknown>> | undefined
+  #newerFile: StateFile<Labelled<unknown>> | undefined
 
   constructor(kind: StatementKind<S>, index: RowIndex, options: TableOptions) {
     this.#kind = kind
@@ -142,15 +145,25 @@ class KindRows<S> implements Statements<S> {
 
   async restore(): Promise<void> {
     const { files } = this.#options
-    const { name, released } = this.#kind
-    const file = await files.open<Labelled<unknown>>(fileOf(name), {
-      parse: json => (v.is(savedFile, json) ? json.statements : undefined),
-      text: () => `{"version":1,"statements":[${this.#rows().map(({ text }) => text)}]}`,
-    })
+    const { name, released, newer } = this.#kind
+    const open = (path: string, rowsOf: () => Row[]) =>
+      files.open<Labelled<unknown>>(path, {
+        parse: json => (v.is(savedFile, json) ? json.statements : undefined),
+        text: () => `{"version":1,"statements":[${rowsOf().map(({ text }) => text)}]}`,
+      })
+    const file = await open(fileOf(name), () => this.#rows())
     this.#file = file
+    if (newer !== undefined)
+      this.#newerFile = await open(newer.file, () =>
+        this.#rows().filter(row => newer.includes(row.statement as S)),
+      )
     const migrated = released?.parse(await files.read(released.file))
-    // If the released file outlasts a migration, the statements of the table are the newer ones.
-    for (const [label, json] of [...(migrated ?? []), ...file.restored]) {
+    // The file of the table comes last, because the others may be outdated.
+    for (const [label, json] of [
+      ...(migrated ?? []),
+      ...(this.#newerFile?.restored ?? []),
+      ...file.restored,
+    ]) {
       const { success, output } = v.safeParse(this.#kind.schema, json)
       if (success) this.#put(label, this.#kind.subjectOf(output), rowOf(name, label, output))
     }
@@ -224,18 +237,23 @@ class KindRows<S> implements Statements<S> {
       throw full()
     }
     this.#put(label, subject, row)
-    this.#file!.write()
+    this.#write()
     kind.onAdded?.(label, statement)
     return this.#index.get(row.id) === undefined ? 'old' : 'new'
   }
 
   delete(label: string, statement: S): void {
     this.#put(label, this.#kind.subjectOf(statement), undefined)
-    this.#file!.write()
+    this.#write()
   }
 
   saved(): Promise<void> {
     return this.#file!.saved()
+  }
+
+  #write(): void {
+    this.#file!.write()
+    this.#newerFile?.write()
   }
 
   /** An expired name may be renewed, so its statements go only when the room is needed. */

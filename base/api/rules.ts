@@ -263,6 +263,8 @@ export function featuresOf(rule: SiteRule): Feature[] {
   return features
 }
 
+export const isNewerThan050 = (rule: SiteRule): boolean => featuresOf(rule).some(name => name !== 'rules')
+
 /** Whether a rule keeps some visitors from the content. */
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean =>
   action !== 'allow' && action !== 'redirect' && action !== 'limit'

@@ -61,6 +61,8 @@ const rebuildable = [
   'format.json',
   // Without it, the defaults of release 0.5.0 apply
   'earlier-release.json',
+  // A copy of the rules that release 0.5.0 deletes
+  'newer-rules.json',
   'certificates',
   'gateway/certificates',
   // From the chain

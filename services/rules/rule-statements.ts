@@ -3,7 +3,7 @@
 // A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
 
 import * as v from 'valibot'
-import { isInForce, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
+import { isInForce, isNewerThan050, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { fromStoredRule } from '../../edge/rules/stored-rule.ts'
@@ -57,6 +57,7 @@ export function ruleKind(
     bytesMax: ruleLimits.ruleBytesMax + 1024,
     subjectOf: ({ id }) => id,
     isNeeded,
+    newer: { file: 'newer-rules.json', includes: ({ rule }) => rule !== undefined && isNewerThan050(rule) },
     judge(label, change, stored) {
       const known = stored?.owner === change.owner ? stored : undefined
       if (!isNeeded(label, change) || (known !== undefined && !replaces(change, known))) return 'old'

@@ -3,7 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import * as v from 'valibot'
+import { type RuleChange, ruleApi, ruleChange, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { toStoredRule } from '../../edge/rules/stored-rule.ts'
@@ -160,6 +161,29 @@ test('damaged rules close all sites, and an edge of a release without rules does
   assert.equal(damaged.announced.at(-1), 'unknown')
   await start(1)
   await until(() => damaged.ids() === 'a')
+})
+
+test('a ban outlasts release 0.5.0, which deletes it from its file, and a removed one stays removed', async () => {
+  const { network, sign, start } = setUp()
+  const ban: SiteRule = { action: 'limit', count: 1, periodS: 60, banS: 60 }
+  const { send } = await start(1)
+  for (const id of ['a', 'b']) await send(sign(id, { rule: ban }))
+  await network.stop(1)
+  const earlier = await network.start(1).statements.open<RuleChange & { owner: string }>({
+    name: 'rules',
+    schema: v.pipe(
+      v.object({ ...ruleChange.entries, owner: v.string() }),
+      v.check(({ rule }) => rule?.action !== 'limit'),
+    ),
+    subjectOf: ({ id }) => id,
+    isNeeded: () => true,
+    judge: () => 'new',
+  })
+  assert.deepEqual(earlier.of('shop'), [])
+  earlier.add('shop', { ...sign('b', {}), owner: '' })
+  earlier.add('shop', { ...sign('c', { rule: password }), owner: '' })
+  await network.stop(1)
+  assert.equal([...(await start(1)).ids()].sort().join(''), 'ac')
 })
 
 test("a comparison that never ends is awaited only at a team's own edge", async () => {
