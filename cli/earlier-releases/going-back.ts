@@ -2,17 +2,34 @@
 
 import * as v from 'valibot'
 import { isBefore } from '../../base/api/features.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { Unsupported } from './unsupported-in-050.ts'
 
 /** As `inxt --version` prints it. Later commits had the same number. */
 export const release050 = '0.5.0 (commit 5d75ee9)'
 
 export const isUpTo050 = (release: string): boolean => release === release050 || isBefore(release, '0.5.0')
 
-export const lostIn050 =
-  'this release does not answer for domains of `inxt domain add` or for a.ns.SUFFIX and b.ns.SUFFIX, ignores bans, ' +
-  'and ignores or widens rules with a query. It refuses devices of members, and the secrets, DNS records and API ' +
-  'tokens that came from them. If you use any of these, read "From 0.5.0" in docs/upgrade.md'
+/** Returns a warning if the loss is accepted. Otherwise throws Fault edge/not-upgraded, unless nothing is found. */
+export async function checkDataFor050(
+  find: () => Promise<readonly Unsupported[]>,
+  acceptsLoss: boolean,
+): Promise<string | undefined> {
+  let what: string
+  try {
+    const lines = (await find()).map(({ effect, names }) => `\n- ${effect}: ${names.join(', ')}.`)
+    if (lines.length === 0) return undefined
+    what = `release 0.5.0 does not support all that this network uses:${lines.join('')}`
+  } catch (error) {
+    if (!isFault(error)) throw error
+    what = `it is unknown whether release 0.5.0 supports all that this network uses: ${error.message}`
+  }
+  if (acceptsLoss) return what
+  throw new Fault('edge/not-upgraded', what, {
+    meaning: 'The edge and its data are unchanged.',
+    hint: 'Do what "Go back to 0.5.0" in docs/upgrade.md says for each. To go back anyway, add --accept-loss.',
+  })
+}
 
 const resolverKeys =
   `listen dot doh tlsCert tlsKey page allow forward fallback router negativeTrustAnchor privateDomain

@@ -250,6 +250,7 @@ export function addEdge(program: Command): void {
       'do not test the release on a copy of the data, or load the pages of sites',
       false,
     )
+    .option('--accept-loss', 'go back to a release that does not support all that the network uses', false)
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
     )

@@ -35,7 +35,7 @@ export interface OwnSeal {
   readonly open: (box: Uint8Array) => Uint8Array
 }
 
-const storeKey = 'all'
+export const secretsKey = 'all'
 /** Limit per site. */
 const secretsMax = 64
 /** Includes tombstones, which are kept so that no stale copy or replayed request brings a secret back. */
@@ -90,8 +90,8 @@ export function withSecrets(store: ValueStore, { seal, open }: OwnSeal, isSigned
   const sealed = async (site: string, key: string, value: StoredValue): Promise<StoredValue> => {
     if (!isSpaceOf('secrets', site)) return sealedKey(key, value)
     const label = labelOfSpace(site)
-    const before = decode((await get(site, key))?.value)
-    const all = merge(before, decode(value.value), one => isSigned(label, one))
+    const before = decodeSecrets((await get(site, key))?.value)
+    const all = merge(before, decodeSecrets(value.value), one => isSigned(label, one))
     // The store keeps the higher version, and the other edge may have a later secret under a lower one.
     const own = areSame(all, before) ? undefined : await store.get(site, key)
     const version = Math.max(value.version, (own?.version ?? 0) + 1)
@@ -154,7 +154,7 @@ function areSame(a: readonly SiteSecret[], b: readonly SiteSecret[]): boolean {
 
 const encode = (secrets: readonly SiteSecret[]): Uint8Array => utf8(JSON.stringify(secrets))
 
-function decode(bytes: Uint8Array | undefined): SiteSecret[] {
+export function decodeSecrets(bytes: Uint8Array | undefined): SiteSecret[] {
   const all = bytes && jsonOf(bytes)
   return Array.isArray(all) ? all.slice(0, entriesMax).flatMap(one => parseSecret(one) ?? []) : []
 }
@@ -262,10 +262,10 @@ export function createSiteSecrets(
   /** Merges what all reachable homes have, and gives the result to them if one lacks something. */
   const catchUp = async (tenure: string): Promise<SiteSecret[]> => {
     const [space, label] = [spaceOf(tenure, 'secrets'), labelOfTenure(tenure)]
-    const { copies, isBehind } = await values.copiesOf(space, storeKey)
+    const { copies, isBehind } = await values.copiesOf(space, secretsKey)
     if (isBehind)
       throw new OutdatedSecrets('net/unreachable', `this edge has not caught up with the secrets of ${label}`)
-    const lists = copies.map(copy => decode(copy?.value))
+    const lists = copies.map(copy => decodeSecrets(copy?.value))
     const all = lists.reduce(
       (sum, list) => merge(sum, list, one => isSigned(label, one)),
       seen.get(tenure) ?? [],
@@ -273,7 +273,7 @@ export function createSiteSecrets(
     if (all.length === 0) return all
     seen.set(tenure, all)
     if (!lists.every(list => areSame(list, all)))
-      await values.put(space, storeKey, encode(all), lasting).catch(withoutFault)
+      await values.put(space, secretsKey, encode(all), lasting).catch(withoutFault)
     return all
   }
   const read = async (tenure: string): Promise<SiteSecret[]> =>
@@ -312,8 +312,8 @@ export function createSiteSecrets(
         outcome: string,
       ): Promise<void> => {
         if (copies === 1) return
-        const found = (await values.copiesOf(space, storeKey, copies)).copies.filter(copy =>
-          counts(decode(copy?.value)),
+        const found = (await values.copiesOf(space, secretsKey, copies)).copies.filter(copy =>
+          counts(decodeSecrets(copy?.value)),
         )
         if (found.length >= copies) return
         const what = `${outcome}: it needs ${copies} edges, and all but ${found.length} are offline or full`
@@ -323,8 +323,8 @@ export function createSiteSecrets(
         })
       }
       await requireCopies(() => true, 'the secret was not stored')
-      await values.change(space, storeKey, current => {
-        const before = merge(decode(current?.value), known, one => isSigned(label, one))
+      await values.change(space, secretsKey, current => {
+        const before = merge(decodeSecrets(current?.value), known, one => isSigned(label, one))
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
           if (last.signature !== secret.signature) throw refused(changedLater(last))

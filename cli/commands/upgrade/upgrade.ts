@@ -17,7 +17,8 @@ import { poll } from '../../../base/io/poll.ts'
 import { formatOfFolder } from '../../../daemon/io/folder-format.ts'
 import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { parseYaml } from '../../../local-resolver/yaml-settings.ts'
-import { isUpTo050, lostIn050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
+import { checkDataFor050, isUpTo050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
+import { findUnsupported } from '../../earlier-releases/unsupported-in-050.ts'
 import { offerEdgeSecret } from '../../offer-edge-secret.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
@@ -45,12 +46,14 @@ import {
 import { propertyOf, runProgram, systemctl } from './run-program.ts'
 import { switchRelease } from './switch-release.ts'
 import { tryRelease } from './trial.ts'
+import { readNote } from './upgrade-note.ts'
 import { upgradeResolver } from './upgrade-resolver.ts'
 import { announceSwitch, lockedByUpgrade, newerDataFault, type SkippedSteps } from './upgrade-rules.ts'
 import { visitsToEdge } from './visits-to-edge.ts'
 
 interface UpgradeOptions extends SkippedSteps {
   backupFolder: string
+  acceptLoss: boolean
   json: boolean
 }
 
@@ -88,7 +91,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
     terminal.line()
     const release = await terminal.step('the release is unpacked', () => addRelease(file, home))
     stack.defer(() => tidyUp(home, release).catch(({ message }: Error) => printWarning(message)))
-    if (isUpTo050(release.version)) await checkGoingBack(service)
+    if (isUpTo050(release.version)) await checkResolverSettings()
     let upgraded: Upgraded = { service: 'absent' }
     if (service === undefined) await linkRelease(release.folder)
     else upgraded = await upgradeService(release, service, options, terminal)
@@ -107,11 +110,10 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
   }
 }
 
-async function checkGoingBack(service: InstalledService | undefined): Promise<void> {
+async function checkResolverSettings(): Promise<void> {
   const { unit, configuration } = servicePaths
   const text = existsSync(unit) ? await readGuardedText(configuration, fileLimits.text) : undefined
   if (text !== undefined) requireResolverOf050(parseYaml(text, configuration), configuration)
-  if (service !== undefined) printWarning(lostIn050)
 }
 
 async function linkRelease(folder: string): Promise<void> {
@@ -162,6 +164,13 @@ async function upgradeService(
     return { service: 'unchanged' }
   }
 
+  // Only releases after 0.5.0 leave a note.
+  if (isUpTo050(release.version) && current !== release.folder && (await readNote(service.data))) {
+    const warning = await step('the data is checked for the earlier release', () =>
+      checkDataFor050(() => findUnsupported(service.data, settings), options.acceptLoss),
+    )
+    if (warning !== undefined) printWarning(warning)
+  }
   if (!options.skipTrial)
     await step('it starts on a copy of the data', () =>
       tryRelease(release.folder, service, own.httpPort, before),
