@@ -103,7 +103,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   upgrade: {
     summary: 'earlier networks are upgraded under visitors, fail to upgrade, go back, and become a team',
     command: 'test/upgrade/main.ts',
-    usualS: 713,
+    usualS: 820,
     covers: ['base', 'cli', 'client', 'config', 'daemon', 'overlay', 'registry-contract', 'services'],
   },
   'platforms-applications': {

@@ -44,7 +44,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
     ['phone of ada'],
     ['ci'],
     ['PASSWORD of corp'],
-    ['added.test', domain],
+    [domain],
   ])
 
   beginStage('the earlier release does what the check has said, and rewrites its files')
