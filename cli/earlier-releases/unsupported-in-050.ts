@@ -163,8 +163,12 @@ async function zonesIn(copy: string, { id, team }: PrivateNetwork): Promise<stri
     const log = await new LogFile(file).read(id)
     const { domain, owner } = log.id
     if (!claims.has(`${domain} ${owner}`)) continue
-    const signers = log.changes.values().map(change => log.accountOf(change, signerOfText))
-    if (signers.some(signer => signer !== owner && isDevice(team.people, signer))) domains.push(domain)
+    const hasRefusedChange = log.changes.some(change => {
+      const signer = log.accountOf(change, signerOfText)
+      // Release 0.5.0 accepts the device that claimed the domain.
+      return signer !== owner && isDevice(team.people, signer)
+    })
+    if (hasRefusedChange) domains.push(domain)
   }
   return domains.sort()
 }
