@@ -135,6 +135,7 @@ test('what a device signed is named, also after its revocation', async t => {
   apply(phone, { kind: 'deviceAdded', account: phone, key: 'link', name: 'phone', signature: '' })
   addToken(ada, 'from-ada')
   addToken(phone, 'from-phone')
+  team.apply({ kind: 'opened', block: 1, key: '0x1234567890', by: phone })
   const notes = [
     ['shop', { by: phone, note: { isPreview: true } }],
     ['blog', { by: phone, note: { isPreview: false } }],
@@ -164,6 +165,7 @@ test('what a device signed is named, also after its revocation', async t => {
   apply(ada, { kind: 'deviceRevoked', account: phone })
   assert.deepEqual(namesIn(await unsupportedIn(copy, suffix, network)), [
     ['ada.example'],
+    ['12345678'],
     ['FROM_PHONE of shop'],
     ['phone.example'],
   ])

@@ -199,6 +199,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-kubernetes-edges': {
     summary: 'a private network in a cluster of three nodes, whose rolling update fails no request',
     ...platform('kubernetes-edges'),
+    usualS: 578,
     covers: ['deploy', 'daemon/admin', 'daemon/leave-dns.ts'],
     debian: ['containerd', 'containernetworking-plugins', 'mmdebstrap'],
   },
