@@ -153,7 +153,7 @@ const edgeStatus = v.object({
   startedAt: v.number(),
   isWithheld: about(
     v.optional(v.boolean()),
-    'Lists of sites, hosts and versions are empty, because they need a key.',
+    'Lists of sites, hosts and versions have only what the key of the caller may see.',
   ),
   redisPort: about(v.optional(v.number()), '0 if the edge accepts no Redis clients.'),
   closedPorts: about(

@@ -18,7 +18,7 @@ import {
   type HttpResponse,
 } from './http-client.ts'
 import { upgrade } from './http-upgrade.ts'
-import { proofHeaders } from './key-proofs.ts'
+import { currentReader, proofHeaders } from './key-proofs.ts'
 import { secretHeaders } from './local-secret.ts'
 import { dialEdge, type EdgePlace, edgeOrigin, reachedPlace } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
@@ -70,7 +70,7 @@ export async function callEdge<R extends JsonRoute>(
     target: targetOf(route, call),
     headers: {
       ...(await proofHeaders(edge)),
-      ...(await secretHeaders(reachedPlace(edge), route.path)),
+      ...(currentReader() === undefined && (await secretHeaders(reachedPlace(edge), route.path))),
       ...(authorization !== undefined && { authorization }),
       ...(isJson && { 'content-type': 'application/json' }),
     },

@@ -2,12 +2,15 @@
 //
 // Like an SSH agent, the process offers all its keys, and one valid key is enough. A proof permits only reading.
 
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { withoutFault } from '../fault.ts'
 import { textToSign } from '../signed-texts.ts'
 import type { EdgePlace } from './pinned/dial.ts'
 import { keyText, processKey } from './pinned/key-certificate.ts'
 
 export const proofField = 'inxt-proof'
+/** With this header, a caller that may see everything asks to see only what the named account may. */
+export const readerField = 'inxt-reader'
 /** Proofs in one request. */
 export const proofsMax = 16
 
@@ -21,6 +24,15 @@ interface OfferedKey {
 }
 
 const offered = new Map<string, OfferedKey>()
+
+const reader = new AsyncLocalStorage<string | undefined>()
+
+/** Edges show the requests of `work` only what the account may see, or without an account what the keys may. */
+export function readAs<T>(account: string | undefined, work: () => T): T {
+  return reader.run(account, work)
+}
+
+export const currentReader = (): string | undefined => reader.getStore()
 
 /** `sign` runs when a request first needs the proof. */
 export function offerKey(id: string, sign: OfferedKey['sign']): void {
@@ -43,5 +55,6 @@ export async function proofHeaders({
   for (const { sign, proofs } of keys)
     if (!proofs.has(holder)) proofs.set(holder, sign(proofText(holder)).catch(withoutFault))
   const all = (await Promise.all(keys.map(({ proofs }) => proofs.get(holder)))).filter(Boolean)
-  return all.length === 0 ? {} : { [proofField]: all.join(',') }
+  const account = currentReader()
+  return all.length === 0 ? {} : { [proofField]: all.join(','), ...(account && { [readerField]: account }) }
 }

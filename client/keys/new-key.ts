@@ -153,6 +153,7 @@ function warningsOf({ team }: KeyTeam, maker: string, { sites, domains }: KeyTer
   const unregistered = sites === 'all' ? [] : sites.filter(label => team.ownersOf(label).length === 0)
   const problemOf = (domain: string): string | undefined => {
     const claim = team.claims().find(({ name }) => name === domain)
+    if (claim === undefined && team.isPartial) return `${domain} is not one of your domains`
     if (claim === undefined) return `the team has not claimed ${domain} yet`
     const refusal = refusalOf(
       team,

@@ -6,7 +6,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { isPreviewKey, stateOf } from '../../registry-contract/names/rights.ts'
+import { isPreviewKey, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
@@ -85,7 +85,7 @@ export function keysNamed(keys: readonly TeamKey[], name: string, now: number): 
 }
 
 async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome> {
-  const { labels: readLabels, roster, callFor } = await requireKeyTeam(session)
+  const { labels: readLabels, team, roster, callFor } = await requireKeyTeam(session)
   const keys = keysNamed(roster.keys(), name, Date.now())
   // Edges hide other keys from a key for previews, so the name may well exist.
   if (keys.length === 0 && isPreviewKey(roster, session.wallet.address.toLowerCase()))
@@ -96,6 +96,12 @@ async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome
         hint: 'Ask the member who made that key, or an administrator.',
       },
     )
+  if (keys.length === 0 && team.isPartial) {
+    const who = nameOf(roster, session.wallet.address.toLowerCase())
+    throw new Fault('access/denied', `there is no key ${name}, or ${who} has no right to its sites`, {
+      hint: '`inxt key list` shows the keys of your sites.',
+    })
+  }
   if (keys.length === 0)
     throw new Fault('input/invalid', `there is no key ${name}`, { hint: '`inxt key list` shows the names.' })
   const labels = (await readLabels()).filter(label =>

@@ -95,9 +95,10 @@ function findSubjects({ team, claims }: ChainHistory, typed: string): Subjects {
   const label = team.ownersOf(word).length > 0 ? word : undefined
   if (label !== undefined || domains.length + accounts.length > 0)
     return { label, domains: [...new Set(domains)], accounts }
+  const among = team.isPartial ? ' that you have a right to see' : ''
   throw new Fault(
     'input/invalid',
-    `there is no site, domain, member or key ${JSON.stringify(typed.slice(0, 80))}`,
+    `there is no site, domain, member or key ${JSON.stringify(typed.slice(0, 80))}${among}`,
     {
       hint: '`inxt sites`, `inxt network members` and `inxt key list` show their names.',
     },
@@ -145,7 +146,7 @@ async function recordChanges(
 ): Promise<History> {
   const { accounts = [], domains } = subjects ?? {}
   const isWhole = (domain: string): boolean => domains?.includes(domain) ?? true
-  const claims = team.claims().filter(({ name }) => isWhole(name) || accounts.length > 0)
+  const claims = team.readableClaims().filter(({ name }) => isWhole(name) || accounts.length > 0)
   const { changes, unread } = await listDnsChanges(chain, claims, accounts.length > 0 ? undefined : limit)
   const wanted = changes.filter(({ domain, by }) => isWhole(domain) || accounts.includes(by))
   return {

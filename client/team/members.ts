@@ -38,6 +38,8 @@ export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
 export interface MemberList {
   /** False for a network of release 0.3.0 until it is converted. */
   readonly isTeam: boolean
+  /** Set if the lists of sites and domains have only those of the caller. */
+  readonly isPartial?: true
   readonly sequencer: string
   readonly members: readonly ListedMember[]
   readonly invitations: readonly ListedInvitation[]
@@ -71,7 +73,13 @@ export async function listMembers({ rpc, reader, addresses }: TeamChain): Promis
     const terms = one.role === 'edge' ? { sites: sites && ('all' as const) } : { role, sites }
     return isEnded ? [] : [{ id: invitationId(one), ...one, ...terms, by: by && nameOf(roster, by) }]
   })
-  return { isTeam: roster !== undefined, sequencer: `${sequencer}`, members, invitations }
+  return {
+    isTeam: roster !== undefined,
+    ...(team?.isPartial && { isPartial: true }),
+    sequencer: `${sequencer}`,
+    members,
+    invitations,
+  }
 }
 
 /** `typed` is a name, the address of an edge, or a key. Fault input/invalid. */

@@ -214,15 +214,18 @@ export class BuiltIn implements Rpc {
     // The registry follows only confirmed blocks, so it may lack the edge that has to confirm them.
     const isEdge = ({ peer }: Caller): boolean =>
       peer !== undefined && copy.isEdge(`0x${toHex(publicKeyOf(peer))}`)
+    const readParts = {
+      chain: this,
+      addresses,
+      keys,
+      noteSignersOf,
+      untilFollowed: () => this.untilFollowed(),
+    }
     return {
       ...serve(chainApi.rpc, async ({ body, ...caller }) => {
         const { client } = caller
         const answer = await this.#answer(body, client, () =>
-          answerRead(
-            { chain: this, addresses, keys, noteSignersOf, inTurn: work => this.#inTurn(client, work) },
-            body,
-            caller,
-          ),
+          answerRead({ ...readParts, inTurn: work => this.#inTurn(client, work) }, body, caller),
         )
         const edges = this.publicUrls
         const signature = signText(key, 'rpc', rpcText(body, answer, edges))

@@ -1,5 +1,5 @@
 // Answers what clients read from the built-in chain. A network that requires keys shows strangers only a small part,
-// and keys for previews no members (preview-key-reads.ts).
+// and a caller with named sites only these (limited-reads.ts).
 
 import * as v from 'valibot'
 import { hex, parse } from '../../base/schema.ts'
@@ -11,19 +11,20 @@ import {
 } from '../../registry-contract/built-in/public-methods.ts'
 import type { RpcRequest } from '../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { teamEventsIn, teamMethod } from '../../registry-contract/io/read-team.ts'
 import { proveName } from '../../registry-contract/io/request-proof.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/rpc-endpoint.ts'
 import { createQuorumHeaders } from '../../registry-contract/sync/header-sources.ts'
-import { type Caller, type KeyCheck, notForPreviewKeys } from '../privacy/key-check.ts'
-import { eventsForKeys, isWithoutMembers } from './preview-key-reads.ts'
+import type { Caller, KeyCheck } from '../privacy/key-check.ts'
+import { LimitedReads } from './limited-reads.ts'
+import type { SignersOf } from './visible-events.ts'
 
 export interface ReadParts {
   readonly chain: Rpc
   readonly addresses: Addresses
   readonly keys: KeyCheck
-  /** Returns the signers of those notes of a site's versions which a key may see. */
-  readonly noteSignersOf: (key: string, label: string) => readonly string[]
+  readonly noteSignersOf: SignersOf
+  /** Resolves when the keys know the newest block. */
+  readonly untilFollowed: () => Promise<void>
   /** Runs work on the ledger within the caller's share. */
   readonly inTurn: (work: () => Promise<RpcAnswer>) => Promise<RpcAnswer>
 }
@@ -34,19 +35,17 @@ export async function answerRead(parts: ReadParts, request: RpcRequest, caller: 
   const read = (): Promise<RpcAnswer> => inTurn(() => chain.request(method, params))
   if (method === accessMethod) return { result: await accessOf(keys, caller) }
   if (method === nameMethod) return keys.isOn() ? inTurn(() => readName(parts, params)) : { result: null }
-  const isHeader = params[1] !== true && ['eth_getBlockByNumber', 'eth_getBlockByHash'].includes(method)
-  if (isHeader && method === 'eth_getBlockByNumber' && (await keys.isStranger(caller)))
+  if (method === 'eth_getBlockByNumber' && params[1] !== true && (await keys.isStranger(caller)))
     return withoutTransactions(await read())
   if (isPublicRead(request, addresses)) return read()
   await keys.require(caller)
-  const previewKeys = await keys.onlyPreviewKeysOf(caller)
-  if (previewKeys === undefined || isWithoutMembers(request, addresses)) return read()
-  if (isHeader) return withoutTransactions(await read())
-  if (method !== teamMethod) throw notForPreviewKeys()
-  return inTurn(async () => {
-    const team = teamEventsIn(await chain.request(teamMethod, ['latest']))!
-    return { result: { ...team, events: eventsForKeys(team.events, previewKeys, parts.noteSignersOf) } }
-  })
+  if ((await keys.viewOf(caller)) === undefined) return read()
+  // The caller may have registered a name or claimed a domain a moment ago.
+  await parts.untilFollowed()
+  const view = await keys.viewOf(caller)
+  if (view === undefined) return read()
+  const inShare: Rpc['request'] = (...asked) => inTurn(() => chain.request(...asked))
+  return new LimitedReads({ ...parts, request: inShare }, view).answer(request)
 }
 
 function withoutTransactions(answer: RpcAnswer): RpcAnswer {

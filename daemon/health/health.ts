@@ -23,6 +23,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { type LiveEdge, withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { endpointProblem, leavesDns, stalledProblem } from '../names/standing-text.ts'
+import type { View } from '../privacy/caller-view.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import { compareClocks } from './compare-clocks.ts'
 import { Ipv6Presence } from './ipv6-presence.ts'
@@ -47,6 +48,17 @@ interface Parts {
 }
 
 const noSites = { deniedSites: [], incompleteSites: [], unpaidSites: [], deniedRoots: [] }
+
+function withdrawalInView(withdrawal: Withdrawal, view: View | undefined): Withdrawal {
+  if (view === undefined) return withdrawal
+  const own = (labels: readonly string[] = []): string[] => labels.filter(label => view.sites.has(label))
+  return {
+    ...withdrawal,
+    ...noSites,
+    deniedSites: own(withdrawal.deniedSites),
+    incompleteSites: own(withdrawal.incompleteSites),
+  }
+}
 
 export class Health {
   readonly problems: Problems
@@ -96,7 +108,9 @@ export class Health {
     const { overlay } = this.#parts.network
     return serve(edgeApi.condition, async request => ({
       peer: overlay.peer,
-      withdrawal: { ...this.#published, ...((await keys.refusalOf(request)) && noSites) },
+      withdrawal: (await keys.refusalOf(request))
+        ? { ...this.#published, ...noSites }
+        : withdrawalInView(this.#published, await keys.viewOf(request)),
       now: Date.now(),
     }))
   }

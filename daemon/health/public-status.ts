@@ -3,6 +3,7 @@
 
 import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
 import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
+import type { View } from '../privacy/caller-view.ts'
 import { effectOf } from './problems.ts'
 
 /** The texts of these kinds contain names. */
@@ -77,5 +78,27 @@ export function strangersStatus(whole: EdgeStatus): EdgeStatus {
     domains: { ...status.domains, problems: [] },
     zones: { ...status.zones, problems: [] },
     certificates: { ...status.certificates, letters: [], problems: [] },
+  }
+}
+
+/** Gives a member or key with named sites the entries of the lists that concern it. */
+export function statusInView(
+  whole: EdgeStatus,
+  view: View,
+  suffix: string,
+  isOwnRoot: (root: string) => boolean,
+): EdgeStatus {
+  const { content, domains, zones, certificates } = whole
+  const isOwnHost = ({ host }: { readonly host: string }): boolean => {
+    const labels = host.split('.')
+    if (host === `${labels[0]}.${suffix}`) return view.sites.has(labels[0]!)
+    return labels.some((_, i) => view.domains.has(labels.slice(i).join('.')))
+  }
+  return {
+    ...strangersStatus(whole),
+    content: { ...content, holds: content.holds.filter(isOwnRoot) },
+    domains: { ...domains, problems: domains.problems.filter(({ domain }) => view.domains.has(domain)) },
+    zones: { ...zones, problems: zones.problems.filter(({ site }) => view.sites.has(site)) },
+    certificates: { ...certificates, letters: [], problems: certificates.problems.filter(isOwnHost) },
   }
 }

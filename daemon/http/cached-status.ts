@@ -14,14 +14,19 @@ const burstMs = 10 * reuseMsMax
 
 /** Expects `now` to be a monotonic clock in ms. */
 export function cacheStatus(status: () => EdgeStatus, now: () => number): () => Uint8Array {
-  let bytes: Uint8Array | undefined
+  return reuseResult(() => encodeJson(status()), now)
+}
+
+/** Works like `cacheStatus`, without encoding the result. */
+export function reuseResult<T>(make: () => T, now: () => number): () => T {
+  let result: T | undefined
   let untilAt = 0
   return () => {
     const startedAt = now()
-    if (bytes !== undefined && startedAt < untilAt - burstMs) return bytes
-    bytes = encodeJson(status())
+    if (result !== undefined && startedAt < untilAt - burstMs) return result
+    result = make()
     const endedAt = now()
     untilAt = Math.max(untilAt, endedAt) + Math.min(reuseMsMax, reuseFactor * (endedAt - startedAt))
-    return bytes
+    return result
   }
 }

@@ -100,6 +100,8 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
     rights: new ContentRights({ isUnlimited: () => true, blocksMax: 1 } as unknown as ContentRightsOptions),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
     isStranger: async () => false,
+    viewOf: async () => undefined,
+    isInView: () => false,
     seesDetails: () => true,
     visits: {} as VisitsOptions,
     status: () => {

@@ -7,11 +7,12 @@ import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { publicStatus, strangersStatus } from '../health/public-status.ts'
+import { publicStatus, statusInView, strangersStatus } from '../health/public-status.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
+import type { TeamPrivacy } from '../privacy/team-privacy.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
-import { cacheStatus } from './cached-status.ts'
+import { cacheStatus, reuseResult } from './cached-status.ts'
 import { createGrantCheck } from './check-grant.ts'
 import { createKeyUseRoute, type KeyUseRouteOptions } from './key-use-route.ts'
 import { createLogRoute, type LogRouteOptions } from './log-route.ts'
@@ -27,6 +28,8 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly seesDetails: SeesDetails
   readonly visits: Omit<VisitsOptions, keyof UsageRouteOptions | 'now'>
   readonly isStranger: KeyCheck['isStranger']
+  readonly viewOf: KeyCheck['viewOf']
+  readonly isInView: TeamPrivacy['isInView']
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
@@ -40,10 +43,14 @@ export function createRoutes(options: RoutesOptions): Routes {
   const status = cacheStatus(options.status, options.steadyNow)
   const reduced = cacheStatus(() => publicStatus(options.status()), options.steadyNow)
   const minimal = cacheStatus(() => strangersStatus(options.status()), options.steadyNow)
+  const whole = reuseResult(options.status, options.steadyNow)
   return {
     ...serve(edgeApi.status, async request => {
       if (options.seesDetails(request)) return status()
-      return (await options.isStranger(request)) ? minimal() : reduced()
+      if (await options.isStranger(request)) return minimal()
+      const view = await options.viewOf(request)
+      if (view === undefined) return reduced()
+      return statusInView(whole(), view, options.visits.suffix, root => options.isInView(view, root))
     }),
     ...serve(edgeApi.holders, async ({ params, client }) => {
       const cid = formatCid(parseCid(params.cid))

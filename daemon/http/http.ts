@@ -83,6 +83,8 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     status: sources.status,
     seesDetails: request => !sources.isPrivateNetwork || sources.hasLocalSecret(request),
     isStranger: caller => privacy.keys.isStranger(caller),
+    viewOf: caller => privacy.keys.viewOf(caller),
+    isInView: (view, root) => privacy.isInView(view, root),
     onStoreFull() {
       if (content.store.usage().bytesMax >= settings['store.bytesMax']) meter.count('store.full')
     },

@@ -14,7 +14,7 @@ test('a caller without a required key does not learn the failing path', async ()
         clients: { describe: () => ({ choice: {} }) },
         reputation: {},
         reachability: { failingPath: () => '/staff/payroll' },
-        keys: { isStranger: async () => isStranger },
+        keys: { isStranger: async () => isStranger, viewOf: async () => undefined },
       },
       { named: { of: none }, awaitPolicy() {} },
       (query: Uint8Array) => query,

@@ -24,7 +24,7 @@ interface Parts {
   readonly clients: EdgeSelector
   readonly reputation: Reputation
   readonly reachability: Pick<Reachability, 'failingPath'>
-  readonly keys: Pick<KeyCheck, 'isStranger'>
+  readonly keys: Pick<KeyCheck, 'isStranger' | 'viewOf'>
 }
 
 export function selectionRoutes(
@@ -56,10 +56,12 @@ export function selectionRoutes(
       const answer = explainAnswer(sources, query.name, query.client ?? client)
       // The path may be behind a password.
       const path = reachability.failingPath(label)
+      const maySee = async (): Promise<boolean> =>
+        !(await keys.isStranger(request)) && ((await keys.viewOf(request))?.sites.has(label) ?? true)
       return {
         ...answer,
         namesFrom: namesFrom(settings, network.standing),
-        failingPath: path === undefined || (await keys.isStranger(request)) ? undefined : path,
+        failingPath: path !== undefined && (await maySee()) ? path : undefined,
       }
     }),
   }

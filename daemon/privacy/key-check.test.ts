@@ -10,12 +10,13 @@ import {
   proofHeaders,
   proofsMax,
   proofText,
+  readerField,
   withdrawKeys,
 } from '../../base/io/key-proofs.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import type { Route } from '../../edge/dependencies.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
-import { Roster } from '../../registry-contract/names/roster.ts'
+import { Team } from '../../registry-contract/names/team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
@@ -36,14 +37,17 @@ function callerWith(...proofs: string[]): Caller {
 }
 
 function setUp() {
-  const [roster, ada] = [new Roster(), newKey()]
+  const [team, ada] = [new Team(), newKey()]
+  const roster = team.people
   const state = { now: 0, open: [] as string[], catchUp() {} }
   const change = (one: TeamChange) =>
     roster.apply({ kind: 'changed', change: one, by: ada.account, block: 1 })
   roster.apply({ kind: 'joined', account: ada.account, name: 'ada', block: 1 })
+  change({ kind: 'founded', administrators: [ada.account] })
   change({ kind: 'keysRequired' })
   const keys = new KeyCheck({
     roster: () => roster,
+    team: () => team,
     isEdge: peer => peer === 'edge',
     delegatesOf: () => state.open,
     isOpenInvitation: async key => state.open.includes(key),
@@ -118,26 +122,44 @@ test('the key of a domain does not read the records of another one', async () =>
   assert.match(await outcome(await proofOf('another text')), /needs a key/)
 })
 
-test('a key for previews gets neither the log of a domain nor the list of stored previews', async () => {
+test('a limited key gets only the logs of its domains, and a key for previews none', async () => {
   const { ada, change, keys } = setUp()
-  const { account, proof } = newKey()
-  change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes: ['publish-previews'] })
+  const [ci, dns] = [newKey(), newKey()]
+  const key = { kind: 'key' as const, sites: ['shop'], domains: ['a.test'] }
+  change({ ...key, account: ci.account, name: 'ci', scopes: ['publish-previews'] })
+  change({ ...key, account: dns.account, name: 'dns', scopes: ['dns'] })
   const privacy = new TeamPrivacy({ keys } as TeamPrivacyOptions)
-  const outcome = (definition: Route['definition'], ...proofs: string[]): Promise<string> => {
+  const outcome = (definition: Route['definition'], params: object, ...proofs: string[]): Promise<string> => {
     const { route } = privacy.guard({
       route: { definition, answer: async () => ({ status: 200, text: '' }) },
     })
-    const request = { ...callerWith(...proofs), params: {} } as Parameters<Route['answer']>[0]
+    const request = { ...callerWith(...proofs), params } as Parameters<Route['answer']>[0]
     return route!.answer(request).then(
       () => 'reads',
       error => error.message,
     )
   }
-  for (const route of [domainApi.read, domainApi.excerpt, domainApi.proof, peerApi.copies]) {
-    assert.match(await outcome(route, proof), /a key for previews may not read/)
-    assert.equal(await outcome(route, proof, ada.proof), 'reads')
+  const [own, other] = [{ domain: 'a.test' }, { domain: 'b.test' }]
+  for (const route of [domainApi.read, domainApi.excerpt, domainApi.proof]) {
+    assert.match(await outcome(route, own, ci.proof), /a key for previews may not read/)
+    assert.equal(await outcome(route, own, dns.proof), 'reads')
+    assert.equal(await outcome(route, other, dns.proof), 'the key dns has no right to b.test')
+    assert.equal(await outcome(route, other, ci.proof, ada.proof), 'reads')
   }
-  assert.equal(await outcome(peerApi.storeCopies, proof), 'reads')
+  assert.match(await outcome(peerApi.copies, {}, dns.proof), /no right to the lists of all sites/)
+  assert.match((await keys.refusalOfChain(callerWith(dns.proof)))!.what, /no right to the whole chain/)
+  assert.equal(await keys.refusalOfChain(callerWith(ada.proof)), undefined)
+})
+
+test('a caller can ask for a narrower view, and never for a wider one', async () => {
+  const { ada, change, keys } = setUp()
+  const { account, proof } = newKey()
+  change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes: ['logs'] })
+  const sitesOf = async (caller: Caller, reader: string) =>
+    (await keys.viewOf({ ...caller, fields: [...caller.fields, [readerField, reader]] }))?.sites
+  assert.deepEqual(await sitesOf(callerWith(ada.proof), account), new Set(['shop']))
+  assert.deepEqual(await sitesOf(callerWith(proof), ada.account), new Set(['shop']))
+  assert.deepEqual(await sitesOf(callerWith(), ada.account), new Set())
 })
 
 test('a process with many keys offers its first and its newest ones', async t => {

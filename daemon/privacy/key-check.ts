@@ -3,35 +3,24 @@
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { proofField, proofsMax, proofText } from '../../base/io/key-proofs.ts'
+import { proofField, proofsMax, proofText, readerField } from '../../base/io/key-proofs.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
 import { endedLinkText, newLinkHint } from '../../registry-contract/names/devices.ts'
-import {
-  endOfKey,
-  endOfMember,
-  isPreviewKey,
-  isRevokedDevice,
-  nameOf,
-} from '../../registry-contract/names/rights.ts'
+import { endOfKey, endOfMember, isRevokedDevice, nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { isSignedByKey } from '../../resolver/changes/change-key.ts'
-
-/** A key of `inxt key dns add`. */
-export interface DomainKey {
-  readonly id: string
-  readonly domain: string
-  readonly owner: string
-}
+import { type DelegatesOf, type DomainKey, notForLimited, type View, viewOfKeys } from './caller-view.ts'
 
 export interface KeyCheckOptions {
   /** Returns undefined unless the network is a private team. */
   readonly roster: () => Roster | undefined
+  readonly team: () => Team
   readonly isEdge: (peer: string) => boolean
-  /** Returns the present deploy keys of a site. */
-  readonly delegatesOf: (label: string) => readonly string[]
+  readonly delegatesOf: DelegatesOf
   readonly isOpenInvitation: (key: string) => Promise<boolean>
   /** Returns why the key is not valid, or undefined. */
   readonly refusalOfDomainKey: (key: DomainKey) => string | undefined
@@ -67,17 +56,6 @@ const hints = {
     'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY. ' +
     'On a server, use sudo. Release 0.4.0 sends no key, and must be upgraded.',
 }
-
-const previewKeyRefusal: Refusal = {
-  what: 'a key for previews may not read the members, history or other previews of the team',
-  hint: 'Use the key of a member.',
-}
-
-export const notForPreviewKeys = (): Fault =>
-  new Fault('access/denied', previewKeyRefusal.what, {
-    meaning: 'Such a key sees only its own sites.',
-    hint: previewKeyRefusal.hint,
-  })
 
 export class KeyCheck {
   readonly #options: KeyCheckOptions
@@ -117,29 +95,40 @@ export class KeyCheck {
     return this.#options.roster() !== undefined && (await this.validKeysOf(caller)).length > 0
   }
 
-  /** Returns a test for the domains whose records the caller may read. Fault net/limited. */
-  async zonesReadableBy(caller: Caller): Promise<(domain: string) => boolean> {
-    if (this.#needsNoKey(caller)) return () => true
-    const roster = this.#options.roster()!
-    const valid = await this.validKeysOf(caller)
-    return domain =>
-      valid.some(key => (typeof key === 'string' ? !isPreviewKey(roster, key) : key.domain === domain))
+  /** Returns undefined if the caller may see everything. A stranger's view is empty. Fault net/limited. */
+  async viewOf(caller: Caller): Promise<View | undefined> {
+    if (!this.isOn()) return undefined
+    const { team, delegatesOf } = this.#options
+    const keys = this.#needsNoKey(caller) ? undefined : await this.validKeysOf(caller)
+    const own = keys && viewOfKeys(team(), keys, delegatesOf)
+    const reader = fieldValue(caller.fields, readerField)
+    return own ?? (reader === undefined ? undefined : viewOfKeys(team(), [reader], delegatesOf))
   }
 
-  /** Returns the caller's valid keys if all of them are keys for previews. Fault net/limited. */
-  async onlyPreviewKeysOf(caller: Caller): Promise<string[] | undefined> {
-    if (this.#needsNoKey(caller)) return undefined
-    const roster = this.#options.roster()!
-    const isForPreviews = (key: string | DomainKey): key is string =>
-      typeof key === 'string' && isPreviewKey(roster, key)
-    if (![...this.#signersOf(caller)].some(isForPreviews)) return undefined
-    const valid = await this.validKeysOf(caller)
-    return valid.every(isForPreviews) ? valid : undefined
+  /** Returns the caller's view if it fails the test, also with the newest changes. Faults: net/*. */
+  async viewWithout(caller: Caller, isShown: (view: View) => boolean): Promise<View | undefined> {
+    const lacking = async (): Promise<View | undefined> => {
+      const view = await this.viewOf(caller)
+      return view === undefined || isShown(view) ? undefined : view
+    }
+    if ((await lacking()) === undefined) return undefined
+    await this.#options.catchUp()
+    return lacking()
+  }
+
+  /** Returns a test for the domains whose records the caller may read. Fault net/limited. */
+  async zonesReadableBy(caller: Caller): Promise<(domain: string) => boolean> {
+    const view = await this.viewOf(caller)
+    return domain => view === undefined || view.zones.has(domain)
   }
 
   /** As `refusalOf`, for a copy of the whole chain. */
   async refusalOfChain(caller: Caller): Promise<Refusal | undefined> {
-    return (await this.refusalOf(caller)) ?? ((await this.onlyPreviewKeysOf(caller)) && previewKeyRefusal)
+    const refusal = await this.refusalOf(caller)
+    const view = refusal === undefined ? await this.viewOf(caller) : undefined
+    if (view === undefined) return refusal
+    const { message, hint } = notForLimited(view, 'the whole chain')
+    return { what: message, hint }
   }
 
   /** With `domain`, the key of another domain does not count. Faults: access/denied, net/limited, net/unreachable. */

@@ -8,10 +8,10 @@ import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { Network } from '../live-network.ts'
+import type { DomainKey } from './caller-view.ts'
 import { openConfirmations } from './confirm-uploads.ts'
 import { ContentRights } from './content-rights.ts'
 import { refuseForeignVersions } from './foreign-versions.ts'
-import type { DomainKey } from './key-check.ts'
 import type { VersionVisibility } from './version-visibility.ts'
 
 interface Parts {

@@ -47,6 +47,7 @@ export function openPrivacy({
   const isEdge = (peer: string): boolean => network.registered().some(edge => edge.peer === peer)
   const keys = new KeyCheck({
     roster,
+    team: () => network.team(),
     isEdge,
     delegatesOf(label) {
       const name = network.name(label)

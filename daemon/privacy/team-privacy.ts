@@ -5,12 +5,12 @@
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import { domainStateApi } from '../../base/api/domain-states.ts'
 import { domainApi } from '../../base/api/domains.ts'
-import { peerApi } from '../../base/api/peers.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { warmupCid } from '../../content/fetch/connection-warmup.ts'
-import type { Privacy, Route, Routes, Site } from '../../edge/dependencies.ts'
+import type { Privacy, Route, RouteRequest, Routes, Site } from '../../edge/dependencies.ts'
 import { canonicalCid } from '../../edge/gateway/cid-host-names.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
@@ -22,8 +22,16 @@ import {
 } from '../../registry-contract/signed/preview-link.ts'
 import { decodeGrant, signerOf, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
+import {
+  type DomainKey,
+  isOwnKeyLog,
+  notForLimited,
+  notForPreviewKeys,
+  outsideView,
+  type View,
+} from './caller-view.ts'
 import type { ContentRights } from './content-rights.ts'
-import { type Caller, type DomainKey, type KeyCheck, notForPreviewKeys } from './key-check.ts'
+import type { Caller, KeyCheck } from './key-check.ts'
 import type { VersionUse, VersionVisibility } from './version-visibility.ts'
 
 export interface TeamPrivacyOptions {
@@ -51,11 +59,7 @@ type Preview = Pick<VersionUse, 'label' | 'by'>
 
 const signaturesMax = 2000
 
-/** The log of a domain names the members who changed it, and the list of copies has the previews of all sites. */
-const isWithheldFromPreviewKeys = ({ method, path }: Route['definition']): boolean =>
-  [domainApi.read, domainApi.excerpt, domainApi.proof, peerApi.copies].some(
-    route => route.method === method && route.path === path,
-  )
+const zonePaths: readonly string[] = [domainApi.read.path, domainApi.excerpt.path, domainApi.proof.path]
 
 const onlyForTeam = (): Fault =>
   new Fault('access/denied', 'this private network gives that only to its team', {
@@ -128,9 +132,7 @@ export class TeamPrivacy implements Privacy {
     const guarded = ({ definition, answer }: Route): Route => ({
       definition,
       answer: async request => {
-        if (definition.needsKey) await this.keys.require(request, request.params['domain'])
-        if (isWithheldFromPreviewKeys(definition) && (await this.keys.onlyPreviewKeysOf(request)))
-          throw notForPreviewKeys()
+        if (definition.needsKey) await this.#requireKey(definition, request)
         if (definition.isForTeam && !this.isUnlimited(request)) {
           const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
           if (!this.#options.may(key, 'previews', name) && !this.#options.may(key, 'publish-previews', name))
@@ -142,6 +144,29 @@ export class TeamPrivacy implements Privacy {
     const isOpen = ({ definition }: Route): boolean => !definition.isForTeam && !definition.needsKey
     const all = Object.entries(routes)
     return Object.fromEntries(all.map(([key, one]) => [key, isOpen(one) ? one : guarded(one)]))
+  }
+
+  /** A route that names neither a domain nor a site concerns all of them. Faults: access/denied, net/*. */
+  async #requireKey({ path }: Route['definition'], request: RouteRequest): Promise<void> {
+    const { domain, label } = request.params
+    await this.keys.require(request, domain)
+    // DNS shows these states to anybody.
+    if (path === domainStateApi.states.path) return
+    const isZone = zonePaths.includes(path)
+    const view = await this.keys.viewWithout(request, one => {
+      if (domain === undefined) return one.sites.has(label ?? '')
+      return (isZone ? one.zones : one.domains).has(domain) || isOwnKeyLog(one, domain)
+    })
+    if (view === undefined) return
+    if (isZone && view.isForPreviews) throw notForPreviewKeys()
+    const subject = domain ?? label
+    throw subject === undefined ? notForLimited(view, 'the lists of all sites') : outsideView(view, subject)
+  }
+
+  /** Whether the root is a live or earlier version of one of the caller's sites. */
+  isInView({ sites }: View, root: string): boolean {
+    const uses = this.#options.versions.usesOf(root)
+    return uses.some(({ label, kind }) => sites.has(label) && !kind.endsWith('preview'))
   }
 
   async accessTo(

@@ -16,6 +16,7 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { readAs } from '../../base/io/key-proofs.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { Dashboard } from '../../daemon/admin/admin.ts'
 import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
@@ -78,15 +79,19 @@ export function createDashboard(
   }
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {
-    const { method, target, receivedAt: now } = request
-    const url = new URL(target, 'http://localhost')
+    const url = new URL(request.target, 'http://localhost')
+    if (!options.isTeamAddress || signInPaths.includes(url.pathname)) return answer(request, url)
+    const limitedMember = await visitor.requireMember(request)
+    if (localPaths.includes(url.pathname))
+      throw new Fault('access/denied', `${url.pathname} is not served at the address of a team.`)
+    // This process reads with the key of its edge.
+    return readAs(limitedMember, () => answer(request, url))
+  }
+
+  const answer = async (request: IngressRequest, url: URL): Promise<IngressResponse> => {
+    const { method, receivedAt: now } = request
     const { pathname } = url
     const parameters = Object.fromEntries(url.searchParams)
-    if (options.isTeamAddress && !signInPaths.includes(pathname)) {
-      await visitor.requireMember(request)
-      if (localPaths.includes(pathname))
-        throw new Fault('access/denied', `${pathname} is not served at the address of a team.`)
-    }
     if (method === 'GET' || method === 'HEAD') {
       const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file

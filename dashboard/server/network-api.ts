@@ -3,6 +3,7 @@
 import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { currentReader } from '../../base/io/key-proofs.ts'
 import { browserUrl } from '../../cli/commands/publication-options.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { siteLabel } from '../../cli/project.ts'
@@ -42,7 +43,8 @@ const keptMs = 1000
 export class NetworkAnswers {
   readonly #findNetwork: () => Promise<Network>
   readonly #options: DashboardOptions
-  #asked: { readonly at: number; readonly overview: Promise<NetworkOverview> } | undefined
+  /** By the account whose view they show. */
+  readonly #asked = new Map<string | undefined, { at: number; overview: Promise<NetworkOverview> }>()
 
   constructor(findNetwork: () => Promise<Network>, options: DashboardOptions) {
     this.#findNetwork = findNetwork
@@ -52,12 +54,14 @@ export class NetworkAnswers {
   edges(now: number): Promise<NetworkOverview> {
     // An edge reveals the names and paths behind its problems for its local secret, which this process may have.
     const shown = this.#options.isTeamAddress ? publicStatus : undefined
-    if (this.#asked === undefined || now - this.#asked.at > keptMs)
-      this.#asked = {
-        at: now,
-        overview: this.#findNetwork().then(network => networkOverview(network, shown)),
-      }
-    return this.#asked.overview
+    for (const [reader, { at }] of this.#asked) if (now - at > keptMs) this.#asked.delete(reader)
+    const reader = currentReader()
+    const asked = this.#asked.get(reader) ?? {
+      at: now,
+      overview: this.#findNetwork().then(network => networkOverview(network, shown)),
+    }
+    this.#asked.set(reader, asked)
+    return asked.overview
   }
 
   async why(query: { readonly name?: string; readonly client?: string }): Promise<WhyResponse> {

@@ -4,6 +4,7 @@
 import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { readAs } from '../../base/io/key-proofs.ts'
 import { findNetwork, openChainFor } from '../../cli/open-chain.ts'
 import { siteLabel } from '../../cli/project.ts'
 import { addressesOf, type Network } from '../../client/network-profile.ts'
@@ -66,7 +67,8 @@ export class VisitorRoutes implements AsyncDisposable {
     this.#options = options
     // Uploads at the address of a team take the disk of a server.
     this.#folders = new ReceivedFolders(options.isTeamAddress ? { bytesMax: 5e8 } : {})
-    this.#signIn = new SignIn(() => readMembership(options))
+    // All visitors share the list of members.
+    this.#signIn = new SignIn(() => readAs(undefined, () => readMembership(options)))
     this.#onAction = onAction
     // A key in the page signs only during an action, so these two reads are actions too.
     this.#actions = {
@@ -76,9 +78,12 @@ export class VisitorRoutes implements AsyncDisposable {
     }
   }
 
-  /** Faults: wallet/refused, chain/*. */
-  async requireMember({ fields, receivedAt }: IngressRequest): Promise<void> {
-    await this.#signIn.memberOf(fieldValue(fields, 'authorization'), receivedAt, sharedMs)
+  /** Returns the member's account if it is limited to named sites. Faults: wallet/refused, chain/*. */
+  async requireMember({ fields, receivedAt }: IngressRequest): Promise<string | undefined> {
+    const authorization = fieldValue(fields, 'authorization')
+    const { address } = await this.#signIn.memberOf(authorization, receivedAt, sharedMs)
+    const rights = await this.#signIn.rightsOf(authorization, receivedAt, sharedMs)
+    return rights?.sites === 'all' ? undefined : address
   }
 
   /** Returns the key with which a request reads what a team keeps private. */

@@ -6,7 +6,10 @@ import { Team, type TeamEvent } from '../names/team.ts'
 import { readOpenTeams } from './read-open-teams.ts'
 import type { Rpc, RpcAnswer } from './rpc-endpoint.ts'
 
-/** Parameters: a tag for the last block to read, and the `hash` of an earlier answer. */
+/**
+ * Parameters: a tag for the last block to read, the `hash` of an earlier answer, and a domain. The edge refuses if it
+ * would leave out the claims to that domain.
+ */
 export const teamMethod = 'inxt_teamEvents'
 
 export interface TeamEvents {
@@ -14,6 +17,8 @@ export interface TeamEvents {
   readonly from: number
   readonly hash: string | undefined
   readonly events: readonly TeamEvent[]
+  /** Set if the caller gets only the events of its own sites and domains. */
+  readonly ownDomains?: readonly string[]
 }
 
 /** Returns undefined for the answer of an edge of release 0.3.0. Fault chain/unreachable. */
@@ -31,9 +36,10 @@ export async function readTeam(
   rpc: Pick<Rpc, 'request' | 'call'>,
   { builtIn, contracts }: Addresses,
   owners: readonly string[] = [],
+  domain?: string,
 ): Promise<Team | undefined> {
   const contract = contracts.TeamRegistry?.address
   if (contract !== undefined && owners.length > 0) return readOpenTeams({ rpc, contract }, owners)
-  const found = builtIn && teamEventsIn(await rpc.request(teamMethod, ['latest']))
-  return found && new Team(found.events)
+  const found = builtIn && teamEventsIn(await rpc.request(teamMethod, ['latest', null, domain ?? null]))
+  return found && new Team(found.events, found.ownDomains)
 }

@@ -49,14 +49,22 @@ export class Team {
   /** The list outlasts a claim, because its log of changes does. */
   readonly #signers = new Map<string, readonly string[]>()
   #sorted: readonly ClaimEntry[] | undefined
+  readonly #ownDomains: ReadonlySet<string> | undefined
 
-  constructor(events: readonly TeamEvent[] = []) {
+  /** With `ownDomains`, the events are those that a member or key with named sites gets. */
+  constructor(events: readonly TeamEvent[] = [], ownDomains?: readonly string[]) {
+    this.#ownDomains = ownDomains && new Set(ownDomains)
     for (const event of events) this.apply(event)
   }
 
   /** Returns the team of the names that an account owns. A private network is one team, once it has converted. */
   rosterOf(_owner?: string): Roster | undefined {
     return this.#roster.founding && this.#roster
+  }
+
+  /** Whether other sites, their domains and their keys are left out. */
+  get isPartial(): boolean {
+    return this.#ownDomains !== undefined
   }
 
   /** Roster with the members' names, available even before a conversion. */
@@ -98,6 +106,11 @@ export class Team {
   claims(): readonly ClaimEntry[] {
     const textOf = ({ name, owner }: ClaimEntry): string => `${name}\0${owner}`
     return (this.#sorted ??= [...this.#claims.values()].sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1)))
+  }
+
+  /** A partial team also has the claims above and below the reader's domains, whose records the edges withhold. */
+  readableClaims(): readonly ClaimEntry[] {
+    return this.claims().filter(({ name }) => this.#ownDomains?.has(name) ?? true)
   }
 
   apply(event: TeamEvent): void {

@@ -25,12 +25,6 @@ const triesAll = process.env['INXT_RIGHTS'] === 'all'
 const routes = (await apiTables()).flatMap(table => table.routes)
 
 /** A refusal names its cause. */
-const withheldFromPreviews = [
-  'POST /inxt/domains/<domain>/read',
-  'POST /inxt/domains/<domain>/excerpt',
-  'POST /inxt/domains/<domain>/proof',
-  'GET /inxt/copies',
-]
 const refusal = new RegExp(
   [
     'is a viewer|has no right to|was removed|is neither a member nor a key|is not an administrator',
@@ -228,12 +222,16 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     for (const caller of callers.all.filter(({ name }) => triesAll || some.includes(name))) {
       const isValid = !ended.includes(caller.name)
       const isForPreviews = /^key-scope-.*previews$/.test(caller.name)
+      const isOfAnotherSite = caller.name.endsWith('of-another-site')
+      const isLimited = /^key-|-site$|^device$/.test(caller.name)
       for (const route of routes) {
         const root = administratorPaths[route.path]
         if (!root && !route.needsKey && route.path !== '/inxt/chain/rpc') continue
         const found = (await tryWithKey(place, route, caller, root)) ?? 'allowed'
-        const isWithheld = isForPreviews && withheldFromPreviews.includes(`${route.method} ${route.path}`)
-        const isAllowed = root ? caller.name === 'administrator' : isValid && !isWithheld
+        // The name in the path is `shop`, which is no domain.
+        const isOwn = route.path.includes('<label>') && !isOfAnotherSite
+        const isShown = !isLimited || isOwn || ['/inxt/chain/rpc', '/inxt/domain-states'].includes(route.path)
+        const isAllowed = root ? caller.name === 'administrator' : isValid && isShown
         assert.match(found, isAllowed ? /^allowed$/ : refusal, `${route.path} for ${caller.name}: ${found}`)
       }
       for (const line of [
@@ -242,6 +240,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
       ]) {
         const { code, stderr } = await callers.run(caller, line)
         if (isForPreviews && line !== 'sites') assert.match(stderr, /a key for previews may not read/)
+        else if (isOfAnotherSite && line.includes('shop.test')) assert.match(stderr, refusal)
         else
           assert.ok(
             isValid ? code === 0 : code !== 0 && refusal.test(stderr),
@@ -282,7 +281,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     ])
       assert.ok(seen.includes(what), `${what} is missing in:\n${seen}`)
     assert.match(await history('viewer', 'scope-publish-previews'), /published a preview/)
-    assert.doesNotMatch(await history('viewer-of-another-site', 'shop'), /published a preview|deleted/)
+    assert.doesNotMatch(await history('viewer-of-another-site', 'publisher'), /shop|spare/)
   })
 
   for (const hasScopes of [false, true])

@@ -10,11 +10,13 @@ import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
+import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
+import { findEdges, openChainFor } from '../../cli/open-chain.ts'
 import { edgeSettings } from '../../cli/read-edge-settings.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
@@ -30,6 +32,7 @@ import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { buildFixture } from '../../content/dag/testing-dags.ts'
 import { strangersStatus } from '../../daemon/health/public-status.ts'
 import { dashboardOfEdge } from '../../dashboard/server/edge-dashboard.ts'
+import { startDashboard } from '../../dashboard/server/start.ts'
 import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { openSiteGateway } from '../../local-resolver/io/site-gateway.ts'
@@ -42,6 +45,7 @@ import { sealEnvelope } from '../../registry-contract/built-in/signatures.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { allSites, trialRoot, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
@@ -418,6 +422,131 @@ describe('a stranger at a private network', () => {
     for (const edge of network.edges)
       assert.equal((await visit(`http://shop.${network.suffix}/`, {}, edge)).text, 'start page')
     assert.equal((await network.json<Publication>('gus', 'rollback shop')).root, own.root)
+  })
+
+  test('a member of one site finds no other site or domain, in any command or answer of an edge', async () => {
+    const [site, domain] = [marker, `${marker}.test`]
+    await writeFile(join(network.folder, 'copy/index.html'), 'of another site')
+    const { root } = await network.json<Publication>('ada', `publish copy ${site}`)
+    await network.json('ada', `domain claim ${domain} ${site} --cname --yes`)
+    await network.json('ada', `key new ${marker} --site ${site} --yes`)
+    await network.json('ada', `key new both --site ${site} --site shop --yes`)
+    await network.json('server', `network invite viewer --site ${site} --data ${network.edges[0]!.data}`)
+    await network.json('gus', 'domain claim shop.test shop --cname --yes')
+    await network.json('gus', 'domain dns add shop.test a TXT own')
+    assert.ok(
+      (await network.json<{ tsig?: object }>('gus', 'key new dns --site shop --scope dns --yes')).tsig,
+    )
+
+    await using chain = await openChainFor({ data: network.edges[0]!.data })
+    const { contracts, suffixNode, builtIn } = chain.addresses
+    const [node, hash] = [childNode(suffixNode, site), domainHash(domain)!]
+    const hashes = [node, hash, contenthashOf(parseCid(root))].map(one => one.slice(2))
+    const foreign = new RegExp([marker, Buffer.from(marker).toString('hex'), root, ...hashes].join('|'))
+    assert.match(JSON.stringify(await network.json('ada', 'network history')), foreign)
+    for (const [line, own] of [
+      ['network history --limit 1000', /published shop.*registered shop/],
+      ['network history ada', /made the key both for shop,/],
+      ['network history shop.test', /changed the records of shop\.test/],
+      ['network members', /"ada"/],
+      ['sites', /shop\.test/],
+      ['domain list', /shop\.test/],
+      ['key list', /"both"/],
+      ['status', /"holds":\["baf/],
+    ] as const) {
+      const output = JSON.stringify(await network.json('gus', line))
+      assert.match(output, own, line)
+      assert.doesNotMatch(output, foreign, line)
+    }
+    for (const line of [`domain dns list ${domain}`, `domain release ${domain} --yes`])
+      assert.match((await network.run('gus', line)).stderr, /gus has no right to marker/, line)
+
+    const key = JSON.parse(await readFile(globSync(join(network.folder, 'gus/inxt/members/*'))[0]!, 'utf8'))
+    const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
+    const headers = { [proofField]: await wallet.sign(proofText(keyText(processKey()))) }
+    const askAsGus = (path: string, body?: object) =>
+      until(`${path} is within its rate`, 30_000, async () => {
+        const sent = body ? { method: 'POST' as const, body: JSON.stringify(body) } : {}
+        const options = { ...sent, headers, bytesMax: 1e8, totalMs: 30_000 }
+        const answer = await requestEdge(parseEdgeUrls(chain.rpc.url)[0]!, path, options)
+        return answer.status === 429 ? undefined : { status: answer.status, text: `${answer.body}` }
+      })
+    const call = ([method, ...params]: readonly unknown[]) =>
+      askAsGus('/inxt/chain/rpc', { id: 1, method, params })
+    const height = Number(await chain.rpc.call('eth_blockNumber', []))
+    const members = (await readTeam(chain.rpc, chain.addresses))!.people.members()
+    const newest = { senders: [], subjects: [], before: height + 1, count: 100 }
+    const answers: string[] = []
+    for (const request of [
+      ['inxt_teamEvents', 'latest'],
+      ['eth_getLogs', { fromBlock: '0x0' }],
+      ['eth_getLogs', { fromBlock: '0x0', topics: [null, [node, hash]] }],
+      ['inxt_newestTransactions', newest],
+      ['inxt_newestTransactions', { ...newest, senders: members.map(({ account }) => account) }],
+      ['inxt_newestTransactions', { ...newest, subjects: [node, hash] }],
+      ['eth_call', { to: builtIn!.members, data: selector('members()') }],
+      ...Array.from({ length: height + 1 }, (_, i) => [
+        'eth_getBlockByNumber',
+        `0x${i.toString(16)}`,
+        i % 2 > 0,
+      ]),
+    ]) {
+      const { status, text } = await call(request)
+      assert.equal(status, 200, text)
+      answers.push(text)
+    }
+    const transactions = answers.join().matchAll(/(?:"transactionHash":|"transactions":\[)"(0x\w{64})"/g)
+    for (const transaction of new Set(Array.from(transactions, match => match[1])))
+      for (const method of ['eth_getTransactionByHash', 'eth_getTransactionReceipt'])
+        answers.push((await call([method, transaction])).text)
+    for (const { method, path } of (await apiTables()).flatMap(table => table.routes))
+      if (method === 'GET' && !path.includes('<')) answers.push((await askAsGus(path)).text)
+    for (const answer of answers) assert.doesNotMatch(answer, foreign)
+    assert.match(answers.join(), /"blockNumber":"0x0"/)
+    const lastTwo = await call(['inxt_newestTransactions', { ...newest, count: 2 }])
+    assert.equal(JSON.parse(lastTwo.text).result.length, 2)
+
+    const { NameRegistry: names, DomainClaims: claims } = contracts
+    const { account: owner } = members.find(({ name }) => name === 'ada')!
+    for (const refused of [
+      call(['eth_getLogs', { fromBlock: '0x0', topics: [null, node] }]),
+      call(['eth_getProof', names.address, ['0x0'], 'latest']),
+      call(['eth_call', { to: names.address, data: selector('record(bytes32)') + node.slice(2) }, '0x1']),
+      call(['eth_call', { to: claims.address, data: '0x' }]),
+      call(['inxt_latestLogs', claims.address, [hash]]),
+      askAsGus(`/inxt/domains/${domain}/read`, { owner, known: [] }),
+      askAsGus(`/inxt/domains/${domain}`),
+      askAsGus(`/inxt/names/${site}/changes`),
+      askAsGus('/inxt/registry'),
+    ])
+      assert.match((await refused).text, /gus has no right to/)
+
+    // The dashboard at the address of the team has the key of its edge.
+    const options = { data: network.edges[0]!.data, isTeamAddress: true }
+    const server = await startDashboard({ address: '127.0.0.1', port: 0 }, () => findEdges(options), options)
+    stack.defer(() => server.close(0))
+    const page = async (path: string, token: string, body?: object): Promise<string> => {
+      const answer = await fetch(`http://127.0.0.1:${server.port}${path}`, {
+        headers: { authorization: `Bearer ${token}` },
+        signal: AbortSignal.timeout(60_000),
+        ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      })
+      return answer.text()
+    }
+    const { nonce, text } = JSON.parse(await page('/sign-in/text', '', { address: wallet.address }))
+    const { token } = JSON.parse(await page('/sign-in', '', { nonce, signature: await wallet.sign(text) }))
+    for (const [path, own, body] of [
+      [`/sites?owner=${owner}`, /"shop"/],
+      [`/site-page?owner=${owner}`, /"shop"/],
+      ['/site?name=shop', /"versions":\[\{/],
+      ['/visitor', /the key both/],
+      ['/network', /"edges"/],
+      ['/do/operation', /"gus"/, { name: 'member.list', input: {} }],
+    ] as const) {
+      const shown = await page(path, token, body)
+      assert.match(shown, own, path)
+      assert.doesNotMatch(shown, foreign, path)
+    }
   })
 
   test('a key for previews sees its own previews, and neither those of others nor the members', async () => {

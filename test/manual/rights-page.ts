@@ -42,7 +42,7 @@ ${table(verdicts)}
   right for all sites, or for that domain.
 - Content belongs to its site. Such a member or key reads and publishes only the versions of its sites, public versions,
   and files that it has uploaded. A CID gives no right.
-  [Hashes and some lists](../operating/private-network.md#content-belongs-to-its-site) stay visible.
+  Lists and the history [leave out other sites](../operating/private-network.md#content-belongs-to-its-site).
 - A key with only the scope \`publish-previews\` sees its own previews, and the live and earlier versions of its sites.
 - A key has at most the present rights of its maker. Its maker, administrators and the key itself can revoke it.
 - A key that has expired, was revoked or whose maker was removed has no right. Nor has a removed member.

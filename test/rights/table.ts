@@ -264,7 +264,7 @@ export const rights: readonly Right[] = [
 
 /** The other commands that take a key, or belong to `inxt network`. The test fails for one that is in neither list. */
 export const otherCommands = {
-  'Every member and valid key can read this.': [
+  'Every member and valid key can read this for its own sites and domains.': [
     'sites',
     'domain list',
     'domain check',

@@ -45,7 +45,7 @@ export async function nameShow(typed: string, options: AccountOptions & { json: 
   let unread: Fault | undefined
   const changes = await nameHistory(rpc, addresses, node, changesShown, blocksOf).catch(
     (error): NameChange[] => {
-      if (!isFault(error, 'chain/unreachable')) throw error
+      if (!isFault(error, 'chain/unreachable') && !isFault(error, 'access/denied')) throw error
       unread = error
       return []
     },

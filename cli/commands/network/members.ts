@@ -33,6 +33,7 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
     ]),
   )
   terminal.line()
+  if (list.isPartial) terminal.line('  Sites that you have no right to are not shown.\n')
   if (invitations.length === 0) return
   terminal.table(
     ['invitation', 'role', 'valid until', 'uses left', ...inTeam('made by', 'sites')],

@@ -3,14 +3,14 @@
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
-import { teamEventsIn, teamMethod } from '../../io/read-team.ts'
+import { type TeamEvents, teamEventsIn, teamMethod } from '../../io/read-team.ts'
 import type { Rpc } from '../../io/rpc-endpoint.ts'
 import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
 import { domainHash, noSite } from '../../names/domain-claims.ts'
 import { domainOfSpelling } from '../../names/domain-spelling.ts'
 import { deviceNameOf, nameOf } from '../../names/rights.ts'
 import type { RosterEvent } from '../../names/roster.ts'
-import { Team, type TeamEvent } from '../../names/team.ts'
+import { Team } from '../../names/team.ts'
 import type { Sites, TeamChange, TeamRole } from '../../names/team-change.ts'
 import { scopesKey } from '../../signed/access-rules.ts'
 import { addressAt, argumentsOf, numberAt, selector, textAt, wordAt } from '../call-data.ts'
@@ -46,10 +46,10 @@ export class ChainHistory {
   readonly #addresses: Addresses
   readonly #domains: ReadonlyMap<string | undefined, string>
 
-  private constructor(rpc: Pick<Rpc, 'request'>, addresses: Addresses, events: readonly TeamEvent[]) {
+  private constructor(rpc: Pick<Rpc, 'request'>, addresses: Addresses, { events, ownDomains }: TeamEvents) {
     this.#rpc = rpc
     this.#addresses = addresses
-    this.team = new Team(events)
+    this.team = new Team(events, ownDomains)
     this.claims = events.flatMap(event => {
       if (event.kind === 'claimed') return { name: event.name, site: event.site }
       if (event.kind !== 'changed' || event.change.kind !== 'domainsAdded') return []
@@ -65,7 +65,7 @@ export class ChainHistory {
         hint: '`inxt history` lists the versions of a site, and `inxt domain dns history` the changes of a domain.',
       })
     const found = teamEventsIn(await rpc.request(teamMethod, ['latest']))
-    if (found !== undefined) return new ChainHistory(rpc, addresses, found.events)
+    if (found !== undefined) return new ChainHistory(rpc, addresses, found)
     throw new Fault('edge/failed', 'the edge runs release 0.3.0, which cannot list the changes of a network')
   }
 

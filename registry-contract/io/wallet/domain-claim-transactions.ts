@@ -65,9 +65,9 @@ export function inheritedClaimCall({ builtIn }: Addresses, claim: ClaimEntry, si
   return { to: builtIn!.members, data: claimChangeData(claim, site) }
 }
 
-/** Valid claims to `domain`, by owner. Faults: `chain/unreachable`, `bytes/malformed`. */
+/** Valid claims to `domain`, by owner. Faults: `access/denied`, `chain/unreachable`, `bytes/malformed`. */
 export async function claimsOn(rpc: Rpc, addresses: Addresses, domain: string): Promise<ClaimEntry[]> {
-  const team = await readTeam(rpc, addresses)
+  const team = await readTeam(rpc, addresses, [], domain)
   if (team !== undefined) return team.claims().filter(({ name }) => name === domain)
   return claimsIn(rpc, addresses, [null, domainHash(domain)!])
 }
