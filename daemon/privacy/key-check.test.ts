@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
 import { domainApi } from '../../base/api/domains.ts'
+import { healthApi } from '../../base/api/health.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import { fromHex } from '../../base/bytes.ts'
 import {
@@ -140,7 +141,7 @@ test('a limited key gets only the logs of its domains, and a key for previews no
     )
   }
   const [own, other] = [{ domain: 'a.test' }, { domain: 'b.test' }]
-  for (const route of [domainApi.read, domainApi.excerpt, domainApi.proof]) {
+  for (const route of [domainApi.read, domainApi.excerpt, domainApi.proof, healthApi.ofDomain]) {
     assert.match(await outcome(route, own, ci.proof), /a key for previews may not read/)
     assert.equal(await outcome(route, own, dns.proof), 'reads')
     assert.equal(await outcome(route, other, dns.proof), 'the key dns has no right to b.test')

@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
 import { domainStateApi } from '../../base/api/domain-states.ts'
 import { domainApi } from '../../base/api/domains.ts'
+import { healthApi } from '../../base/api/health.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { warmupCid } from '../../content/fetch/connection-warmup.ts'
@@ -59,7 +60,8 @@ type Preview = Pick<VersionUse, 'label' | 'by'>
 
 const signaturesMax = 2000
 
-const zonePaths: readonly string[] = [domainApi.read.path, domainApi.excerpt.path, domainApi.proof.path]
+/** These routes show the records of a domain. */
+const zoneRoutes = [domainApi.read, domainApi.excerpt, domainApi.proof, healthApi.ofDomain]
 
 const onlyForTeam = (): Fault =>
   new Fault('access/denied', 'this private network gives that only to its team', {
@@ -152,7 +154,7 @@ export class TeamPrivacy implements Privacy {
     await this.keys.require(request, domain)
     // DNS shows these states to anybody.
     if (path === domainStateApi.states.path) return
-    const isZone = zonePaths.includes(path)
+    const isZone = zoneRoutes.some(route => route.path === path)
     const view = await this.keys.viewWithout(request, one => {
       if (domain === undefined) return one.sites.has(label ?? '')
       return (isZone ? one.zones : one.domains).has(domain) || isOwnKeyLog(one, domain)
