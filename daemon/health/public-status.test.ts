@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
+import type { View } from '../privacy/caller-view.ts'
 import { Problems } from './problems.ts'
-import { publicStatus, strangersStatus } from './public-status.ts'
+import { publicStatus, statusInView, strangersStatus } from './public-status.ts'
 
 test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
   const problems = new Problems(silentLog)
@@ -50,4 +51,33 @@ test('the status for a caller without a key names no site, zone or version', () 
     counts: { 'dns.zone.secret.test.': 1 },
   }
   assert.doesNotMatch(JSON.stringify(strangersStatus(whole as unknown as EdgeStatus)), /secret/)
+})
+
+test('a claim to a top-level domain shows no certificate problem of the domains and sites below it', () => {
+  const own = ['shop.cdn.test', 'shop.test', 'www.shop.test']
+  const others = [
+    'secret.test',
+    'www.secret.test',
+    'secret.shop.test',
+    'secret.cdn.test',
+    'a.secret.cdn.test',
+  ]
+  const whole = {
+    chain: {},
+    content: { holds: [] },
+    domains: { problems: [] },
+    zones: { problems: [] },
+    certificates: { problems: [...own, ...others].map(host => ({ host })) },
+  } as unknown as EdgeStatus
+  const claims = ['test', 'shop.test', 'secret.test', 'secret.shop.test'].map(name => ({ name }))
+  const view = {
+    team: { claims: () => claims },
+    sites: new Set(['shop']),
+    domains: new Set(['test', 'shop.test']),
+  } as unknown as View
+  const { certificates } = statusInView(whole, view, 'cdn.test', () => true)
+  assert.deepEqual(
+    certificates.problems.map(({ host }) => host),
+    own,
+  )
 })

@@ -89,10 +89,12 @@ export function statusInView(
   isOwnRoot: (root: string) => boolean,
 ): EdgeStatus {
   const { content, domains, zones, certificates } = whole
+  const claimed = new Set(view.team.claims().map(({ name }) => name))
   const isOwnHost = ({ host }: { readonly host: string }): boolean => {
-    const labels = host.split('.')
-    if (host === `${labels[0]}.${suffix}`) return view.sites.has(labels[0]!)
-    return labels.some((_, i) => view.domains.has(labels.slice(i).join('.')))
+    if (host.endsWith(`.${suffix}`)) return view.sites.has(host.slice(0, -suffix.length - 1))
+    // Anybody can claim a top-level domain, so only the closest claim counts.
+    const names = host.split('.').map((_, i, labels) => labels.slice(i).join('.'))
+    return view.domains.has(names.find(name => name === suffix || claimed.has(name)) ?? '')
   }
   return {
     ...strangersStatus(whole),
