@@ -318,6 +318,19 @@ test('a key for previews learns only its own use in a network that requires keys
   assert.deepEqual([keysFor(previews.account), keysFor(other.account)], [[previews.account], both])
 })
 
+test('a member of one site does not learn when the keys of other sites are used', async () => {
+  const edge = createEdge()
+  const [own, other] = [edge.newKey(['purge']).account, accountOf(stranger)]
+  edge.change({ kind: 'key', account: other, name: 'blog', sites: ['blog'], domains: [], scopes: ['purge'] })
+  edge.change({ kind: 'keysRequired' })
+  await edge.access.require(own, 'purge', 'shop')
+  await edge.access.require(other, 'purge', 'blog')
+  const keysFor = (account: string) => edge.access.usesFor(account).map(({ key }) => key)
+  assert.deepEqual(keysFor(accountOf(publisher)), [own])
+  assert.deepEqual(keysFor(other), [other])
+  assert.deepEqual(keysFor(accountOf(viewer)), [own, other])
+})
+
 test('the uses of keys outlast a restart, and the oldest ones give way', () => {
   let now = 0
   const uses = new KeyUses(() => ++now)

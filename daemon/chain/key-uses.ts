@@ -4,6 +4,7 @@ import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { wholeNumber } from '../../base/schema.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
 
 export const savedUse = v.object({ owner: v.string(), key: v.string(), at: wholeNumber })
 
@@ -42,4 +43,21 @@ export class KeyUses {
   #oldestFirst(): Use[] {
     return [...this.#uses.rvalues()] as Use[]
   }
+}
+
+/** Returns the keys that colleagues made only for sites that a member or key with named sites does not have. */
+export function keysOfOtherSites(roster: Roster, account: string): Set<string> {
+  const { sites = 'all' } = roster.member(account) ?? roster.key(account) ?? {}
+  if (sites === 'all') return new Set()
+  const own = new Set(sites)
+  const keys = [
+    ...roster.keys().filter(key => key.domains.length === 0),
+    ...roster.deployKeys().map(key => ({ ...key, sites: [key.label] })),
+  ]
+  const hidden = new Set(keys.map(key => key.account))
+  for (const key of keys) {
+    const isOwn = roster.memberOf(key.sponsor) === roster.memberOf(account)
+    if (isOwn || key.sites === 'all' || key.sites.some(label => own.has(label))) hidden.delete(key.account)
+  }
+  return hidden
 }

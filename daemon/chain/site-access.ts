@@ -41,7 +41,7 @@ import type { Network } from '../live-network.ts'
 import { agreedViews } from './agreed-calls.ts'
 import type { ChainPart } from './chain.ts'
 import { CurrentRights, isAbsent } from './current-rights.ts'
-import { KeyUses, savedUse } from './key-uses.ts'
+import { KeyUses, keysOfOtherSites, savedUse } from './key-uses.ts'
 
 export interface SiteAccessOptions {
   readonly network: string
@@ -156,8 +156,10 @@ export class SiteAccess {
     }
     const all = uses?.last(isInside) ?? []
     const roster = team().rosterOf()
-    const seesOnlyItself = roster?.requiresKeys === true && isPreviewKey(roster, account)
-    return seesOnlyItself ? all.filter(({ key }) => key === account) : all
+    if (roster?.requiresKeys !== true) return all
+    if (isPreviewKey(roster, account)) return all.filter(({ key }) => key === account)
+    const hidden = keysOfOtherSites(roster, account)
+    return all.filter(({ key }) => !hidden.has(key))
   }
 
   /**
