@@ -48,7 +48,7 @@ export async function sampleHosts(chain: OpenChain, suspects: readonly string[])
   if (team === undefined) return noHosts
   const isSuspect = (host: string): boolean => suspects.includes(host)
   const labels = sample(team.labels(), 2 * sitesMax, label => isSuspect(`${label}.${chain.addresses.suffix}`))
-  const claims = Map.groupBy(team.claims(), ({ name }) => name)
+  const claims = Map.groupBy(team.readableClaims(), ({ name }) => name)
   const names = sample([...claims.keys()], domainsMax, isSuspect)
   const ofDomains = names.flatMap(name => claims.get(name)!.flatMap(({ site }) => team.labelOf(site) ?? []))
   const published = await publishedAmong(chain, [...labels, ...ofDomains])

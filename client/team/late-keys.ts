@@ -55,7 +55,7 @@ async function readEnded(
       keys: [],
       deployKeys: [],
     }
-  const { events = [] } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest'])) ?? {}
+  const { events = [], ownDomains } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest'])) ?? {}
   const end = events.findLastIndex(event => event.kind === 'removed' && event.account === member.account)
-  return end < 0 ? undefined : planRemoval(chain, member, new Team(events.slice(0, end)))
+  return end < 0 ? undefined : planRemoval(chain, member, new Team(events.slice(0, end), ownDomains))
 }

@@ -117,7 +117,7 @@ async function readDomains(chain: OpenChain, team: Team, leavers: readonly strin
     site: team.labelOf(node) ?? node,
     root,
   }))
-  const { found, unread } = await fromLogs(chain, team.claims(), async (log, claim) => {
+  const { found, unread } = await fromLogs(chain, team.readableClaims(), async (log, claim) => {
     const { signing, published } = log.settings
     if (signing) signedDomains.push(claim.name)
     if (log.hasZone || published) servedByLog.push(claim.name)
