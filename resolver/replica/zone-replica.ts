@@ -9,6 +9,7 @@ import { isPresigned, type SiteHosts, ZoneRecords } from '../changes/zone-record
 import { ZoneSigner } from '../changes/zone-signer.ts'
 import { presignedView } from '../changes/zone-view.ts'
 import { openValidated } from '../owner-zones/zone-entry.ts'
+import { openCopy } from '../transfer/copied-zone.ts'
 import type { Name } from '../wire/name.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import { createDomainZone, withSiteAndServices } from '../zone/domain-zone.ts'
@@ -71,6 +72,8 @@ export class ZoneReplica {
           const zone = openValidated(update, update, update.site)
           return update.isSigned ? zone : withSiteAndServices(zone, update.site, names, ttls)
         })
+      case 'copy':
+        return new LazyZone(apex, () => openCopy(update))
       case 'unavailable':
         return createUnavailableZone(apex)
       default:

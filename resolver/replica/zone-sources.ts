@@ -7,6 +7,7 @@ import type { LogContent } from '../changes/change-log.ts'
 import type { Surroundings } from '../changes/surroundings.ts'
 import type { SiteHosts } from '../changes/zone-records.ts'
 import type { KeyPair } from '../dnssec/dnskey.ts'
+import type { CopySource } from '../transfer/copied-zone.ts'
 import type { PackedZone } from '../zone/binary-zone.ts'
 import type { DomainZoneOptions } from '../zone/domain-zone.ts'
 import type { Zone } from '../zone/zone.ts'
@@ -23,6 +24,7 @@ export interface LogSource {
 
 export type ZoneSource =
   | LogSource
+  | CopySource
   | ({ readonly kind: 'generated' } & Omit<DomainZoneOptions, 'names' | 'ttls'>)
   | {
       readonly kind: 'file'
