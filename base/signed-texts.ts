@@ -13,6 +13,7 @@ export type Title =
   | 'INXT logs'
   | 'INXT notifications'
   | 'INXT order for services'
+  | 'INXT partners'
   | 'INXT pin'
   | 'INXT pinning key'
   | 'INXT preview'

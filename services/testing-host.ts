@@ -235,6 +235,15 @@ export class TestNetwork {
     return exchange
   }
 
+  /** Returns a function that puts the state files back as they are now. Call that while the edges are stopped. */
+  snapshot(): () => void {
+    const files = new Map(this.#files)
+    return () => {
+      this.#files.clear()
+      for (const [name, state] of files) this.#files.set(name, state)
+    }
+  }
+
   /** Stops an edge. The others notice it at once. */
   async stop(number: number): Promise<void> {
     const self = TestNetwork.peerOf(number)

@@ -92,6 +92,7 @@ export const problemKinds = [
   'slow',
   'ipv6',
   'file',
+  'partner',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
@@ -151,6 +152,7 @@ const edgeStatus = v.object({
     'What the edge can do that earlier releases cannot, such as `rules`. Absent up to release 0.5.0.',
   ),
   startedAt: v.number(),
+  hasPartners: about(v.optional(v.boolean()), 'Another team keeps copies of sites of this network.'),
   isWithheld: about(
     v.optional(v.boolean()),
     'Lists of sites, hosts and versions have only what the key of the caller may see.',

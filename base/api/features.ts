@@ -40,6 +40,7 @@ export const features = {
   bans: { release: '0.6.0', phrase: 'bans' },
   'origin-concurrency': { release: '0.6.0', phrase: '"concurrency" in _proxy.json' },
   devices: { release: '0.6.0', phrase: 'devices of members' },
+  partners: { release: '0.6.0', phrase: 'partners' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -200,7 +200,9 @@ export const ruleApi = defineRoutes({
     rate: { perS: 10, burst: 200 },
     bytesMax: ruleLimits.ruleBytesMax,
     body: ruleChange,
-    response: v.object({}),
+    response: v.object({
+      unreachedPartners: about(v.optional(v.array(v.string())), 'Partners that may still serve the site.'),
+    }),
   },
   listBans: {
     method: 'GET',

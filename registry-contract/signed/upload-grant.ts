@@ -49,6 +49,8 @@ export const healthRoot = 'targethealth'
 export const versionsRoot = 'readversions'
 /** The signer may read and change where a private network sends notifications. The name is `allSites`. */
 export const notificationsRoot = 'notifications'
+/** The signer may read and change the partners of a private network. The name is `allSites`. */
+export const partnersRoot = 'partnerships'
 /** The signer may replace the TLS keys of a private network. The name is `allSites`. */
 export const tlsKeysRoot = 'replacetlskeys'
 /** The signer may let an edge send one request to a sign-in service for the name. */
@@ -76,6 +78,7 @@ const titlesOfWords = new Map<string, Title>([
   [healthRoot, 'INXT health'],
   [versionsRoot, 'INXT read versions'],
   [notificationsRoot, 'INXT notifications'],
+  [partnersRoot, 'INXT partners'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
   [signInTestRoot, 'INXT test of a sign-in service'],
   [liftBansRoot, 'INXT lift bans'],
@@ -101,7 +104,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
   const more = 'health|notifications|replace TLS keys|statements of use|test of a sign-in service|lift bans'
-  return new RegExp(`^INXT (${kinds}|${more})\n`).test(text)
+  return new RegExp(`^INXT (${kinds}|${more}|partners)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -133,6 +136,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
       healthRoot,
       versionsRoot,
       notificationsRoot,
+      partnersRoot,
       tlsKeysRoot,
     ].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')

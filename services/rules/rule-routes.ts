@@ -12,7 +12,10 @@ import type { Host } from '../host.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
 import type { RuleStore } from './rules.ts'
 
-export function ruleRoutes(host: Host, store: RuleStore): Routes {
+/** Takes a site from the partners, and returns those that could not be reached. */
+export type LeavePartners = (label: string) => Promise<readonly string[] | undefined>
+
+export function ruleRoutes(host: Host, store: RuleStore, leavePartners?: LeavePartners): Routes {
   return {
     ...serve(ruleApi.list, host.publishers, async ({ params: { name } }) => {
       await store.requireKnown()
@@ -21,8 +24,9 @@ export function ruleRoutes(host: Host, store: RuleStore): Routes {
     ...serve(ruleApi.change, signers(host), async ({ params: { name }, body: change }) => {
       await store.requireKnown()
       requireAcceptable(name, change, store.changesOf(name), store.now())
+      const unreachedPartners = change.rule && (await leavePartners?.(name))
       await store.add(name, change)
-      return {}
+      return { unreachedPartners }
     }),
   }
 }

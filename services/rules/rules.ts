@@ -94,6 +94,11 @@ export class RuleStore {
     return this.#host.isClockRight() ? (this.#date = this.#host.date()) : this.#date
   }
 
+  /** Whether this edge has the rules of all sites. */
+  get isKnown(): boolean {
+    return this.#isKnown
+  }
+
   /** Returns a promise while requests should wait for the first comparison. */
   pending(): Promise<void> | undefined {
     if (this.#isKnown || this.#waiting === 'ended') return undefined

@@ -1,0 +1,292 @@
+// The routes of partners: teams whose edges keep copies of each other's zones and static sites.
+
+import * as v from 'valibot'
+import { isIpAddress } from '../ip-address.ts'
+import { about, hex, type Infer, knownWord, wholeNumber } from '../schema.ts'
+import { webhookFormats } from './notifications.ts'
+import { defineRoutes } from './route.ts'
+
+export const partnerLimits = {
+  edgesMax: 8,
+  domainsMax: 100,
+  sitesMax: 100,
+  /** Each needs a certificate. */
+  hostsMax: 200,
+  zoneBytesMax: 16 * 1024 * 1024,
+} as const
+
+const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
+const upTo = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
+  v.pipe(v.array(item), v.maxLength(lengthMax))
+
+const label = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/))
+export const domainName = v.pipe(text(253), v.regex(/^[a-z0-9_][a-z0-9_/-]*(\.[a-z0-9_][a-z0-9_/-]*)*$/))
+const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,119}$/))
+const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))
+const port = v.pipe(wholeNumber, v.maxValue(65_535))
+const date = v.pipe(wholeNumber, v.maxValue(8.64e15))
+const note = about(text(1024), 'Identifies the copy. Only its owner can read or write it.')
+const reason = v.optional(text(500))
+
+export const partnerEdges = upTo(
+  v.object({
+    address: v.pipe(v.string(), v.check(isIpAddress)),
+    ipv6: v.pipe(
+      v.string(),
+      v.check(address => address === '' || isIpAddress(address)),
+    ),
+    httpPort: port,
+    httpsPort: port,
+    peerKey: hex(32),
+  }),
+  partnerLimits.edgesMax,
+)
+
+export const amounts = v.object({
+  diskBytes: wholeNumber,
+  trafficBytes: about(wholeNumber, 'Sent to visitors in a calendar month (UTC).'),
+})
+
+export const partnerWebhook = v.object({
+  url: v.pipe(v.string(), v.regex(/^https?:\/\/[!-~]{1,2000}$/), v.url()),
+  format: v.picklist(webhookFormats),
+})
+
+export const offer = v.object({
+  edges: about(partnerEdges, 'The edges of the owner.'),
+  webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
+  zones: upTo(
+    v.object({
+      name: domainName,
+      digest: about(v.optional(digest), 'The current copy. Without it, the host only keeps what it has.'),
+      isOrphan: about(v.optional(v.boolean()), 'The owner has lost the domain in a restore.'),
+    }),
+    2 * partnerLimits.domainsMax,
+  ),
+  sites: upTo(
+    v.object({
+      name: label,
+      current: about(v.optional(v.object({ root: cid, note })), 'Without it, the host keeps what it has.'),
+      isServed: v.boolean(),
+      isApproved: about(v.boolean(), 'The owner has found the right pages at this edge.'),
+    }),
+    2 * partnerLimits.sitesMax,
+  ),
+})
+
+const records = about(v.array(v.string()), 'Each has a name, a TTL, a type number and its data in base64.')
+
+export const zoneCopy = v.object({
+  name: domainName,
+  digest,
+  note,
+  records,
+  sites: upTo(v.object({ name: label, hosts: upTo(domainName, partnerLimits.hostsMax), records }), 100),
+  backup: about(v.string(), 'The record sets, encrypted for the owner.'),
+})
+
+const holdings = v.object({
+  isEnded: v.boolean(),
+  edges: about(partnerEdges, 'The edges of the host.'),
+  quota: amounts,
+  used: amounts,
+  zones: upTo(
+    v.object({
+      name: domainName,
+      held: v.optional(v.object({ digest, note, at: date, validUntilAt: v.optional(date) })),
+      refusal: reason,
+    }),
+    2 * partnerLimits.domainsMax,
+  ),
+  sites: upTo(
+    v.object({ name: label, held: v.optional(v.object({ root: cid, note, at: date })), refusal: reason }),
+    2 * partnerLimits.sitesMax,
+  ),
+})
+
+const copyKind = v.picklist(['zone', 'site'])
+
+const partner = v.object({
+  id: v.string(),
+  name: about(v.string(), 'The suffix of the other network. Empty until the invitation is used.'),
+  role: about(v.picklist(['host', 'owner']), 'Whether this team keeps the copies, or owns them.'),
+  state: knownWord(['invited', 'current', 'behind', 'unreachable', 'owner-down', 'ended'], 'behind'),
+  nameServer: v.string(),
+  quota: v.optional(amounts),
+  used: v.optional(amounts),
+  heardAt: about(v.optional(v.number()), 'The last contact.'),
+  copies: v.array(
+    v.object({
+      kind: copyKind,
+      name: v.string(),
+      state: about(
+        knownWord(['current', 'behind', 'newer', 'excluded', 'refused'], 'behind'),
+        'A copy is `newer` than what the owner has after a restore. An `excluded` site is never mirrored.',
+      ),
+      copiedAt: v.optional(v.number()),
+      validUntilAt: about(v.optional(v.number()), 'When its first DNSSEC signature expires.'),
+      reason: v.optional(v.string()),
+    }),
+  ),
+  registrar: about(v.array(v.string()), 'What the owner has to change at the registrar.'),
+  problems: v.array(v.string()),
+})
+
+const partnerName = about(text(253), 'The name or the id of the partnership.')
+const item = v.object({ kind: copyKind, name: text(253) })
+const forAdministrators = { caller: 'member', rate: { perS: 5, burst: 50 } } as const
+const forPartners = { caller: 'partner', rate: { perS: 50, burst: 500 } } as const
+
+export const partnerApi = defineRoutes({
+  list: {
+    ...forAdministrators,
+    method: 'GET',
+    path: '/inxt/partners',
+    summary: 'Returns the partnerships of a private network. Only administrators may call it.',
+    response: v.object({ partners: v.array(partner) }),
+  },
+  invite: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/invite',
+    summary: 'Offers space to another team. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ quota: amounts }),
+    response: v.object({ id: v.string(), invitation: v.string(), expiresAt: v.number() }),
+  },
+  add: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/add',
+    summary: 'Uses an invitation, or changes the domains of a partner. Only administrators may call it.',
+    bytesMax: 64 * 1024,
+    body: v.object({
+      partner: about(text(4096), 'An invitation, or the name or id of a partnership.'),
+      domains: about(v.optional(upTo(domainName, partnerLimits.domainsMax)), 'The default is all.'),
+      webhook: v.optional(partnerWebhook),
+    }),
+    response: partner,
+  },
+  remove: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/remove',
+    summary: 'Ends a partnership, or revokes an invitation. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ partner: partnerName }),
+    response: partner,
+  },
+  fetchNewer: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/fetch',
+    summary: 'Fetches a copy that is newer at the partner. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ partner: partnerName, item }),
+    responseBytesMax: partnerLimits.zoneBytesMax,
+    response: v.object({
+      content: about(
+        v.optional(v.string()),
+        'The CID of a site, or the record sets of a zone as JSON. Absent while the transfer continues.',
+      ),
+    }),
+  },
+  settle: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/settle',
+    summary: 'Lets the owner overwrite a copy that is newer at the partner. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ partner: partnerName, item }),
+    response: v.object({}),
+  },
+  prepare: {
+    method: 'POST',
+    path: '/inxt/mirrors/<name>',
+    summary: 'Withdraws a site from all partners if the version of the grant cannot be mirrored.',
+    caller: 'publisher',
+    action: 'publish',
+    rate: { perS: 20, burst: 200 },
+    bytesMax: 16,
+    response: v.object({
+      unreached: about(
+        v.optional(v.array(v.string())),
+        'Partners that may still serve the site. Absent if another edge talks to the partners.',
+      ),
+    }),
+  },
+  accept: {
+    ...forPartners,
+    method: 'POST',
+    path: '/inxt/partner/accept',
+    summary: 'Exchanges the key of an invitation for that of the owner.',
+    bytesMax: 1024,
+    body: v.object({ name: domainName, key: about(text(64), 'The new key, as a peer id.') }),
+    response: v.object({}),
+  },
+  sync: {
+    ...forPartners,
+    method: 'POST',
+    path: '/inxt/partner/sync',
+    summary: 'Returns the copies at this edge. With an offer, it first deletes those that the offer lacks.',
+    bytesMax: 512 * 1024,
+    responseBytesMax: 1024 * 1024,
+    body: v.object({
+      offer: v.optional(offer),
+      ends: about(v.optional(v.boolean()), 'Ends the partnership.'),
+    }),
+    response: holdings,
+  },
+  putZone: {
+    ...forPartners,
+    method: 'POST',
+    path: '/inxt/partner/zones',
+    summary: 'Stores the copy of an offered zone.',
+    bytesMax: partnerLimits.zoneBytesMax,
+    responseBytesMax: 1024 * 1024,
+    body: zoneCopy,
+    response: holdings,
+  },
+  zoneBackup: {
+    ...forPartners,
+    method: 'GET',
+    path: '/inxt/partner/zones/<domain>',
+    summary: 'Returns the encrypted record sets of a copy to its owner.',
+    responseBytesMax: partnerLimits.zoneBytesMax,
+    response: v.object({ backup: v.string() }),
+  },
+  block: {
+    method: 'GET',
+    path: '/inxt/partner/blocks/<cid>',
+    summary: 'Returns a block of a mirrored site to its owner.',
+    caller: 'partner',
+    response: 'application/octet-stream',
+  },
+  ready: {
+    method: 'GET',
+    path: '/inxt/partner/ready',
+    summary: 'Tells a partner whether this edge answers for its own domains.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 200 },
+    response: v.object({ isReady: v.boolean() }),
+  },
+  challenges: {
+    method: 'GET',
+    path: '/inxt/partner/challenges/<host>',
+    summary:
+      'Returns the key authorizations of pending certificate orders for a mirrored host (RFC 8555 §8.1).',
+    caller: 'anybody',
+    rate: { perS: 100, burst: 1000 },
+    responseBytesMax: 16 * 1024,
+    response: v.object({ challenges: upTo(v.pipe(v.string(), v.regex(/^[\w-]{1,256}\.[\w-]{43}$/)), 16) }),
+  },
+})
+
+export type PartnerEdge = Infer<typeof partnerEdges>[number]
+export type PartnerWebhook = Infer<typeof partnerWebhook>
+export type Offer = Infer<typeof offer>
+export type ZoneCopy = Infer<typeof zoneCopy>
+export type Holdings = Infer<typeof holdings>
+export type Partner = Infer<typeof partner>
+export type PartnerCopy = Partner['copies'][number]
+export type PartnerItem = Infer<typeof item>

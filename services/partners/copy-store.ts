@@ -1,0 +1,108 @@
+// Copies a version of a site from another team into the block store, and decides whether it is static.
+
+import { buffer } from 'node:stream/consumers'
+import type { CID } from 'multiformats/cid'
+import { Fault } from '../../base/fault.ts'
+import type { Block } from '../../content/dag/block.ts'
+import { dagPbCodec, formatCid, inlineBytes } from '../../content/dag/cid.ts'
+import { readFile } from '../../content/dag/read-file.ts'
+import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { walk } from '../../content/dag/walk-blocks.ts'
+import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { redirectsBytesMax } from '../../edge/sites/redirects.ts'
+import { readRules } from '../../edge/sites/rule-files.ts'
+import { policyFile } from '../../resolver/selection/edge-policy.ts'
+
+/** The block store of an edge. The asynchronous methods throw Faults of content and of the disk. */
+export interface CopyStore {
+  /** Reads the blocks of a version, from other edges of this network if necessary. */
+  blocksOf(root: CID): GetBlock
+  /** Returns the size of a stored block if it is part of one of these versions. */
+  sizeIn(cid: CID, roots: readonly string[]): Promise<number | undefined>
+  /** Keeps a stored block for a version that is arriving. */
+  keep(root: CID, cid: CID): void
+  put(block: Block): Promise<void>
+  /** Resolves when all of a version is on the disk. */
+  hold(root: CID): Promise<void>
+  /** Whether this edge should store a version, and lacks a part. */
+  isLost(root: string): boolean
+  /** Deletes a version, unless something else refers to it. */
+  erase(root: string): Promise<void>
+  /** Returns the share of the store that nothing can evict, from 0 to 1. */
+  pinnedShare(): number
+  /** Whether the deny list has one of these names, or the version. */
+  denies(names: readonly string[], root?: string): boolean
+}
+
+export interface Download {
+  readonly root: CID
+  readonly download: (cid: CID) => Promise<Block>
+  /**
+   * Versions whose blocks need no download. Any other stored block must arrive again: the sender could otherwise
+   * obtain it by naming its hash.
+   */
+  readonly known: readonly string[]
+  /** Sizes of the blocks that earlier attempts have received. */
+  readonly received: Map<string, number>
+  readonly bytesMax: number
+  /** Called with the size so far, before a block is stored. Throws a Fault to end the download. */
+  readonly admit?: (bytes: number) => void
+}
+
+/** A small block still takes a file, so it must not be free. */
+const blockBytesMin = 512
+
+/** Returns the size of the version. Faults: content/*, bytes/too-large, store/full, net/unreachable. */
+export async function copyVersion(store: CopyStore, terms: Download): Promise<number> {
+  const { root, known, received, bytesMax } = terms
+  let bytes = 0
+  const count = (sizeBytes: number): void => {
+    bytes += Math.max(blockBytesMin, sizeBytes)
+    terms.admit?.(bytes)
+    if (bytes > bytesMax) throw new Fault('bytes/too-large', `it has more than ${bytesMax} bytes`)
+  }
+  const visit = async (cid: CID): Promise<Uint8Array | undefined> => {
+    const inline = inlineBytes(cid)
+    if (inline !== undefined) return inline
+    const sizeBytes = received.get(formatCid(cid)) ?? (await store.sizeIn(cid, known))
+    if (sizeBytes !== undefined) {
+      count(sizeBytes)
+      store.keep(root, cid)
+      return cid.code === dagPbCodec ? store.blocksOf(root)(cid).catch(startAgain) : undefined
+    }
+    const block = await terms.download(cid)
+    count(block.bytes.length)
+    await store.put(block)
+    store.keep(root, cid)
+    received.set(formatCid(cid), block.bytes.length)
+    return block.bytes
+  }
+  // The store may have evicted what an earlier attempt received.
+  const startAgain = (error: unknown): never => {
+    received.clear()
+    throw error
+  }
+  await walk({ root, visit, blocksMax: siteBlocksMax(bytesMax), windowBlocks: 8 })
+  await store.hold(root).catch(startAgain)
+  return bytes
+}
+
+const markers = [
+  [optionsFile, 'it has functions'],
+  ['_app.json', 'it is an application'],
+  [proxyFileName, `it has an origin or access rules in ${proxyFileName}`],
+  [policyFile, `it chooses its edges in ${policyFile}`],
+] as const
+
+/** Returns why a version cannot be mirrored, or undefined if it is static. Throws the Faults of `get`. */
+export async function obstacleIn(get: GetBlock, root: CID): Promise<string | undefined> {
+  for (const [file, obstacle] of markers)
+    if ((await resolvePath(get, root, file)).kind !== 'missing') return obstacle
+  const found = await resolvePath(get, root, '_redirects')
+  if (found.kind !== 'file') return undefined
+  const bytes = await buffer(readFile({ get, cid: found.cid, end: redirectsBytesMax + 1 }))
+  const { rules } = readRules({ _redirects: bytes }, { keepsValidLines: true })
+  return rules.redirects.origins.length > 0 ? 'it has an origin or an application in _redirects' : undefined
+}

@@ -1,0 +1,283 @@
+// What one edge of a host holds for one owner: it follows the owner's offers, within the quota and the deny list.
+
+import * as v from 'valibot'
+import {
+  type Holdings,
+  type Offer,
+  offer,
+  partnerLimits,
+  type ZoneCopy,
+  zoneCopy,
+} from '../../base/api/partners.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { Infer } from '../../base/schema.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
+import { copiedRecord, packCopy } from '../../resolver/transfer/copied-zone.ts'
+import type { BaseHost } from '../host.ts'
+import { type CopyStore, copyVersion, obstacleIn } from './copy-store.ts'
+import { downloadBlock, type PartnerWire } from './partner-wire.ts'
+
+export const heldZone = v.object({
+  copy: zoneCopy,
+  at: v.number(),
+  bytes: v.number(),
+  validUntilAt: v.optional(v.number()),
+})
+
+const heldSite = v.object({
+  name: v.string(),
+  root: v.string(),
+  note: v.string(),
+  at: v.number(),
+  bytes: v.number(),
+})
+
+export const savedCopies = v.object({
+  offer: v.optional(offer),
+  sites: v.array(heldSite),
+  /** Versions that may have blocks here, and are no longer held. */
+  trash: v.array(v.string()),
+})
+
+export type HeldZone = Infer<typeof heldZone>
+type HeldSite = Infer<typeof heldSite>
+
+export interface CopiesOptions {
+  readonly host: Pick<BaseHost, 'clock' | 'date' | 'settings' | 'stack'>
+  readonly store: CopyStore
+  readonly wire: PartnerWire
+  readonly diskBytes: () => number
+  /** Returns why the host keeps a domain for itself, or for another owner. */
+  readonly conflictOf: (domain: string) => string | undefined
+  readonly onChange: (what: 'zones' | 'sites') => void
+}
+
+interface Attempt {
+  readonly root: string
+  readonly received: Map<string, number>
+  retryAt: number
+  refusal?: string
+}
+
+/** Copies arrive only below the first share of the store, and give way to the host's own sites above the second. */
+const share = { fetchedBelow: 0.8, droppedAbove: 0.9 }
+/** Zones are kept in memory. */
+const zonesBytesMax = 64 * 1024 * 1024
+const retryMs = { usual: 10_000, refused: 60_000 }
+/** After a start, the store first has to find its versions again. */
+const startMs = 60_000
+const denied = 'it is on the deny list of the host'
+const noRoom = 'the host needs its disk for its own sites'
+
+export const isWithinDomain = (host: string, domain: string): boolean => `.${host}`.endsWith(`.${domain}`)
+
+export class HeldCopies {
+  offer: Offer | undefined
+  readonly zones: Map<string, HeldZone>
+  readonly sites: Map<string, HeldSite>
+  readonly #options: CopiesOptions
+  readonly #trash: Set<string>
+  readonly #attempts = new Map<string, Attempt>()
+  readonly #startedAt: number
+
+  constructor(options: CopiesOptions, saved?: Infer<typeof savedCopies>, zones: readonly HeldZone[] = []) {
+    this.#options = options
+    this.#startedAt = options.host.clock.now()
+    this.offer = saved?.offer
+    this.zones = new Map(zones.map(zone => [zone.copy.name, zone]))
+    this.sites = new Map(saved?.sites.map(site => [site.name, site]))
+    this.#trash = new Set(saved?.trash)
+  }
+
+  saved(): Infer<typeof savedCopies> {
+    return { offer: this.offer, sites: [...this.sites.values()], trash: [...this.#trash] }
+  }
+
+  get isEmpty(): boolean {
+    return this.offer === undefined && this.zones.size + this.sites.size + this.#trash.size === 0
+  }
+
+  get bytes(): number {
+    return bytesOf(this.zones.values()) + bytesOf(this.sites.values())
+  }
+
+  /** Without an offer, all copies are deleted. */
+  follow(next: Offer | undefined): void {
+    const isSame = JSON.stringify(next) === JSON.stringify(this.offer)
+    this.offer = next
+    for (const { name, current } of next?.sites ?? []) {
+      const held = this.sites.get(name)
+      if (current !== undefined && held?.root === current.root) this.sites.set(name, { ...held, ...current })
+    }
+    this.enforce()
+    if (!isSame) this.#options.onChange('sites')
+  }
+
+  /** Drops what is no longer offered, and what the host refuses. */
+  enforce(): void {
+    const { store, onChange } = this.#options
+    for (const name of this.zones.keys()) {
+      if (this.offer?.zones.some(zone => zone.name === name) && !this.#zoneRefusal(name)) continue
+      this.zones.delete(name)
+      onChange('zones')
+    }
+    const [largest] = [...this.sites.values()].sort((a, b) => b.bytes - a.bytes)
+    const givesWay = this.#trash.size === 0 && store.pinnedShare() > share.droppedAbove ? largest : undefined
+    for (const site of this.sites.values()) {
+      const isOffered = this.offer?.sites.some(({ name }) => name === site.name)
+      if (isOffered && site !== givesWay && !store.denies(this.hostsOf(site.name), site.root)) continue
+      this.sites.delete(site.name)
+      this.#trash.add(site.root)
+      onChange('sites')
+    }
+    for (const [name, { root }] of this.#attempts)
+      if (this.#wantedOf(name)?.root !== root) this.#attempts.delete(name)
+  }
+
+  /** Throws a Fault that says why the copy is refused. */
+  putZone(copy: ZoneCopy): void {
+    const { host, diskBytes, onChange } = this.#options
+    const { name } = copy
+    const refusal = this.offer?.zones.some(zone => zone.name === name)
+      ? this.#zoneRefusal(name)
+      : 'it is not offered'
+    if (refusal !== undefined) throw new Fault('access/denied', refusal)
+    const others = [...this.zones.values()].filter(zone => zone.copy.name !== name)
+    const hosts = copy.sites.flatMap(site => site.hosts)
+    const otherHosts = others.flatMap(zone => zone.copy.sites.flatMap(site => site.hosts))
+    if (
+      hosts.some(one => !isWithinDomain(one, name)) ||
+      hosts.length + otherHosts.length > partnerLimits.hostsMax
+    )
+      throw new Fault('input/invalid', 'it has too many hosts, or one outside the domain')
+    const bytes = JSON.stringify(copy).length
+    if (bytesOf(others) + bytes > Math.min(zonesBytesMax, diskBytes() - bytesOf(this.sites.values())))
+      throw this.#overQuota()
+    packCopy(
+      copy,
+      copy.sites.map(site => site.name),
+    )
+    const at = Math.floor(host.date())
+    const { endsAtS } = lifetimeOf(spansOf(copy.records.map(copiedRecord)), Math.floor(at / 1000))
+    const validUntilAt = Number.isFinite(endsAtS) ? Math.max(0, 1000 * endsAtS) : undefined
+    this.zones.set(name, { copy, at, bytes, validUntilAt })
+    onChange('zones')
+  }
+
+  hostsOf(site: string): string[] {
+    return [...this.zones.values()].flatMap(
+      ({ copy }) => copy.sites.find(one => one.name === site)?.hosts ?? [],
+    )
+  }
+
+  describe(): Pick<Holdings, 'zones' | 'sites'> {
+    return {
+      zones: (this.offer?.zones ?? []).map(({ name }) => {
+        const zone = this.zones.get(name)
+        const held = zone && { digest: zone.copy.digest, note: zone.copy.note, at: zone.at }
+        return {
+          name,
+          held: held && { ...held, validUntilAt: zone?.validUntilAt },
+          refusal: this.#zoneRefusal(name),
+        }
+      }),
+      sites: (this.offer?.sites ?? []).map(({ name }) => {
+        const site = this.sites.get(name)
+        const held = site && { root: site.root, note: site.note, at: site.at }
+        return { name, held, refusal: this.#attempts.get(name)?.refusal }
+      }),
+    }
+  }
+
+  /** Fetches what is due, and deletes the blocks of dropped versions. Calls must not overlap. */
+  async work(): Promise<void> {
+    const { host, store, onChange } = this.#options
+    for (const { name } of this.offer?.sites ?? []) {
+      const root = this.#wantedOf(name)?.root
+      if (root === undefined || this.hostsOf(name).length === 0) continue
+      const isLost = host.clock.now() > this.#startedAt + startMs && store.isLost(root)
+      if (this.sites.get(name)?.root !== root || isLost) await this.#fetch(name, root)
+    }
+    for (const root of [...this.#trash]) {
+      // A download that was interrupted continues with the blocks that it has.
+      if ([...this.#attempts.values()].some(one => one.root === root && one.received.size > 0)) continue
+      await store.erase(root)
+      this.#trash.delete(root)
+      onChange('sites')
+    }
+  }
+
+  async #fetch(name: string, root: string): Promise<void> {
+    const { host, store, onChange } = this.#options
+    const attempt: Attempt = this.#attempts.get(name) ?? { root, received: new Map(), retryAt: 0 }
+    if (attempt.retryAt > host.clock.now()) return
+    this.#attempts.set(name, attempt)
+    try {
+      const bytes = await this.#download(name, attempt)
+      // An origin or a function would run with the rights of the host.
+      const obstacle = await obstacleIn(store.blocksOf(parseCid(root)), parseCid(root))
+      if (obstacle !== undefined) throw new Fault('content/unsupported', obstacle)
+      const wanted = this.#wantedOf(name)
+      if (wanted?.root !== root) return
+      const former = this.sites.get(name)?.root
+      if (former !== undefined) this.#trash.add(former)
+      this.#trash.delete(root)
+      this.sites.set(name, { name, ...wanted, at: Math.floor(host.date()), bytes })
+      this.#attempts.delete(name)
+      onChange('sites')
+    } catch (error) {
+      if (!isFault(error)) throw error
+      const isPassing = error.code === 'net/unreachable' || error.code === 'content/missing'
+      if (!isPassing) attempt.received.clear()
+      attempt.retryAt = host.clock.now() + (isPassing ? retryMs.usual : retryMs.refused)
+      attempt.refusal = error.message.slice(0, 500)
+    }
+  }
+
+  #download(name: string, { root, received }: Attempt): Promise<number> {
+    const { host, store, wire, diskBytes, onChange } = this.#options
+    // Unfinished downloads count too, or an owner could fill the disk with versions that never arrive whole.
+    const unfinished = [...this.#attempts].flatMap(([other, one]) =>
+      other === name ? [] : [...one.received.values()],
+    )
+    const otherBytes = unfinished.reduce((sum, bytes) => sum + bytes, -(this.sites.get(name)?.bytes ?? 0))
+    const admit = (bytes: number): void => {
+      if (this.#wantedOf(name)?.root !== root || host.stack.disposed)
+        throw new Fault('net/unreachable', 'the download was cancelled')
+      if (store.pinnedShare() > share.fetchedBelow) throw new Fault('store/full', noRoom)
+      if (this.bytes + otherBytes + bytes > diskBytes()) throw this.#overQuota()
+      // Only what has begun to arrive is ever deleted, so the hash of a version of the host harms nothing.
+      if (this.#trash.has(root)) return
+      this.#trash.add(root)
+      onChange('sites')
+    }
+    if (store.denies(this.hostsOf(name), root)) throw new Fault('content/denied', denied)
+    return copyVersion(store, {
+      root: parseCid(root),
+      download: cid =>
+        downloadBlock(wire, this.offer?.edges ?? [], cid, { target: `/ipfs/${cid}?format=raw` }),
+      known: [...this.sites.values()].map(site => site.root),
+      received,
+      bytesMax: host.settings['content.siteBytesMax'],
+      admit,
+    })
+  }
+
+  #wantedOf(name: string): Offer['sites'][number]['current'] {
+    return this.offer?.sites.find(site => site.name === name)?.current
+  }
+
+  #zoneRefusal(name: string): string | undefined {
+    const { store, conflictOf } = this.#options
+    return store.denies([name]) ? denied : conflictOf(name)
+  }
+
+  #overQuota(): Fault {
+    return new Fault('store/full', `it exceeds the disk quota of ${sizeText(this.#options.diskBytes())}`)
+  }
+}
+
+const bytesOf = (copies: Iterable<{ readonly bytes: number }>): number =>
+  [...copies].reduce((sum, { bytes }) => sum + bytes, 0)

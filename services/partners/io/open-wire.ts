@@ -1,0 +1,99 @@
+// Connections to the edges of another team. That team chooses their addresses, so these must be public or permitted.
+
+import { connect, type Socket } from 'node:net'
+import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls'
+import { Fault } from '../../../base/fault.ts'
+import { checkUserAgent } from '../../../base/health/check-http.ts'
+import { createHttpClient } from '../../../base/io/http-client.ts'
+import { visitedAt } from '../../../base/io/own-edge.ts'
+import { dialEdge, edgeOrigin } from '../../../base/io/pinned/dial.ts'
+import { publicPorts } from '../../../config/public-ports.ts'
+import { permittedAddresses } from '../../health/server-target.ts'
+import type { BaseHost } from '../../host.ts'
+import type { PartnerWire } from '../partner-wire.ts'
+
+const dialMs = 4000
+/** The first handshake for a host waits for its certificate, and a later visit finds it. */
+const visitMs = 5000
+/** More than any part that is requested, so that error pages fit. */
+const pageBytesMax = 1024 * 1024
+
+export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWire {
+  const { settings } = host
+  const permits = permittedAddresses(host)
+  const client = createHttpClient({ connectionsMax: 16, idleConnectionMs: 10_000 })
+  host.stack.defer(() => client.close())
+  const requirePermitted = (address: string): void => {
+    if (!permits(address))
+      throw new Fault('net/unreachable', `${address} is neither public nor in origin.privateNetworks`)
+  }
+  return {
+    async request(edge, { method, target, json, key, bytesMax, timeoutMs }) {
+      requirePermitted(edge.address)
+      const place = { ...edge, ownKey: key?.privateKey, isFromOutside: true }
+      const { status, body } = await client
+        .request(edgeOrigin(edge) + target, {
+          method,
+          ...(json !== undefined && { body: json, headers: { 'content-type': 'application/json' } }),
+          // Without a last resort, there is no way back to plain HTTP.
+          connect: async () => (await dialEdge(place, AbortSignal.timeout(dialMs)))!,
+          pool: `${edge.peerKey} ${key?.peer}`,
+          bytesMax,
+          totalMs: timeoutMs,
+        })
+        .catch(cause => unreachable(edge.address, cause))
+      if (body === undefined) return unreachable(edge.address, new Error('the response is too large'))
+      return { status, body }
+    },
+    async visit(address, { host: name, path, range }) {
+      if (address !== undefined) requirePermitted(address)
+      const { httpPort, httpsPort } = publicPorts(settings)
+      // A local authority issues no certificates for domains.
+      const isSecure = httpsPort !== 0 && settings['certificates.authority'] !== 'local'
+      const port = isSecure ? httpsPort : httpPort
+      const place =
+        address === undefined ? visitedAt(settings['edge.address'], port) : { host: address, port }
+      // The edge cannot know the root of a private authority.
+      const rejectUnauthorized = address !== undefined && settings['certificates.trustFile'] === ''
+      const socket = isSecure
+        ? connectTls({ ...place, servername: name, rejectUnauthorized })
+        : connect(place)
+      const timer = setTimeout(() => socket.destroy(new Error('the request timed out')), visitMs)
+      try {
+        await connected(socket, isSecure ? 'secureConnect' : 'connect')
+        if (isSecure) requireCertificate(socket as TLSSocket, name)
+        const authority = port === (isSecure ? 443 : 80) ? name : `${name}:${port}`
+        const wanted = range && { range: `bytes=${range[0]}-${range[1]}` }
+        const { status, headers, body } = await client.request(`http://${authority}${path}`, {
+          stream: socket,
+          headers: { host: authority, 'user-agent': checkUserAgent, ...wanted },
+          bytesMax: pageBytesMax,
+          totalMs: visitMs,
+        })
+        const size = headers['content-range']?.split('/')[1] ?? headers['content-length']
+        const sizeBytes = size === undefined ? undefined : Number(size)
+        return { status, location: headers.location, sizeBytes, body: body ?? new Uint8Array(0) }
+      } catch (cause) {
+        return unreachable(place.host, cause as Error)
+      } finally {
+        clearTimeout(timer)
+        socket.destroy()
+      }
+    },
+  }
+}
+
+function connected(socket: Socket, event: string): Promise<void> {
+  return new Promise((resolve, reject) => socket.on('error', reject).once(event, () => resolve()))
+}
+
+function requireCertificate(socket: TLSSocket, host: string): void {
+  const certificate = socket.getPeerCertificate()
+  const mismatch = checkServerIdentity(host, certificate)
+  if (mismatch !== undefined) throw mismatch
+  if (Date.parse(certificate.valid_to) < Date.now()) throw new Error('its certificate has expired')
+}
+
+function unreachable(address: string, cause: Error): never {
+  throw new Fault('net/unreachable', `${address}: ${cause.message}`, { cause })
+}

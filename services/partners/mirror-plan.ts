@@ -1,0 +1,206 @@
+// Decides what a partner should hold now: the zones of the chosen domains, and those of their sites that are static.
+
+import { hash } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import { domainName, partnerLimits } from '../../base/api/partners.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { LogSource } from '../../resolver/replica/zone-sources.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import type { BaseHost } from '../host.ts'
+import { type CopyStore, obstacleIn } from './copy-store.ts'
+
+export interface OwnZone {
+  /** The same object until the zone is built again. */
+  readonly source: LogSource
+  readonly log: ChangeLog
+}
+
+/** What an edge knows of the domains and sites of its own team. */
+export interface OwnContent {
+  /** False while it may lack changes or rules, has a wrong clock, or may be a test restore. */
+  isReady(): boolean
+  /** Returns the domains whose records the edges keep. */
+  domains(): string[]
+  /** A zone is `waiting` while this edge cannot build it, and `unsupported` if it is generated or a zone file. */
+  zoneOf(domain: string): OwnZone | 'waiting' | 'unsupported' | 'released'
+  rootOf(label: string): string | undefined
+  /** Returns what keeps any version of a site from partners, such as its rules. */
+  obstacleOf(label: string): string | undefined
+  /** Returns the name servers at the parent zone, if they are known. */
+  nameServersOf(domain: string): readonly string[] | undefined
+  /** Asks the parent zone again. Never rejects with a Fault. */
+  lookUp(domain: string): Promise<void>
+}
+
+export interface PlannedZone {
+  readonly name: string
+  readonly own: ReturnType<OwnContent['zoneOf']>
+  /** Sites that the partner may name itself for. */
+  readonly sites: readonly { readonly name: string; readonly hosts: readonly string[] }[]
+  /** Changes with everything that a copy depends on, except its date and its edge. */
+  readonly fingerprint: string
+}
+
+export interface PlannedSite {
+  readonly name: string
+  readonly hosts: readonly string[]
+  /** Set if the live version is known to be static, and there is no obstacle. */
+  readonly root: string | undefined
+  readonly obstacle: string | undefined
+}
+
+export interface Plan {
+  readonly zones: readonly PlannedZone[]
+  readonly sites: readonly PlannedSite[]
+}
+
+interface ZoneFacts {
+  readonly hosts: ReadonlyMap<string, readonly string[]>
+  readonly obstacles: ReadonlyMap<string, string>
+  readonly fingerprint: string
+}
+
+/** Time for a command to finish the change for which it has withdrawn a site. */
+const withdrawalMs = 120_000
+const readAgainMs = 10_000
+
+export class Planner {
+  readonly #host: Pick<BaseHost, 'clock'>
+  readonly #own: OwnContent
+  readonly #store: CopyStore
+  /** By root. Empty for a static version. */
+  readonly #obstacles = new LRUCache<string, string>(entriesUpTo(10_000))
+  readonly #reading = new Map<string, Promise<unknown>>()
+  readonly #failedAt = new LRUCache<string, number>(entriesUpTo(1000))
+  /** Sites whose last known version was static. */
+  readonly #wereStatic = new Set<string>()
+  readonly #withdrawnUntil = new Map<string, number>()
+
+  constructor(host: Pick<BaseHost, 'clock'>, own: OwnContent, store: CopyStore) {
+    this.#host = host
+    this.#own = own
+    this.#store = store
+  }
+
+  /** Begins to read the versions that it does not know. */
+  plan(domains: readonly string[]): Plan {
+    const zones = domains.map(name => {
+      const own = this.#own.zoneOf(name)
+      return { name, own, facts: typeof own === 'string' ? undefined : factsOf(own) }
+    })
+    const labels = new Set(zones.flatMap(({ facts }) => [...(facts?.hosts.keys() ?? [])]))
+    const room = { sites: partnerLimits.sitesMax as number, hosts: partnerLimits.hostsMax as number }
+    const sites = [...labels].sort().map((name): PlannedSite => {
+      const hosts = zones.flatMap(({ facts }) => facts?.hosts.get(name) ?? [])
+      const site = this.siteOf(name)
+      let obstacle = site.obstacle ?? zones.flatMap(({ facts }) => facts?.obstacles.get(name) ?? [])[0]
+      if (obstacle === undefined && (room.sites < 1 || room.hosts < hosts.length))
+        obstacle = `a partner takes ${partnerLimits.sitesMax} sites and ${partnerLimits.hostsMax} hosts at most`
+      if (obstacle !== undefined) return { name, hosts, root: undefined, obstacle }
+      room.sites--
+      room.hosts -= hosts.length
+      return { ...site, hosts }
+    })
+    // Signed addresses cannot be taken back, so a site that was never found static gets none.
+    const mirrored = sites.filter(
+      ({ name, obstacle }) => obstacle === undefined && this.#wereStatic.has(name),
+    )
+    return {
+      sites,
+      zones: zones.map(({ name, own, facts }) => {
+        const shown = mirrored.flatMap(site => {
+          const hosts = facts?.hosts.get(site.name)
+          return hosts === undefined ? [] : { name: site.name, hosts }
+        })
+        return {
+          name,
+          own,
+          sites: shown,
+          fingerprint: `${facts?.fingerprint} ${shown.map(site => site.name)}`,
+        }
+      }),
+    }
+  }
+
+  /** Judges a site without its domains. */
+  siteOf(name: string): PlannedSite {
+    const root = this.#own.rootOf(name)
+    const ofVersion = root === undefined ? 'it has no version' : this.#knownObstacle(root)
+    if (ofVersion === '') this.#wereStatic.add(name)
+    else if (ofVersion !== undefined) this.#wereStatic.delete(name)
+    if ((this.#withdrawnUntil.get(name) ?? 0) <= this.#host.clock.now()) this.#withdrawnUntil.delete(name)
+    const withdrawal = this.#withdrawnUntil.has(name)
+      ? 'it is getting functions, an origin or rules'
+      : undefined
+    const obstacle = this.#own.obstacleOf(name) ?? (ofVersion || withdrawal)
+    return { name, hosts: [], root: obstacle === undefined && ofVersion === '' ? root : undefined, obstacle }
+  }
+
+  withdraw(name: string): void {
+    this.#withdrawnUntil.set(name, this.#host.clock.now() + withdrawalMs)
+  }
+
+  /** In doubt it is not. */
+  async isStatic(root: string): Promise<boolean> {
+    this.#knownObstacle(root)
+    await this.#reading.get(root)
+    return this.#obstacles.get(root) === ''
+  }
+
+  /** Returns a promise while versions are being read. */
+  reading(): Promise<unknown> | undefined {
+    return this.#reading.size === 0 ? undefined : Promise.all(this.#reading.values())
+  }
+
+  #knownObstacle(root: string): string | undefined {
+    const { clock } = this.#host
+    const known = this.#obstacles.get(root)
+    const isPaused = clock.now() - (this.#failedAt.get(root) ?? Number.NEGATIVE_INFINITY) < readAgainMs
+    if (known !== undefined || this.#reading.has(root) || isPaused) return known
+    const read = async (): Promise<void> => {
+      this.#failedAt.set(root, clock.now())
+      const cid = parseCid(root)
+      this.#obstacles.set(root, (await obstacleIn(this.#store.blocksOf(cid), cid)) ?? '')
+      this.#failedAt.delete(root)
+    }
+    this.#reading.set(
+      root,
+      read()
+        .catch(withoutFault)
+        .finally(() => this.#reading.delete(root)),
+    )
+    return undefined
+  }
+}
+
+const knownFacts = new WeakMap<LogSource, ZoneFacts>()
+
+function factsOf({ source, log }: OwnZone): ZoneFacts {
+  const known = knownFacts.get(source)
+  if (known !== undefined) return known
+  const exchanges = log.recordSets().flatMap(({ type, entries }) => (type === 'MX' ? entries : []))
+  const mailHosts = new Set(exchanges.map(({ data }) => data.split(' ').at(-1)!.toLowerCase()))
+  const hosts = new Map<string, string[]>()
+  const obstacles = new Map<string, string>()
+  for (const [name, site] of source.hosts?.sites ?? []) {
+    const host = nameText(name).slice(0, -1).toLowerCase()
+    hosts.set(site, [...(hosts.get(site) ?? []), host])
+    // A wildcard may be an alias of another host, and a wildcard certificate needs the key of the zone.
+    if (!v.is(domainName, host)) obstacles.set(site, `a partner cannot get a certificate for ${host}`)
+    if (mailHosts.has(`${host}.`)) obstacles.set(site, `its host ${host} also receives mail`)
+  }
+  const { around, keys } = source
+  // A publication changes a zone only through a DNSLink record.
+  const sites = Object.entries(around.sites).map(([site, cid]) => [
+    site,
+    around.unlinked?.includes(site) ? !cid : cid,
+  ])
+  const fingerprint = hash('sha256', JSON.stringify([log.digest, keys.length, { ...around, sites }]))
+  const facts = { hosts, obstacles, fingerprint }
+  knownFacts.set(source, facts)
+  return facts
+}

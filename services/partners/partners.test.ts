@@ -1,0 +1,452 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { partnerApi } from '../../base/api/partners.ts'
+import { toHex } from '../../base/bytes.ts'
+import { testKey } from '../../overlay/testing-peers.ts'
+import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { adding, edited, logWith } from '../../resolver/changes/testing-changes.ts'
+import { signedLog, zoneKey } from '../../resolver/changes/testing-surroundings.ts'
+import { verifySignature } from '../../resolver/dnssec/rrsig.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { rrsetsOf } from '../../resolver/zone/rrset.ts'
+import { deriveSeed, idOfInvitation, PartnerKey, parseInvitation } from './partner-key.ts'
+import { callPartner } from './partner-wire.ts'
+import { domain, type Team, World } from './testing-teams.ts'
+
+const dayMs = 86_400_000
+const roomy = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
+const failure = `rcode ${rcodes.SERVFAIL}`
+const refusal = `rcode ${rcodes.REFUSED}`
+const blog = `blog.${domain}`
+const page = (text: string) => ({
+  'index.html': text,
+  _redirects: '/old /new 301\n',
+  img: { 'a.txt': 'picture' },
+})
+
+/** `example.com` and `www` show the site `shop`. The site `blog` has functions. */
+async function partnered({ quota = roomy, records = [] as string[] } = {}) {
+  const world = new World()
+  const [owner, host] = [await world.add(), await world.add()]
+  const lines = ['@ MX 10 mail.example.com.', 'mail A 198.51.100.25', 'blog SITE blog', ...records]
+  owner.log = await signedLog(await logWith(...lines))
+  await owner.publish('shop', page('first'))
+  await owner.publish('blog', { 'index.html': 'members only', '_functions.json': '{}' })
+  const { invitation } = await host.call(partnerApi.invite, { body: { quota } })
+  const webhook = { url: 'https://ntfy.example/alarm', format: 'ntfy' } as const
+  await owner.call(partnerApi.add, { body: { partner: invitation, webhook } })
+  await world.pass(15)
+  return { world, owner, host, invitation }
+}
+
+async function textAt(team: Team, host = domain): Promise<string> {
+  const { status, body } = await team.page({ host, path: '/', range: undefined })
+  return status === 200 ? `${Buffer.from(body)}` : `status ${status}`
+}
+
+async function statesOf(owner: Team): Promise<string[]> {
+  return (await owner.listed('owner'))!.copies
+    .map(({ kind, name, state }) => `${kind} ${name} ${state}`)
+    .sort()
+}
+
+/** Checks every set of an answer or a denial against the key of the zone. */
+function requireValid(host: Team, name: string, type: number, date: number): void {
+  const found = host.lookUp(name, type)
+  assert.ok(found.kind === 'answer' || found.kind === 'nodata' || found.kind === 'nxdomain', found.kind)
+  const sets = rrsetsOf(found.kind === 'answer' ? found.records : [found.soa, ...found.proof!])
+  assert.ok(sets.length > 0)
+  for (const set of sets)
+    assert.equal(verifySignature(set, set.signatures[0]!, zoneKey, date / 1000), 'valid', name)
+}
+
+/** Returns the calls of an owner that does not run this code. */
+async function stranger(world: World, host: Team) {
+  const team = await world.add()
+  const { invitation } = await host.call(partnerApi.invite, { body: { quota: roomy } })
+  const { seed, edges } = parseInvitation(invitation)
+  const key = new PartnerKey('1'.repeat(64))
+  const edge = edges[0]!
+  const body = { name: team.suffix, key: key.peer }
+  await callPartner(team.wire, edge, partnerApi.accept, { key: new PartnerKey(seed), body })
+  const own = [{ ...edge, address: team.address }]
+  const digest = '0'.repeat(32)
+  const soa = Buffer.alloc(22).toString('base64')
+  const offer = (name: string, root?: string) => {
+    const sites = root
+      ? [{ name: 'shop', current: { root, note: '' }, isServed: true, isApproved: true }]
+      : []
+    return callPartner(team.wire, edge, partnerApi.sync, {
+      key,
+      body: { offer: { edges: own, zones: [{ name, digest }], sites } },
+    })
+  }
+  const putZone = (name: string, hosts = [name]) => {
+    const sites = [{ name: 'shop', hosts, records: [] }]
+    const copy = { name, digest, note: '', records: [`${name}. 60 ${types.SOA} ${soa}`], sites, backup: '' }
+    return callPartner(team.wire, edge, partnerApi.putZone, { key, body: copy })
+  }
+  return { team, offer, putZone }
+}
+
+describe('while both teams are healthy', () => {
+  test('the host serves the static site, and names itself only for that', async () => {
+    const { world, owner, host } = await partnered()
+    assert.deepEqual(await statesOf(owner), [
+      'site blog excluded',
+      'site shop current',
+      `zone ${domain} current`,
+    ])
+    assert.deepEqual(
+      [domain, `www.${domain}`, blog].map(name => host.addressesOf(name)),
+      [host.address, host.address, owner.address],
+    )
+    assert.deepEqual([await textAt(host), await textAt(host, blog)], ['first', 'status 421'])
+    for (const name of [domain, blog, `missing.${domain}`])
+      for (const type of [types.A, types.AAAA, types.HTTPS, types.MX])
+        requireValid(host, name, type, world.date())
+    assert.deepEqual((await owner.listed('owner'))!.registrar, [
+      `Add the name server a.ns.${host.suffix} to those of ${domain}.`,
+    ])
+    owner.nameServers = [`a.ns.${host.suffix}`]
+    assert.deepEqual((await owner.listed('owner'))!.registrar, [])
+    const { name, state, used } = (await host.listed('host'))!
+    assert.deepEqual([name, state, used!.diskBytes > 0], [owner.suffix, 'current', true])
+  })
+
+  test('a new version and a new record arrive, and the old version is deleted', async () => {
+    const { world, owner, host } = await partnered()
+    const first = owner.roots.get('shop')!
+    await owner.publish('shop', page('second'))
+    owner.log = await edited(owner.log!, adding('new A 198.51.100.7'))
+    await world.pass(15)
+    assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', host.address])
+    assert.equal(host.addressesOf(`new.${domain}`), '198.51.100.7')
+    assert.ok(!host.store.blocks.has(first))
+  })
+
+  test('the host gets no key, no protected page, and no signed address for it', async () => {
+    const { owner, host, invitation } = await partnered()
+    const sent = host.received.join()
+    const { seed } = parseInvitation(invitation)
+    const ownerSeed = deriveSeed(testKey(1).sign, `owner ${new PartnerKey(seed).peer}`)
+    assert.ok(sent.includes(new PartnerKey(ownerSeed).peer), 'the search must know the right seed')
+    const secret = Buffer.from(zoneKey.privateKey.export({ format: 'jwk' }).d!, 'base64url')
+    for (const text of [
+      ownerSeed,
+      toHex(secret),
+      secret.toString('base64').slice(0, 40),
+      'members only',
+      '"SITE"',
+    ])
+      assert.ok(!sent.includes(text), text)
+    assert.ok(!host.store.blocks.has(owner.roots.get('blog')!))
+    assert.ok(!sent.includes('"name":"blog"'))
+  })
+
+  test('each side relays challenges for mirrored hosts only', async () => {
+    const { owner, host } = await partnered()
+    const [ofOwner, ofHost] = ['owner', 'host'].map(token => `${token}.${'k'.repeat(43)}`)
+    owner.challenges.push(ofOwner!)
+    host.challenges.push(ofHost!)
+    assert.deepEqual(await host.partners.challengesFor(domain), [ofOwner])
+    assert.deepEqual(await owner.partners.challengesFor(domain), [ofHost])
+    assert.deepEqual(
+      [await owner.partners.challengesFor(blog), await host.partners.challengesFor(blog)],
+      [[], []],
+    )
+    assert.equal(host.addressesOf(`_acme-challenge.${domain}`), failure)
+  })
+
+  for (const [record, reason] of [
+    ['* CNAME example.com.', /cannot get a certificate/],
+    ['lists MX 10 example.com.', /also receives mail/],
+  ] as const)
+    test(`a site is not mirrored beside ${record}`, async () => {
+      const { owner, host } = await partnered({ records: [record] })
+      assert.match((await owner.listed('owner'))!.copies.find(({ name }) => name === 'shop')!.reason!, reason)
+      assert.equal(host.addressesOf(domain), owner.address)
+    })
+})
+
+describe('a host leaves the answers within 30 s, which is a minute with the TTL', () => {
+  const cases: Record<string, (owner: Team, host: Team) => unknown> = {
+    'for wrong pages': (_, host) => {
+      host.alter = text => text.replace('first', 'forst')
+    },
+    'for a version that it cannot fetch': async owner => {
+      await owner.publish('shop', { ...page('second'), 'lost.txt': 'lost' })
+      owner.store.blocks.delete(await owner.upload('lost'))
+    },
+    'beyond its traffic quota': (_, host) =>
+      host.partners.hosting.countTraffic(host.table.labelOf(domain)!, 1_000_000),
+    'for a name on its deny list': (_, host) => host.store.denied.add(`www.${domain}`),
+    'when it needs its disk': (_, host) => {
+      host.store.share = 0.95
+    },
+  }
+  for (const [title, cause] of Object.entries(cases))
+    test(title, async () => {
+      const { world, owner, host } = await partnered()
+      await cause(owner, host)
+      await world.pass(30)
+      assert.equal(host.addressesOf(domain), owner.address)
+      requireValid(host, domain, types.A, world.date())
+      await world.pass(50)
+      assert.equal(host.addressesOf(domain), owner.address)
+      assert.equal(owner.problems.length, 1, `${owner.problems}`)
+    })
+
+  test('when the owner cannot reach it, although the owner runs', async () => {
+    const { world, owner, host } = await partnered()
+    host.isReachable = false
+    await world.pass(30)
+    assert.equal(host.addressesOf(domain), failure)
+    await world.pass(30)
+    assert.match(`${owner.problems}`, /cannot be updated/)
+    host.isReachable = true
+    await world.pass(15)
+    assert.deepEqual([host.addressesOf(domain), owner.problems], [host.address, []])
+  })
+})
+
+describe('when the owner is gone', () => {
+  test('the host answers alone with valid signatures for 14 days, also after its own restart', async () => {
+    const { world, owner, host } = await partnered()
+    // The last copy is as old as it gets.
+    world.skip(dayMs - (world.date() % dayMs) - 30_000)
+    await world.pass(10)
+    await owner.stop()
+    await world.pass(25)
+    assert.equal((await host.listed('host'))!.state, 'owner-down')
+    world.skip(14 * dayMs)
+    await host.stop()
+    await host.start()
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+    assert.deepEqual(
+      [host.addressesOf(`mail.${domain}`), host.addressesOf(blog)],
+      ['198.51.100.25', owner.address],
+    )
+    for (const name of [domain, `_acme-challenge.${domain}`])
+      for (const type of [types.A, types.MX, types.CAA]) requireValid(host, name, type, world.date())
+    await world.pass(5)
+    assert.match(`${host.problems}`, /all servers of cdn.team1.org are down/)
+    assert.deepEqual(host.news, [{ owner: owner.suffix, isDown: true }])
+
+    await owner.start()
+    await world.pass(15)
+    assert.deepEqual(await statesOf(owner), [
+      'site blog excluded',
+      'site shop current',
+      `zone ${domain} current`,
+    ])
+    assert.deepEqual([host.problems, host.news.map(({ isDown }) => isDown)], [[], [true, false]])
+    requireValid(host, domain, types.A, world.date() + 14 * dayMs)
+  })
+
+  test('a test restore changes nothing at the host', async () => {
+    const { world, owner, host } = await partnered()
+    owner.isReady = false
+    owner.roots.clear()
+    await world.pass(30)
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+  })
+})
+
+describe('after a restore from an older backup', () => {
+  async function restored() {
+    const { world, owner, host } = await partnered()
+    const [files, log, root] = [owner.network.snapshot(), owner.log, owner.roots.get('shop')!]
+    const newer = await owner.publish('shop', page('second'))
+    owner.log = await edited(owner.log!, adding('new A 198.51.100.7'))
+    await world.pass(15)
+    await owner.stop()
+    files()
+    owner.log = log
+    owner.roots.set('shop', root)
+    await owner.store.erase(newer)
+    return { world, owner, host, newer }
+  }
+  const site = { kind: 'site', name: 'shop' } as const
+  const zone = { kind: 'zone', name: domain } as const
+
+  test('the newer copies are named, outlast later changes, and can be taken', async () => {
+    const { world, owner, host, newer } = await restored()
+    for (const name of ['a', 'b', 'c']) owner.log = await edited(owner.log!, adding(`${name} A 198.51.100.8`))
+    await owner.start()
+    await world.pass(40)
+    assert.deepEqual(await statesOf(owner), ['site blog excluded', 'site shop newer', `zone ${domain} newer`])
+    assert.match(`${owner.problems}`, /newer copies/)
+    assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', failure])
+
+    const partner = host.suffix
+    assert.deepEqual(await owner.call(partnerApi.fetchNewer, { body: { partner, item: site } }), {
+      content: newer,
+    })
+    owner.roots.set('shop', newer)
+    assert.equal(await textAt(owner), 'second')
+    const { content } = await owner.call(partnerApi.fetchNewer, { body: { partner, item: zone } })
+    assert.match(content!, /"name":"new".*198\.51\.100\.7/)
+    await owner.call(partnerApi.settle, { body: { partner, item: zone } })
+    await world.pass(15)
+    assert.deepEqual(await statesOf(owner), [
+      'site blog excluded',
+      'site shop current',
+      `zone ${domain} current`,
+    ])
+    assert.deepEqual([owner.problems, host.addressesOf(domain)], [[], host.address])
+  })
+
+  test('a discarded site is overwritten', async () => {
+    const { world, owner, host } = await restored()
+    await owner.start()
+    await world.pass(5)
+    await owner.call(partnerApi.settle, { body: { partner: host.suffix, item: site } })
+    await world.pass(10)
+    assert.equal(await textAt(host), 'first')
+  })
+
+  test('the host goes on answering for a domain that the owner has lost', async () => {
+    const { world, owner, host } = await restored()
+    owner.log = undefined
+    await owner.start()
+    await world.pass(40)
+    assert.deepEqual([host.addressesOf(`new.${domain}`), await textAt(host)], ['198.51.100.7', 'second'])
+  })
+})
+
+describe('a site that stops being static', () => {
+  test('has left the host when the withdrawal returns, and a static version contacts nobody', async () => {
+    const { world, owner, host } = await partnered()
+    const count = host.received.length
+    assert.deepEqual(await owner.partners.owning.withdraw('shop', await owner.upload(page('second'))), [])
+    assert.equal(host.received.length, count)
+    const proxied = await owner.upload({ _redirects: '/* https://origin.example/:splat 200\n' })
+    assert.deepEqual(await owner.partners.owning.withdraw('shop', proxied), [])
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [owner.address, 'status 421'])
+    await world.pass(3)
+    assert.equal(host.store.blocks.size, 0)
+  })
+
+  test('names a host that cannot be reached, which drops it later', async () => {
+    const { world, owner, host } = await partnered()
+    host.isReachable = false
+    assert.deepEqual(await owner.partners.owning.withdraw('shop'), [host.suffix])
+    owner.withRules.add('shop')
+    host.isReachable = true
+    await world.pass(140)
+    assert.deepEqual([host.addressesOf(domain), host.store.blocks.size], [owner.address, 0])
+  })
+})
+
+describe('the host keeps control', () => {
+  test('no owner gets a name that the host or another owner has, or one above or below it', async () => {
+    const { world, host } = await partnered()
+    host.network.claims = [{ name: 'own.example.net' } as ClaimEntry]
+    const { offer, putZone } = await stranger(world, host)
+    const taken = [
+      host.suffix,
+      `shop.${host.suffix}`,
+      'team2.org',
+      'own.example.net',
+      'a.own.example.net',
+      'example.net',
+    ]
+    for (const name of [...taken, domain, blog, 'info']) {
+      assert.match((await offer(name)).zones[0]!.refusal!, /the host serves this name/, name)
+      await assert.rejects(putZone(name), { code: 'access/denied' })
+    }
+    await offer('free.example')
+    await assert.rejects(putZone('free.example', ['own.example.net']), { code: 'input/invalid' })
+    await putZone('free.example')
+    assert.equal(host.table.zones().length, 2)
+  })
+
+  test('a domain that the host adds later replaces the copy at once', async () => {
+    const { host } = await partnered()
+    host.network.claims = [{ name: domain } as ClaimEntry]
+    host.network.changed()
+    assert.deepEqual([host.addressesOf(domain), host.table.labelOf(domain)], [refusal, undefined])
+  })
+
+  test("an owner can neither run code at the host, nor have the host's files served by their hash", async () => {
+    const { world, host } = await partnered()
+    const { team, offer, putZone } = await stranger(world, host)
+    const roots = {
+      'does not deliver': await host.publish('intranet', { 'index.html': 'salaries' }),
+      'has functions': await team.upload({ '_functions.json': '{}' }),
+      'has an origin or an application': await team.upload({ _redirects: '/* app:intranet/:splat 200\n' }),
+      'access rules': await team.upload({ '_proxy.json': '{}' }),
+    }
+    for (const [reason, root] of Object.entries(roots)) {
+      await offer('free.example', root)
+      await putZone('free.example')
+      await world.pass(3)
+      assert.match((await offer('free.example', root)).sites[0]!.refusal ?? '', new RegExp(reason))
+      assert.equal(await textAt(host, 'free.example'), 'status 421')
+    }
+    assert.ok(host.store.blocks.has(roots['does not deliver']))
+  })
+
+  test('a site beyond the disk quota is refused, and leaves no blocks', async () => {
+    const { world, owner, host } = await partnered({ quota: { ...roomy, diskBytes: 30_000 } })
+    const before = host.store.blocks.size
+    const large = Array.from({ length: 8000 }, (_, i) => i).join()
+    await owner.publish('shop', { 'index.html': large })
+    await world.pass(15)
+    assert.match(`${(await owner.listed('owner'))!.problems}`, /exceeds the disk quota/)
+    assert.deepEqual([host.store.blocks.size, host.addressesOf(domain)], [before, owner.address])
+  })
+
+  test('an invitation works once, and not after its revocation or its end', async () => {
+    const { world, owner, host, invitation } = await partnered()
+    const other = await world.add()
+    other.log = owner.log
+    const add = (partner: string) => other.call(partnerApi.add, { body: { partner } })
+    const invite = () => host.call(partnerApi.invite, { body: { quota: roomy } })
+    await assert.rejects(add(invitation), /used or revoked/)
+    await assert.rejects(add(invitation.slice(0, -9)), /incomplete or damaged/)
+    const [revoked, late] = [await invite(), await invite()]
+    assert.equal(idOfInvitation(new PartnerKey(parseInvitation(revoked.invitation).seed)), revoked.id)
+    await host.call(partnerApi.remove, { body: { partner: revoked.id } })
+    await assert.rejects(add(revoked.invitation), /used or revoked/)
+    world.skip(8 * dayMs)
+    await assert.rejects(add(late.invitation), /no such partner or invitation/)
+  })
+})
+
+describe('removal', () => {
+  for (const side of ['owner', 'host'] as const)
+    test(`by the ${side} deletes the copies, and tells the owner what to change`, async () => {
+      const teams = await partnered()
+      const { world, owner, host } = teams
+      owner.nameServers = [`a.ns.${host.suffix}`]
+      const other = side === 'owner' ? host : owner
+      await teams[side].call(partnerApi.remove, { body: { partner: other.suffix } })
+      await world.pass(10)
+      assert.deepEqual([host.addressesOf(domain), host.store.blocks.size], [refusal, 0])
+      const { state, registrar } = (await owner.listed('owner'))!
+      assert.deepEqual(
+        [state, registrar],
+        ['ended', [`Remove the name server a.ns.${host.suffix} from those of ${domain}.`]],
+      )
+      assert.equal(owner.problems.length, 1)
+      owner.nameServers = []
+      await other.call(partnerApi.remove, { body: { partner: teams[side].suffix } })
+      await world.pass(3)
+      assert.deepEqual(
+        [await owner.listed('owner'), await host.listed('host'), owner.problems],
+        [undefined, undefined, []],
+      )
+    })
+
+  test('reaches a host that was away', async () => {
+    const { world, owner, host } = await partnered()
+    host.isReachable = false
+    const { problems } = await owner.call(partnerApi.remove, { body: { partner: host.suffix } })
+    assert.match(`${problems}`, /could not be reached/)
+    host.isReachable = true
+    await world.pass(65)
+    assert.deepEqual([host.addressesOf(domain), await owner.listed('owner')], [refusal, undefined])
+  })
+})

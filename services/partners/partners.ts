@@ -1,0 +1,167 @@
+// Partners: two private networks keep each other's zones and static sites online (docs/decisions/0108).
+//
+//   owner: plan ─► offers, signed zones, page checks ─► host: copies ─► table ─► DNS and HTTP
+
+import { type Partner, type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { type CallerCheck, serve } from '../../edge/serve-route.ts'
+import type { BaseHost, Host } from '../host.ts'
+import { HostSide, type HostSideOptions } from './host-side.ts'
+import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'
+import { askAny, callPartner, type PartnerWire } from './partner-wire.ts'
+import { Partnerships } from './partnerships.ts'
+
+export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'own' | 'store' | 'wire'> &
+  Pick<HostSideOptions, 'tell'>
+
+export interface PartnerCallers {
+  readonly administrators: CallerCheck<'member', void>
+  readonly publishers: Host['publishers']
+  /** Returns the key authorizations of this network's own orders for a host. */
+  readonly challengesOf: (host: string) => Promise<readonly string[]>
+}
+
+/** A lagging copy or a first certificate usually takes less. */
+const problemAfterMs = 45_000
+const challengeMs = 2000
+const challengesMax = 16
+
+export class Partners {
+  readonly hosting: HostSide
+  readonly owning: OwnerSide
+  readonly #host: BaseHost
+  readonly #own: PartnersOptions['own']
+  readonly #wire: PartnerWire
+  readonly #partnerships: Partnerships
+  readonly #asking = createSingleFlight<readonly string[]>()
+  /** By partnership. */
+  #troubledSince = new Map<string, number>()
+
+  private constructor(options: PartnersOptions, partnerships: Partnerships, hosting: HostSide) {
+    const { host } = options
+    this.#host = host
+    this.#own = options.own
+    this.#wire = options.wire
+    this.#partnerships = partnerships
+    this.hosting = hosting
+    this.owning = new OwnerSide({ ...options, partnerships, isInCharge: () => isInCharge(host) })
+    host.every(2000, 'reporting the problems of partners', async () => this.#report())
+  }
+
+  static async open(options: PartnersOptions): Promise<Partners> {
+    const { host } = options
+    const partnerships = await Partnerships.open(host)
+    const hosting = await HostSide.open({ ...options, partnerships, isInCharge: () => isInCharge(host) })
+    return new Partners(options, partnerships, hosting)
+  }
+
+  /** Whether an address belongs to an edge of a partner, at which a certificate authority may arrive. */
+  isPartnerAddress(address: string): boolean {
+    return this.owning.isPartnerAddress(address) || this.hosting.isOwnerAddress(address)
+  }
+
+  /** Returns the key authorizations of the orders that partners have placed for a mirrored host. */
+  challengesFor(host: string): Promise<readonly string[]> {
+    const ownerEdges = this.hosting.ownerEdgesOf(host)
+    return this.#ask(host, ownerEdges.length > 0 ? [ownerEdges] : this.owning.edgesFor(host))
+  }
+
+  routes({ administrators, publishers, challengesOf }: PartnerCallers): Routes {
+    const { hosting, owning } = this
+    const partnerships = this.#partnerships
+    const inCharge: PartnerCallers['administrators'] = {
+      caller: 'member',
+      check: async request => {
+        await administrators.check(request)
+        if (!isInCharge(this.#host)) throw new Fault('net/unreachable', 'another edge talks to the partners')
+      },
+    }
+    return {
+      ...hosting.routes(),
+      ...serve(partnerApi.list, inCharge, async () => {
+        if (!partnerships.isIntact())
+          throw new Fault('net/unreachable', 'the list of partners is damaged here')
+        await Promise.all(partnerships.owned().map(owned => owning.refreshed(owned)))
+        return { partners: this.#list() }
+      }),
+      ...serve(partnerApi.invite, inCharge, ({ body }) => hosting.invite(body.quota)),
+      ...serve(partnerApi.add, inCharge, ({ body }) => owning.add(body)),
+      ...serve(partnerApi.remove, inCharge, ({ body }) => {
+        const found = partnerships.find(body.partner, [...partnerships.hosted(), ...partnerships.owned()])
+        return found.type === 'host' ? hosting.remove(found) : owning.remove(found)
+      }),
+      ...serve(partnerApi.fetchNewer, inCharge, async ({ body }) => ({
+        content: await owning.fetchNewer(body.partner, body.item),
+      })),
+      ...serve(partnerApi.settle, inCharge, async ({ body }) => {
+        await owning.settle(body.partner, body.item)
+        return {}
+      }),
+      ...serve(partnerApi.prepare, publishers, async ({ params, caller }) => ({
+        unreached: await owning.withdraw(params.name, caller.grant.root),
+      })),
+      ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
+      ...serve(partnerApi.challenges, async ({ params: { host } }) => {
+        const partners = owning.edgesFor(host)
+        if (partners.length === 0 && hosting.table.labelOf(host) === undefined) return { challenges: [] }
+        // An authority may reach one partner for the order of another. Only the owner asks on, so there is no loop.
+        const all = await Promise.all([
+          challengesOf(host),
+          partners.length > 1 ? this.#ask(host, partners) : [],
+        ])
+        return { challenges: all.flat().slice(0, challengesMax) }
+      }),
+    }
+  }
+
+  #ask(host: string, partners: readonly (readonly PartnerEdge[])[]): Promise<readonly string[]> {
+    if (partners.length === 0) return Promise.resolve([])
+    const call = { params: { host }, timeoutMs: challengeMs }
+    const askOne = async (edges: readonly PartnerEdge[]): Promise<readonly string[]> => {
+      const asking = askAny(edges, edge => callPartner(this.#wire, edge, partnerApi.challenges, call))
+      return (await asking.catch(withoutFault))?.challenges ?? []
+    }
+    return this.#asking.join(host, async () => (await Promise.all(partners.map(askOne))).flat())
+  }
+
+  /** A removed partnership is listed for as long as something remains to be done. */
+  #list(): Partner[] {
+    const hosted = this.#partnerships
+      .hosted()
+      .flatMap(one => (one.isRemoved ? [] : this.hosting.describe(one)))
+    const owned = this.#partnerships.owned().flatMap(one => {
+      const partner = this.owning.describe(one)
+      return one.isRemoved && partner.registrar.length + partner.problems.length === 0 ? [] : partner
+    })
+    return [...owned, ...hosted]
+  }
+
+  #report(): void {
+    const now = this.#host.clock.now()
+    const troubled = (isInCharge(this.#host) ? this.#list() : [])
+      .map(partner => ({ ...partner, key: `${partner.role} ${partner.id}` }))
+      .filter(
+        ({ problems, state, registrar }) =>
+          problems.length > 0 || (state === 'ended' && registrar.length > 0),
+      )
+    this.#troubledSince = new Map(troubled.map(({ key }) => [key, this.#troubledSince.get(key) ?? now]))
+    const findings = troubled.flatMap(({ key, name, state, problems, registrar, copies }) => {
+      const isCertain =
+        state === 'ended' || state === 'owner-down' || copies.some(copy => copy.state === 'newer')
+      if (!isCertain && now - this.#troubledSince.get(key)! < problemAfterMs) return []
+      const causes = problems.length > 0 ? problems : [`the former partner ${name} is still a name server`]
+      const removal = state === 'ended' ? registrar.slice(0, 3) : []
+      const hint = [...removal, '`inxt partner list` shows the details.'].join(' ')
+      return causes.map(cause => ({ subject: name, cause, hint }))
+    })
+    this.#host.setProblem('partner', findings)
+  }
+}
+
+/** One edge talks to the partners, so that they get one version of each zone. */
+function isInCharge({ peers }: BaseHost): boolean {
+  const live = peers.live()
+  return live.some(({ peer }) => peer === peers.self) && live.every(({ peer }) => peer >= peers.self)
+}

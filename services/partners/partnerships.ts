@@ -1,0 +1,157 @@
+// The partnerships of a team, as a kind of the table of statements.
+//
+// They have no signatures: only private networks have this kind, where every edge is an administrator. An ended
+// partnership stays for good, so that no edge with an older table brings it back.
+
+import * as v from 'valibot'
+import { amounts, partnerEdges, partnerWebhook } from '../../base/api/partners.ts'
+import { Fault } from '../../base/fault.ts'
+import { type Infer, wholeNumber } from '../../base/schema.ts'
+import type { BaseHost } from '../host.ts'
+import type { SharedStatements } from '../statement-exchange.ts'
+import { seedText } from './partner-key.ts'
+
+const common = { id: v.string(), version: wholeNumber }
+const partnership = {
+  ...common,
+  name: v.string(),
+  endedBy: v.optional(v.picklist(['host', 'owner'])),
+  /** Whether an administrator of this team has run `inxt partner remove`. */
+  isRemoved: v.optional(v.boolean()),
+}
+
+const statement = v.variant('type', [
+  v.object({
+    type: v.literal('host'),
+    ...partnership,
+    quota: amounts,
+    invitationKey: v.string(),
+    expiresAt: wholeNumber,
+    ownerKey: v.optional(v.string()),
+  }),
+  v.object({
+    type: v.literal('owner'),
+    ...partnership,
+    seed: seedText,
+    edges: partnerEdges,
+    domains: v.array(v.string()),
+    webhook: v.optional(partnerWebhook),
+    /** Whether the host knows of the end. */
+    isTold: v.optional(v.boolean()),
+  }),
+  /** What the owner has last offered of a zone or a site. The version is the number in the note of the copy. */
+  v.object({ type: v.literal('sent'), ...common, item: v.string(), content: v.string() }),
+  /** What one edge of the host has sent to visitors. */
+  v.object({
+    type: v.literal('traffic'),
+    ...common,
+    item: v.string(),
+    month: v.string(),
+    bytes: wholeNumber,
+  }),
+])
+
+type Statement = Infer<typeof statement>
+type Of<Type> = Extract<Statement, { readonly type: Type }>
+type Draft<S> = S extends Statement ? Omit<S, 'version'> & { readonly version?: number } : never
+
+/** This team keeps the copies. */
+export type Hosted = Of<'host'>
+/** This team owns the copies. */
+export type Owned = Of<'owner'>
+export type Sent = Pick<Of<'sent'>, 'version' | 'content'>
+
+/** No name can have these labels. */
+const labelOf = ({ type, id }: Pick<Statement, 'type' | 'id'>): string =>
+  type === 'host' || type === 'owner' ? '*' : `*${type} ${id}`
+const subjectOf = (one: Draft<Statement>): string => ('item' in one ? one.item : `${one.type} ${one.id}`)
+const hasEnded = (one: Statement): boolean => 'endedBy' in one && one.endedBy !== undefined
+
+function replaces(one: Statement, known: Statement): boolean {
+  if (hasEnded(one) !== hasEnded(known)) return hasEnded(one)
+  return one.version === known.version
+    ? JSON.stringify(one) > JSON.stringify(known)
+    : one.version > known.version
+}
+
+export class Partnerships {
+  readonly #host: BaseHost
+  #table!: SharedStatements<Statement>
+
+  private constructor(host: BaseHost) {
+    this.#host = host
+  }
+
+  static async open(host: BaseHost): Promise<Partnerships> {
+    const all = new Partnerships(host)
+    all.#table = await host.statements.open<Statement>({
+      name: 'partners',
+      schema: statement,
+      subjectOf,
+      judge: (_, one, known) => (all.#isNeeded(one) && (!known || replaces(one, known)) ? 'new' : 'old'),
+      isNeeded: (_, one) => all.#isNeeded(one),
+    })
+    return all
+  }
+
+  /** Leaves out invitations that have expired. */
+  hosted(): Hosted[] {
+    return this.#table.of('*').filter((one): one is Hosted => one.type === 'host' && this.#isNeeded(one))
+  }
+
+  owned(): Owned[] {
+    return this.#table.of('*').filter((one): one is Owned => one.type === 'owner')
+  }
+
+  /** Takes a name or an id. Fault input/invalid. */
+  find<Found extends Hosted | Owned>(typed: string, among: readonly Found[]): Found {
+    this.#table.requireIntact()
+    const named = among.filter(({ id, name }) => typed !== '' && (id === typed || name === typed))
+    const present = named.filter(({ isRemoved }) => !isRemoved)
+    const found = present.length > 0 ? present : named.sort((a, b) => b.version - a.version).slice(0, 1)
+    if (found.length === 1) return found[0]!
+    const ids = found.map(
+      ({ id, type }) => `${id} (${type === 'host' ? 'their copies here' : 'your copies there'})`,
+    )
+    throw new Fault(
+      'input/invalid',
+      found.length === 0
+        ? 'there is no such partner'
+        : `${typed} has several partnerships: ${ids.join(', ')}`,
+      { hint: 'Use a name or an id from `inxt partner list`.' },
+    )
+  }
+
+  isIntact(): boolean {
+    return this.#table.isIntact()
+  }
+
+  sent(id: string, item: string): Sent | undefined {
+    return this.#table.get(labelOf({ type: 'sent', id }), item) as Of<'sent'> | undefined
+  }
+
+  /** Returns the bytes of a month by edge. */
+  traffic(id: string, month: string): Map<string, number> {
+    const rows = this.#table.of(labelOf({ type: 'traffic', id })) as Of<'traffic'>[]
+    return new Map(rows.filter(row => row.month === month).map(({ item, bytes }) => [item, bytes]))
+  }
+
+  /** Resolves when the statements are on the disk, and the other edges were given them. Faults of the disk. */
+  async put(...drafts: readonly Draft<Statement>[]): Promise<void> {
+    const spreading = drafts.map(draft => {
+      const known = this.#table.get(labelOf(draft), subjectOf(draft))
+      const version = Math.max(Math.floor(this.#host.date()), (known?.version ?? 0) + 1, draft.version ?? 0)
+      const one = { ...draft, version }
+      this.#table.add(labelOf(one), one)
+      return this.#table.spread(labelOf(one), one)
+    })
+    await Promise.all([this.#table.saved(), ...spreading])
+  }
+
+  #isNeeded(one: Statement): boolean {
+    if (one.type === 'host') return one.ownerKey !== undefined || this.#host.date() < one.expiresAt
+    if (one.type === 'owner') return true
+    const parent = this.#table.get('*', `${one.type === 'sent' ? 'owner' : 'host'} ${one.id}`)
+    return parent === undefined || !hasEnded(parent)
+  }
+}
