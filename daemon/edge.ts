@@ -27,6 +27,7 @@ import { siteOfVersionHost } from '../edge/sites/version-hosts.ts'
 import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
 import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
+import { partnersRoot } from '../registry-contract/signed/upload-grant.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
 import { DomainZones } from '../services/domains/domain-zones.ts'
@@ -73,6 +74,7 @@ import { zoneEnds } from './health/warnings.ts'
 import { type CheckSuffix, Watch } from './health/watch.ts'
 import { openDamagedFiles, watchDamage } from './health/watch-damage.ts'
 import { watchLimits } from './health/watch-limits.ts'
+import { administratorCheck } from './http/check-administrator.ts'
 import { openHttp } from './http/http.ts'
 import { profileRoute } from './http/profile-route.ts'
 import { receiptRoute } from './http/receipt-route.ts'
@@ -88,6 +90,7 @@ import { NameCache } from './names/names.ts'
 import { openNotify } from './notify/notify.ts'
 import { openStatements } from './open-statements.ts'
 import { type Overlay, openOverlay } from './overlay/overlay.ts'
+import { openPartners } from './partners/partners.ts'
 import { openPrivacy } from './privacy/privacy.ts'
 import { probeOtherEdges } from './reachability/io/check-other-edges.ts'
 import { startReaders } from './readers/readers.ts'
@@ -427,12 +430,17 @@ async function openNaming(
   const zones = discovery.dns.withZones(() => domains.zones(domainZones.zones()), names, labelOf)
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
+  const partners = isPrivate
+    ? await openPartners(host, { network, content, domains, domainZones, siteRules })
+    : undefined
   const certificates = await openCertificates(context, network, {
     isPrivate,
+    partners,
     mayBeTrial: host.mayBeTrial,
     challenges,
     namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {
+      if (partners?.hosting.table.labelOf(name)) return network.liveEdges().map(({ address }) => address)
       if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
       // The host of an edge has a certificate that only this edge gets.
       const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === name)
@@ -469,6 +477,7 @@ async function openNaming(
     zones,
     isPending,
     certificates,
+    partners,
   }
 }
 
@@ -507,6 +516,7 @@ async function reportStatus(
     hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
+    hasPartners: () => naming.partners?.owning.hasPartners === true,
     problems: () => health.problems.list(),
     backup: () => health.backup,
     countries: countryOfClient.status,
@@ -553,6 +563,7 @@ async function openSites(context: ServiceContext, core: Core, early: WithCountri
     { payments, discovery, domains: naming.domainZones },
     early.siteRules,
     early.checks,
+    async label => naming.partners?.owning.withdraw(label),
   )
   await tenures.endMigration()
   core.statements.start(host.isClockRight)
@@ -579,17 +590,27 @@ function withZones(others: readonly Zone[], own: readonly Zone[]): Zone[] {
   return [...others.filter(({ apex }) => !own.some(zone => zone.apex === apex)), ...own]
 }
 
+/** Returns the same array until a zone changes. */
+function withCopies(copies: () => readonly Zone[], own: () => readonly Zone[]): () => readonly Zone[] {
+  const byCopies = memoize(copies, held =>
+    held.length === 0 ? own : memoize(own, zones => withZones(held, zones)),
+  )
+  return () => byCopies()()
+}
+
 async function openListeners(context: ServiceContext, parts: Parts, routes?: Routes): Promise<void> {
   const { core, early, naming, reports, sites } = parts
   const { chain, network, content, clients } = core
-  const { domains } = naming
+  const { domains, partners } = naming
   const { services, admission } = sites
-  const siteOf = (host: string) => domains.labelOf(host) ?? services.tunnels?.siteOf(host)
+  const siteOf = (host: string) =>
+    domains.labelOf(host) ?? services.tunnels?.siteOf(host) ?? partners?.hosting.table.labelOf(host)
   const gateway =
     context.settings['gateway.domain'] === ''
       ? undefined
       : await (await import('./gateway/edge-gateway.ts')).openEdgeGateway(context, content, siteOf)
-  const zones = gateway ? memoize(naming.zones, others => withZones(others, gateway.zones)) : naming.zones
+  const ownZones = gateway ? memoize(naming.zones, others => withZones(others, gateway.zones)) : naming.zones
+  const zones = partners ? withCopies(partners.hosting.table.zones, ownZones) : ownZones
   // DNS opens first, so that it answers until the last HTTP response has ended.
   const dns = await openDns(context, {
     ...naming,
@@ -612,6 +633,7 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
     otherVersions: naming.otherVersions,
     certificates: naming.certificates,
     domains,
+    mirrors: partners?.hosting,
     readers: parts.readers,
     dashboard: parts.dashboard?.forTeam,
     watch: reports.watch,
@@ -652,6 +674,15 @@ async function openListeners(context: ServiceContext, parts: Parts, routes?: Rou
       activity: core.activity?.routes,
       witness: core.witnessRoutes,
       notifications: routes,
+      partners: partners?.routes({
+        administrators: administratorCheck(
+          core,
+          partnersRoot,
+          'Only administrators can see and change the partners.',
+        ),
+        publishers: sites.host.publishers,
+        challengesOf: async host => (await naming.certificates?.pendingChallenges(host)) ?? [],
+      }),
       tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
       profile: profileRoute(context.settings, chain),
       chain: chain.builtIn?.routes({

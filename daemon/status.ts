@@ -25,6 +25,7 @@ export interface PartStatus {
   readonly changes: () => Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
+  readonly hasPartners: () => boolean
   readonly problems: () => readonly EdgeProblem[]
   readonly backup: () => EdgeStatus['backup']
   readonly countries: () => EdgeStatus['countries']
@@ -58,6 +59,7 @@ export function createStatus(
       ...programVersion(),
       features: Object.keys(features),
       startedAt,
+      ...(parts.hasPartners() && { hasPartners: true }),
       redisPort: edgeContext.settings['redis.port'],
       closedPorts: parts.closedPorts(),
       isExcluded: parts.isExcluded(),

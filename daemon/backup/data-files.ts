@@ -92,6 +92,9 @@ const rebuildable = [
   'edge-addresses.json',
   'deny-lists',
   'hosting/offer.json',
+  // From the owners, who send their copies again
+  'partner-zones.json',
+  'partner-sites.json',
   // Waiting times and statistics, which begin again
   'health.json',
   'former-values.json',

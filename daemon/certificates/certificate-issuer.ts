@@ -46,6 +46,13 @@ export interface IssuerOptions {
   readonly isPrivate: boolean
   readonly mayBeTrial: () => boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
+  readonly partners: PartnerOrders | undefined
+}
+
+/** An authority may reach the edges of either team for a mirrored host. */
+export interface PartnerOrders {
+  isPartnerAddress(address: string): boolean
+  challengesFor(host: string): Promise<readonly string[]>
 }
 
 interface EdgeRecord {
@@ -70,7 +77,9 @@ export class CertificateIssuer {
     this.#dns = new PublicDns({
       suffix: settings['edge.suffix'],
       openLookup: () => createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 4000 }),
-      isEdge: address => registry.edges().some(edge => edge.address === address || edge.ipv6 === address),
+      isEdge: address =>
+        registry.edges().some(edge => edge.address === address || edge.ipv6 === address) ||
+        options.partners?.isPartnerAddress(address) === true,
       isAuthorityPrivate: settings['certificates.trustFile'] !== '',
     })
     this.account = new AcmeAccount(options.context, {
@@ -173,14 +182,23 @@ export class CertificateIssuer {
     return this.#challengeOf(host, text => text.startsWith(`${token}.`))
   }
 
-  /** Returns the key authorization for `host`, of our own order or that of another edge. */
+  /** Returns the key authorizations of the orders of all edges of this network. */
+  async pendingChallenges(host: string): Promise<readonly string[]> {
+    const own = this.#challenges.get(host)
+    return own === undefined ? this.#challengesOfOthers(host) : [own]
+  }
+
+  /** Returns the key authorization for `host`, of our own order, that of another edge, or that of a partner. */
   async #challengeOf(
     host: string,
     matches: (keyAuthorization: string) => boolean,
   ): Promise<string | undefined> {
     const own = this.#challenges.get(host)
     const isOwn = own !== undefined && matches(own)
-    const found = isOwn ? own : (await this.#challengesOfOthers(host)).find(matches)
+    const found = isOwn
+      ? own
+      : ((await this.#challengesOfOthers(host)).find(matches) ??
+        (await this.#options.partners?.challengesFor(host))?.find(matches))
     if (found !== undefined)
       this.#options.context.meter.count(isOwn ? 'certificates.shown' : 'certificates.shownForOthers')
     return found

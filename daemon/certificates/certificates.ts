@@ -27,6 +27,7 @@ import type { Network } from '../live-network.ts'
 import { awaitChallenge } from './await-challenge.ts'
 import { awaitZone } from './await-zone.ts'
 import { CertificateExchange } from './certificate-exchange.ts'
+import type { PartnerOrders } from './certificate-issuer.ts'
 import type { SharingOptions } from './certificate-sharing.ts'
 import type { ChallengeTable } from './challenge-table.ts'
 import type { ExposedKeys } from './exposed-keys.ts'
@@ -39,8 +40,9 @@ export interface CertificateSources {
   readonly isPrivate: boolean
   readonly mayBeTrial: () => boolean
   readonly challenges: ChallengeTable
+  readonly partners?: PartnerOrders | undefined
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'serverAddressesOf'>
-  /** Returns the addresses of the edges that have a tunnel to a host. */
+  /** Returns the addresses of the edges that have a tunnel to a host, or mirror it for a partner. */
   readonly carriersOf: (host: string) => readonly string[]
   /** Returns the edges that DNS names for a host now. */
   readonly namedFor: (host: string) => readonly LiveEdge[]
@@ -123,6 +125,7 @@ function openLocal(
       return (await open()).find(name)
     },
     challengeText: async () => undefined,
+    pendingChallenges: async () => [],
     async sealedFor(host) {
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
@@ -136,6 +139,8 @@ function openLocal(
 export interface CertificatePart extends Certificates {
   /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
   challengeText(host: string, token: string): Promise<string | undefined>
+  /** Returns the key authorizations of this network's orders for a host. */
+  pendingChallenges(host: string): Promise<readonly string[]>
   /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
@@ -156,7 +161,16 @@ async function openAuthority(
   context: EdgeContext,
   network: Network,
   rules: HostRules,
-  { domains, challenges, isPending, isZoneLoading, isPrivate, mayBeTrial, namedFor }: CertificateSources,
+  {
+    domains,
+    challenges,
+    isPending,
+    isZoneLoading,
+    isPrivate,
+    mayBeTrial,
+    namedFor,
+    partners,
+  }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
   const seal = {
@@ -199,6 +213,7 @@ async function openAuthority(
     isPrivate,
     mayBeTrial,
     dnsChallenges,
+    partners,
   })
   let offer: ReturnType<typeof openCertificateOffers> | undefined
   const manager: CertificateManager = await issuer.account.manage({
@@ -232,6 +247,7 @@ async function openAuthority(
     challengeText: awaitChallenge(async (host, token) =>
       isServed(host) ? issuer.httpChallenge(host, token) : undefined,
     ),
+    pendingChallenges: host => issuer.pendingChallenges(host),
     status: () => ({
       held: manager.counts().certificates,
       problems: manager.problems(problemsMax),

@@ -42,7 +42,7 @@ import { type LiveEdge, nearestStable } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import { evidenceOf, type Reputation } from '../reputation/reputation.ts'
 import { DamagedBlocks } from './damaged-blocks.ts'
-import { DenyListEnforcer } from './enforce-deny-list.ts'
+import { DenyListEnforcer, type MirroredSites } from './enforce-deny-list.ts'
 import { createAnnouncer, createProviders, providerOf } from './find-providers.ts'
 import { followVersions } from './follow-versions.ts'
 import { loadDenyList } from './load-deny-list.ts'
@@ -80,6 +80,8 @@ export interface ContentPart {
   readonly denied: DeniedContent
   /** Calls `action` when another deny list is in force, and awaits it. */
   readonly onDenyListChange: (action: () => unknown) => void
+  /** Makes the deny list apply to the sites of partners. */
+  readonly setMirroredSites: (sites: MirroredSites) => void
   /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */
   readonly isResponsible: (root: string) => boolean
 }
@@ -184,6 +186,7 @@ export async function openContent(
     versions,
     denied,
     onDenyListChange,
+    setMirroredSites: sites => enforcer.setMirrored(sites),
     isResponsible,
   }
 }

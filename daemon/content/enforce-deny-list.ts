@@ -14,6 +14,9 @@ import { holderOf } from '../../registry-contract/names/team.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 
+/** The sites of partners, by labels that the registry cannot have. */
+export type MirroredSites = ReadonlyMap<string, { readonly root: string; readonly hosts: readonly string[] }>
+
 export class DenyListEnforcer {
   readonly denied: DeniedContent
   readonly #context: EdgeContext
@@ -21,6 +24,7 @@ export class DenyListEnforcer {
   readonly #serialise = createKeyedMutex()
   readonly #erasing = new Set<string>()
   readonly #subscribers: (() => unknown)[] = []
+  readonly #mirrored = new Map<string, { readonly root: string; readonly hosts: readonly string[] }>()
   #storage: (Storage & { readonly versions: ServedVersions }) | undefined
 
   constructor(context: EdgeContext, network: Network) {
@@ -31,15 +35,18 @@ export class DenyListEnforcer {
       () => registry.claims(),
       claims => Map.groupBy(claims, ({ site }) => site),
     )
+    const mirrored = this.#mirrored
     this.denied = new DeniedContent({
       *labels() {
         for (const { label } of registry.names()) yield label
+        yield* mirrored.keys()
       },
       rootOf(label) {
         const name = network.name(label)
-        return name && network.rootOf(name)
+        return name ? network.rootOf(name) : mirrored.get(label)?.root
       },
       namesOf(label) {
+        if (mirrored.has(label)) return mirrored.get(label)!.hosts
         const name = network.name(label)
         // Anybody can claim a domain for a site. Only the claims of its owner count.
         const claims = (name && claimsBySite().get(name.node))?.filter(
@@ -66,6 +73,13 @@ export class DenyListEnforcer {
   /** Calls `subscriber` when other rules are in force. Responses that were kept must be dropped then. */
   onChange(subscriber: () => unknown): void {
     this.#subscribers.push(subscriber)
+  }
+
+  setMirrored(sites: MirroredSites): void {
+    const labels = new Set([...this.#mirrored.keys(), ...sites.keys()])
+    this.#mirrored.clear()
+    for (const [label, site] of sites) this.#mirrored.set(label, site)
+    if (!this.denied.isEmpty) for (const label of labels) this.denied.check(label)
   }
 
   async apply(list: DenyList): Promise<void> {

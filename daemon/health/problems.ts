@@ -190,6 +190,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the files of all settings are valid again',
     isWarning: true,
   },
+  partner: {
+    effect: 'the domains and sites depend on one team',
+    hint: '`inxt partner list` shows the details.',
+    end: 'all partnerships work again',
+    isWarning: true,
+  },
   webhook: {
     effect: 'notifications wait',
     hint: 'Check the receiver, or set another URL with `inxt network notify set`.',

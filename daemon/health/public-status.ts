@@ -22,6 +22,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   service: 'a service is failing',
   backup: 'the scheduled backup has failed or is overdue',
   file: 'a file that a setting names has an error',
+  partner: 'a partnership needs attention',
   webhook: 'webhook delivery failed',
 }
 

@@ -10,6 +10,7 @@ import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { Service } from '../../services/host.ts'
+import type { HostSide } from '../../services/partners/host-side.ts'
 import type { PaymentPart } from '../../services/payments/payments.ts'
 import type { RuleStore } from '../../services/rules/rules.ts'
 import type { SiteLogs } from '../../services/site-logs.ts'
@@ -43,6 +44,8 @@ export interface HttpSources {
   readonly status: () => EdgeStatus
   readonly hasLocalSecret: SeesDetails
   readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
+  /** The copies that this edge serves for partners. An open network has none. */
+  readonly mirrors: Pick<HostSide, 'table' | 'countTraffic'> | undefined
   readonly readers: HttpWorkers
   /** Content that is served under a host for each CID. Undefined turns that off. */
   readonly subdomains: CidSubdomains | undefined

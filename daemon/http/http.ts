@@ -244,10 +244,10 @@ async function listen(context: EdgeContext, sources: HttpSources): Promise<void>
 
 function sitesOf(
   network: Network,
-  { domains, payments, content, otherVersions, siteRules }: HttpSources,
+  { domains, payments, content, otherVersions, siteRules, mirrors }: HttpSources,
 ): Required<Sites> {
   return {
-    labelOfDomain: domains.labelOf,
+    labelOfDomain: host => domains.labelOf(host) ?? mirrors?.table.labelOf(host),
     isStale: () => !network.standing.isCurrent,
     pending: label => siteRules.pending() ?? content.versions.pending(label),
     rulesOf: label => siteRules.of(label),
@@ -262,6 +262,9 @@ function sitesOf(
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find(label) {
+      const copy = mirrors?.table.sites.get(label)
+      if (copy !== undefined)
+        return content.denied.sites().has(label) ? 'denied' : { root: copy.root, sequence: 0 }
       const name = network.name(label)
       if (name === undefined) return 'unknown'
       if (content.denied.sites().has(label)) return 'denied'

@@ -7,6 +7,7 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Route, Routes, Sites } from '../../edge/dependencies.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
+import { MirrorTable } from '../../services/partners/mirror-table.ts'
 import { collectMeters, type ServiceContext } from '../edge-context.ts'
 import { isForReaders } from '../health/failing-sites.ts'
 import type { HttpSources } from '../http/http-sources.ts'
@@ -24,16 +25,27 @@ export function shareSites(
   sources: HttpSources,
   sites: Required<Sites>,
 ): (routes: Routes) => Routes {
-  const { network, privacy, services, tenures, subdomains, certificates } = sources
+  const { network, privacy, services, tenures, subdomains, certificates, mirrors } = sources
   const { group } = sources.readers
   const { registry } = network.follower
   const hosts = new SharedHosts(group, {
     sites,
     *labels() {
       for (const { label } of registry.names()) yield label
+      yield* mirrors?.table.sites.keys() ?? []
     },
-    termOf: label => ({ tenure: tenures.keyOf(label), expiresAt: network.name(label)?.expiresAt ?? 0 }),
-    domains: sources.domains.sitesByDomain,
+    termOf: label => ({
+      tenure: tenures.keyOf(label),
+      expiresAt: MirrorTable.isMirrored(label)
+        ? Number.MAX_SAFE_INTEGER
+        : (network.name(label)?.expiresAt ?? 0),
+    }),
+    domains() {
+      const all = sources.domains.sitesByDomain()
+      for (const [domain, byHost] of mirrors?.table.domains ?? [])
+        if (!all.has(domain)) all.set(domain, { label: undefined, byHost })
+      return all
+    },
     facts: () => ({
       isTeam: privacy.isTeam(),
       isStale: sites.isStale(),
@@ -65,6 +77,12 @@ export function shareSites(
   sources.siteRules.onChange(labels => afterEvent(() => hosts.refresh(labels)))
   sources.payments.onChange(() => afterEvent(() => hosts.refresh()))
   sources.domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
+  mirrors?.table.onSites(labels =>
+    afterEvent(() => {
+      hosts.namesChanged(labels)
+      hosts.domainsChanged()
+    }),
+  )
   const withCounts: readonly string[] = [edgeApi.status.path, publisherApi.logs.path]
   let confirmedHeight: number | undefined
   const confirmed = ({ definition, answer }: Route): Route => ({
@@ -95,7 +113,9 @@ export function receiveTraffic(
   const { settings, usage, trafficDetails } = context
   const { countryOfClient, watch, reachability, services, tenures, readers } = sources
   const { suspects, quiet } = reachability.connect(ingress)
-  receiveFailures(readers.group, failure => suspects.add(failure))
+  receiveFailures(readers.group, failure => {
+    if (!MirrorTable.isMirrored(failure.label)) suspects.add(failure)
+  })
   const isOwnHost = (site: string, host: string): boolean =>
     host.endsWith(`.${site}.${settings['edge.suffix']}`) || sources.siteOfHost(host) === site
   const store = storeTraffic({
@@ -111,6 +131,9 @@ export function receiveTraffic(
     },
   })
   const collect = shareTraffic(readers.group, report => {
+    // The visitors of a partner count towards its quota, and towards no statistics of this team.
+    if (MirrorTable.isMirrored(report.site))
+      return sources.mirrors?.countTraffic(report.site, report.sums.bytes)
     const { requests, hits, blocked, serverErrors } = report.sums
     if (requests > hits + blocked + serverErrors) suspects.addSuccess(report.site)
     store(report)

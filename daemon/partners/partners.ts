@@ -1,0 +1,121 @@
+// Connects the partners of a private network (services/partners/) to the edge's domains, rules, store and webhooks.
+
+import { withoutFault } from '../../base/fault.ts'
+import { createHttpClient } from '../../base/io/http-client.ts'
+import { memoize } from '../../base/memoize.ts'
+import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
+import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import { sourceOf } from '../../resolver/replica/zone-sources.ts'
+import { nameText } from '../../resolver/wire/name.ts'
+import { hostText } from '../../services/domains/confirm-claims.ts'
+import type { DomainZones } from '../../services/domains/domain-zones.ts'
+import type { Domains } from '../../services/domains/domains.ts'
+import type { BaseHost } from '../../services/host.ts'
+import type { HostSideOptions } from '../../services/partners/host-side.ts'
+import { openWire } from '../../services/partners/io/open-wire.ts'
+import type { OwnContent } from '../../services/partners/mirror-plan.ts'
+import { Partners } from '../../services/partners/partners.ts'
+import type { RuleStore } from '../../services/rules/rules.ts'
+import type { ContentPart } from '../content/content.ts'
+import type { Network } from '../live-network.ts'
+import { callReceiver } from '../notify/io/call-receiver.ts'
+import { webhookRequest } from '../notify/webhook-request.ts'
+import { storeForCopies } from './store-for-copies.ts'
+
+interface Parts {
+  readonly network: Network
+  readonly content: ContentPart
+  readonly domains: Domains
+  readonly domainZones: DomainZones
+  readonly siteRules: RuleStore
+}
+
+/** How long the answer of a parent zone stands in for the claim monitor, which reads it a moment later. */
+const lookedUpMs = 60_000
+
+/** Call it before the exchange of statements starts. */
+export async function openPartners(host: BaseHost, parts: Parts): Promise<Partners> {
+  const { network, content } = parts
+  const partners = await Partners.open({
+    host,
+    own: ownContent(host, parts),
+    store: storeForCopies(network, content),
+    wire: openWire(host),
+    tell: tellOwner(host),
+  })
+  const { table } = partners.hosting
+  network.addReferences(() => table.roots)
+  table.onRoots(() => network.changed())
+  content.setMirroredSites(table.sites)
+  table.onSites(() => content.setMirroredSites(table.sites))
+  return partners
+}
+
+function ownContent(
+  host: BaseHost,
+  { network, content, domains, domainZones, siteRules }: Parts,
+): OwnContent {
+  const zones = memoize(
+    () => domainZones.zones(),
+    all => new Map(all.map(zone => [nameText(zone.apex).slice(0, -1), zone])),
+  )
+  const lookedUp = new Map<string, { readonly hosts: readonly string[]; readonly at: number }>()
+  const zoneOf: OwnContent['zoneOf'] = domain => {
+    if (claimsTo(host.registry.claims(), domain).length === 0) return 'released'
+    const owner = domains.confirmedOf(domain)?.claim.owner
+    const zone = zones().get(domain)
+    if (owner === undefined || zone?.isUnavailable) return 'waiting'
+    const [source, log] = [zone && sourceOf(zone), domains.logs.find({ domain, owner })]
+    if (!log?.hasZone) return 'unsupported'
+    return source?.kind === 'log' && source.log === log ? { source, log } : 'waiting'
+  }
+  return {
+    isReady: () =>
+      domainZones.exchange.hasCaughtUp &&
+      siteRules.isKnown &&
+      network.standing.isCurrent &&
+      host.isClockRight() &&
+      !host.mayBeTrial(),
+    domains: () => [...zones().keys()].filter(domain => typeof zoneOf(domain) !== 'string'),
+    zoneOf,
+    rootOf: host.sites.rootOf,
+    obstacleOf(label) {
+      const { denied } = content
+      if (siteRules.of(label) !== undefined) return 'it has rules'
+      if (denied.sites().has(label) || denied.partialRoots().has(host.sites.rootOf(label) ?? ''))
+        return 'the deny list of this network names it'
+      return undefined
+    },
+    nameServersOf(domain) {
+      const fresh = lookedUp.get(domain)
+      if (fresh !== undefined && host.clock.now() - fresh.at < lookedUpMs) return fresh.hosts
+      const delegation = domains.confirmedOf(domain)?.delegation
+      return delegation?.pending?.hosts ?? delegation?.hosts.map(hostText)
+    },
+    async lookUp(domain) {
+      const found = await domains.lookUp(domain).catch(withoutFault)
+      if (found?.kind === 'delegated')
+        lookedUp.set(domain, { hosts: found.hosts.map(hostText), at: host.clock.now() })
+    },
+  }
+}
+
+function tellOwner(host: BaseHost): HostSideOptions['tell'] {
+  const suffix = host.settings['edge.suffix']
+  const { guard } = createOriginRules(host, { suffix, isOurs: () => false })
+  const client = createHttpClient({ connectionsMax: 2, guard })
+  host.stack.defer(() => client.close())
+  return async ({ url, format }, { owner, isDown }) => {
+    const fact = {
+      kind: 'partner',
+      what: `its partner ${suffix} reaches none of its servers, and answers alone for its domains and static sites`,
+      hint: 'Repair or restore a server within 14 days.',
+      subjects: [],
+    }
+    const message = { id: `partner-${host.date()}`, began: isDown ? [fact] : [], ended: isDown ? [] : [fact] }
+    const failure = await callReceiver(client, url, webhookRequest(format, message, owner, host.date()))
+    if (failure !== undefined)
+      host.log.warn({ partner: owner, why: failure.why }, 'the webhook of a partner failed')
+    return failure === undefined
+  }
+}
