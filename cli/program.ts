@@ -12,6 +12,7 @@ import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'
 import { example } from './program/options.ts'
+import { addPartners } from './program/partners.ts'
 import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publishing.ts'
@@ -27,6 +28,7 @@ export const program = rootCommand()
 
 program.commandsGroup('Networks:')
 addNetworks(program)
+addPartners(program)
 
 program.commandsGroup('Servers:')
 addEdge(program)

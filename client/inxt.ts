@@ -93,6 +93,24 @@ export type { ExplainRequest, Explanation } from './explain-answer.ts'
 export type { HealthRequest } from './health/read-health.ts'
 export type { NotificationRequest, NotificationState } from './team/notifications.ts'
 
+// ## Partners
+
+const partners = () => import('./team/partners.ts')
+export const invitePartner = lazy(partners, 'invitePartner')
+export const addPartner = lazy(partners, 'addPartner')
+export const listPartners = lazy(partners, 'listPartners')
+export const takeFromPartner = lazy(partners, 'takeFromPartner')
+export const removePartner = lazy(partners, 'removePartner')
+export type {
+  AddPartnerRequest,
+  InvitePartnerRequest,
+  PartnerInvitation,
+  PartnerRequest,
+  PartnerState,
+  TakenCopy,
+  TakeRequest,
+} from './team/partners.ts'
+
 // ## Versions and names
 
 const versions = () => import('./publish/site-versions.ts')

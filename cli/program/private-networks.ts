@@ -71,7 +71,7 @@ function asOwnEdge(command: Command): Command {
 }
 
 /** Adds the options of the commands that an administrator runs on a laptop, or root on a server. */
-function administering(command: Command): Command {
+export function administering(command: Command): Command {
   return withWallet(asOwnEdge(command)).option(
     '--network <name>',
     'network to use as a member (default: the edge of this server, or else as for other commands)',

@@ -24,6 +24,7 @@ import { type ChainOptions, type OpenChain, type OpenWallet, openChain } from '.
 import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
 import { edgesIgnoringRules } from './earlier-edges.ts'
+import { leavePartners } from './leave-partners.ts'
 import {
   type Account,
   type ConfirmCost,
@@ -278,6 +279,8 @@ export class Session implements Delivery, AsyncDisposable {
     const { label } = name
     const root = formatCid(cid)
     const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
+    const partnerWarning = await leavePartners(this, label, root)
+    if (partnerWarning !== undefined) this.#options.onWarning?.(partnerWarning)
     const noting = this.#keepVersions(name, { ...keeping, root })
     // It may fail before `pointName` awaits it.
     noting.catch(() => {})

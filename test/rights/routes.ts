@@ -1,7 +1,7 @@
 // Who may call the routes that name no action, in a private network that requires keys. The table is written by hand,
 // so that no new route is public by accident.
 
-import { notificationsRoot, tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { notificationsRoot, partnersRoot, tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
 
 const paths = (text: string): string[] => text.trim().split(/\s+/)
 
@@ -14,6 +14,12 @@ export const keyedPaths = paths(`
 /** Paths with the purpose of their grant. */
 export const administratorPaths: Readonly<Record<string, string>> = {
   '/inxt/notifications': notificationsRoot,
+  '/inxt/partners': partnersRoot,
+  '/inxt/partners/invite': partnersRoot,
+  '/inxt/partners/add': partnersRoot,
+  '/inxt/partners/remove': partnersRoot,
+  '/inxt/partners/fetch': partnersRoot,
+  '/inxt/partners/settle': partnersRoot,
   '/inxt/tls-keys': tlsKeysRoot,
 }
 
@@ -24,16 +30,20 @@ export const otherPaths = {
   'only for edges': paths(`
     /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
     /inxt/chain/repair`),
+  'only for partners': paths(`
+    /inxt/partner/accept /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
+    /inxt/partner/blocks/<cid>`),
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
     /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits`),
   'public, about the edges': paths(`
     /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
-    /v1/machines /routing/v1/peers/<id>`),
+    /v1/machines /routing/v1/peers/<id> /inxt/partner/ready`),
   'public, about a name or a hash that the caller knows': paths(`
     /inxt/dns /inxt/probe /inxt/why /inxt/receipts/<name> /inxt/following/<name> /inxt/domains/<domain>/delegation
     /v1/apps/<name> /inxt/apps/<name> /inxt/apps/<name>/volumes/<hash> /v1/services/<domain>
-    /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>`),
+    /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>
+    /inxt/partner/challenges/<host>`),
   'only in open networks': paths(`
     /inxt/statement /inxt/usage-reports /inxt/vouchers /inxt/witness /inxt/witness/digests /inxt/witness/names`),
   'public if the operator announces sites to indexers': ['/ipni/v1/ad/<cid>'],

@@ -47,6 +47,7 @@ import {
   usesPodman,
 } from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
+import { newerAtPartners } from './newer-at-partners.ts'
 import { disableUnits } from './remove-service.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, service, writeSettings } from './settings-file.ts'
@@ -106,7 +107,9 @@ export async function edgeRestore(
   // The timer of a test restore would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const command = schedule === undefined ? restored.scheduleCommand : undefined
-  if (options.json) return printJson({ ...restored, scheduleCommand: command, schedule, isStarted })
+  const partnerNotes = await newerAtPartners(restored, isStarted)
+  if (options.json)
+    return printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes })
   const { line, paint } = createTerminal()
   line(
     `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
@@ -116,6 +119,7 @@ export async function edgeRestore(
   if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
   for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
+  for (const text of partnerNotes) line(`  ${printableText(text)}`)
   if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} continue.`)
   if (command !== undefined)
     line(

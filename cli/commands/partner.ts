@@ -1,0 +1,144 @@
+// `inxt partner invite`, `add`, `list`, `take` and `remove`.
+
+import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { durationText } from '../../client/duration-text.ts'
+import { withRegisteredEdges } from '../../client/registry-from-edges.ts'
+import type { SignedRequest } from '../../client/signed-request.ts'
+import { partnerTrust } from '../../client/team/partner-terms.ts'
+import {
+  addPartner,
+  invitePartner,
+  listPartners,
+  removePartner,
+  takeFromPartner,
+} from '../../client/team/partners.ts'
+import { parseQuantity } from '../../config/units.ts'
+import { askerFor } from '../cost-confirmation.ts'
+import { createTerminal, printJson } from '../terminal.ts'
+import { type AdministrationOptions, administrator } from './network/administration.ts'
+import { invitationText } from './network/read-invitation.ts'
+
+type Options = AdministrationOptions & { readonly yes?: boolean }
+
+const stateTexts: Readonly<Record<Partner['state'], string>> = {
+  invited: 'not used yet',
+  current: 'current',
+  behind: 'not current',
+  unreachable: 'no contact',
+  'owner-down': 'its servers are down',
+  ended: 'ended',
+}
+
+const copyTexts: Readonly<Record<PartnerCopy['state'], string>> = {
+  current: 'current',
+  behind: 'not current',
+  newer: 'newer at the partner',
+  excluded: 'not mirrored',
+  refused: 'refused',
+}
+
+async function requestOf(options: Options): Promise<SignedRequest> {
+  return { ...(await administrator(options)).request, ask: askerFor(options) }
+}
+
+export async function partnerInvite(options: Options & { disk?: string; traffic?: string }): Promise<void> {
+  const quota = {
+    diskBytes: sizeOf('--disk', options.disk),
+    trafficBytes: sizeOf('--traffic', options.traffic),
+  }
+  const invited = await invitePartner({ ...(await requestOf(options)), ...quota })
+  if (options.json) return printJson(invited)
+  const { line, paint } = createTerminal()
+  const day = new Date(invited.expiresAt).toISOString().slice(0, 10)
+  line(`\n  Send this to the other team over a private channel. It works once, until ${day}.\n`)
+  line(`  ${paint('cyan', `inxt partner add ${invited.invitation}`)}\n`)
+  for (const text of partnerTrust) line(`  ${text}`)
+  line(`\n  To revoke it: inxt partner remove ${invited.id}\n`)
+}
+
+export async function partnerAdd(typed: string, options: Options & { domain: string[]; webhook?: string }) {
+  const added = await addPartner({
+    ...(await requestOf(options)),
+    partner: await invitationText(typed),
+    domains: options.domain,
+    webhook: options.webhook,
+  })
+  if (added.problems.length > 0) process.exitCode = 1
+  if (options.json) return printJson(added)
+  print(added)
+  const { line } = createTerminal()
+  if (added.copies.some(({ kind, state }) => kind === 'site' && state === 'excluded'))
+    line('\n  The DNS records of sites that are not mirrored survive, but their pages need your own servers.')
+  if (added.state !== 'current') line('\n  The edges keep trying. `inxt partner list` shows the progress.')
+  line('')
+}
+
+export async function partnerList(options: Options): Promise<void> {
+  const partners = await listPartners(await requestOf(options))
+  if (options.json) return printJson({ partners })
+  const { line } = createTerminal()
+  if (partners.length === 0)
+    line('\n  This network has no partners. `inxt partner invite` offers space to one.')
+  for (const partner of partners) print(partner)
+  line('')
+}
+
+export async function partnerRemove(partner: string, options: Options): Promise<void> {
+  const removed = await removePartner({ ...(await requestOf(options)), partner })
+  if (options.json) return printJson(removed)
+  print(removed)
+  createTerminal().line('')
+}
+
+export async function partnerTake(partner: string, options: Options & { discard: boolean }): Promise<void> {
+  const request = await requestOf(options)
+  const network = await withRegisteredEdges(request.network)
+  const copies = await takeFromPartner({ ...request, network, partner, discard: options.discard })
+  if (copies.some(({ error }) => error !== undefined)) process.exitCode = 1
+  if (options.json) return printJson({ copies })
+  const { line } = createTerminal()
+  line(copies.length === 0 ? '\n  Nothing is newer at the partner.' : '')
+  for (const { kind, name, difference, error } of copies) {
+    const outcome = error === undefined ? (options.discard ? 'discarded' : 'taken') : `not taken: ${error}`
+    line(printableText(`  ${kind} ${name}: ${outcome}`))
+    for (const text of difference) line(`    ${printableText(text)}`)
+  }
+  line('')
+}
+
+function sizeOf(option: string, typed: string | undefined): number | undefined {
+  if (typed === undefined) return undefined
+  const bytes = parseQuantity(typed, 'bytes')
+  if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes
+  throw new Fault('input/invalid', `${option} needs a size such as 500MiB or 2GiB`)
+}
+
+function print({ id, name, role, state, quota, used, heardAt, copies, registrar, problems }: Partner): void {
+  const { line, paint } = createTerminal()
+  const row = (title: string, text: string): void =>
+    line(`    ${paint('dim', title.padEnd(10))} ${printableText(text)}`)
+  const ago = (at: number): string => `${durationText(Math.max(0, Date.now() - at))} ago`
+  const direction = role === 'host' ? 'has copies here' : 'keeps your copies'
+  const title = name === '' ? `The invitation ${id}` : `${name} (${id}) ${direction}`
+  line(`\n  ${printableText(title)}: ${stateTexts[state]}`)
+  if (heardAt !== undefined) row('contact', ago(heardAt))
+  if (quota !== undefined && used !== undefined && state !== 'ended') {
+    row('disk', `${sizeText(used.diskBytes)} of ${sizeText(quota.diskBytes)}`)
+    row('traffic', `${sizeText(used.trafficBytes)} of ${sizeText(quota.trafficBytes)} this month`)
+  }
+  for (const copy of copies) {
+    const facts = [
+      copyTexts[copy.state],
+      copy.copiedAt && `copied ${ago(copy.copiedAt)}`,
+      copy.validUntilAt && `signed until ${new Date(copy.validUntilAt).toISOString().slice(0, 10)}`,
+    ]
+    const reason =
+      copy.reason !== undefined && (copy.state === 'excluded' || role === 'host') ? `: ${copy.reason}` : ''
+    row(copy.kind, `${copy.name}  ${facts.filter(Boolean).join(', ')}${reason}`)
+  }
+  for (const text of problems) row('problem', text)
+  for (const text of registrar) row('registrar', text)
+}

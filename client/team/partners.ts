@@ -1,0 +1,228 @@
+// Invites, adds, lists and removes the partners of a private network, and takes newer copies back after a restore.
+
+import { type Partner, type PartnerItem, partnerApi } from '../../base/api/partners.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { poll } from '../../base/io/poll.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { allSites, grantLifeMsMax, partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { askInTurn } from '../ask-in-turn.ts'
+import { changeZone } from '../domains/change-zone.ts'
+import { openDomain } from '../domains/domain-session.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { switchVersion } from '../publish/promote-or-rollback.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
+import { signedGrant } from '../signed-grant.ts'
+import { type SignedRequest, withWallet } from '../signed-request.ts'
+import { formatOf, receiverUrl } from './notifications.ts'
+import { partnerTrust, usualQuota } from './partner-terms.ts'
+
+export interface PartnerState extends Partner {}
+
+export interface InvitePartnerRequest extends SignedRequest {
+  /** Space for the copies on each edge. The default is 5 GiB. */
+  readonly diskBytes?: number | undefined
+  /** Bytes that all edges send to the partner's visitors in a calendar month. The default is 100 GiB. */
+  readonly trafficBytes?: number | undefined
+}
+
+export interface PartnerInvitation {
+  readonly id: string
+  /** Works once. Whoever has it can use the space. */
+  readonly invitation: string
+  /** In ms since the epoch. */
+  readonly expiresAt: number
+}
+
+export interface PartnerRequest extends SignedRequest {
+  /** Name or id of the partnership. */
+  readonly partner: string
+}
+
+export interface AddPartnerRequest extends SignedRequest {
+  /** An invitation. The name or id of a partner changes its domains or its webhook. */
+  readonly partner: string
+  /** Replaces the list of domains. A new partner gets all by default. */
+  readonly domains?: readonly string[] | undefined
+  /** URL that the partner notifies when all servers of this network are down. The partner can read it. */
+  readonly webhook?: string | undefined
+}
+
+export interface TakeRequest extends PartnerRequest {
+  /** Keeps the restored state, and overwrites the newer copies. */
+  readonly discard?: boolean | undefined
+}
+
+export interface TakenCopy {
+  readonly kind: 'zone' | 'site'
+  readonly name: string
+  /** Changed records, as lines of a zone file that begin with + or -. */
+  readonly difference: readonly string[]
+  /** Why the copy was not taken. It stays at the partner. */
+  readonly error?: string
+}
+
+interface Signed {
+  readonly authorization: string
+  readonly timeoutMs: number
+}
+
+/** Tries the edges until the one that talks to the partners answers. */
+type Ask = <T>(call: (edge: EdgeEndpoint, signed: Signed) => Promise<T>) => Promise<T>
+
+const timeoutMs = 30_000
+const firstCopiesMs = 45_000
+
+/** Offers space to another team. Faults: input/invalid, access/denied, net/unreachable. */
+export function invitePartner(request: InvitePartnerRequest): Promise<PartnerInvitation> {
+  const { diskBytes = usualQuota.diskBytes, trafficBytes = usualQuota.trafficBytes } = request
+  const body = { quota: { diskBytes, trafficBytes } }
+  return withEdges(request, true, ask =>
+    ask((edge, signed) => callEdge(edge, partnerApi.invite, { ...signed, body })),
+  )
+}
+
+/** Starts a partnership, and waits for the first copies. `ask` must agree. Faults as `invitePartner`. */
+export async function addPartner(request: AddPartnerRequest): Promise<PartnerState> {
+  const url = request.webhook === undefined ? undefined : receiverUrl(request.webhook)
+  const body = {
+    partner: request.partner.trim(),
+    domains: request.domains?.length ? request.domains.map(domain => requireDomain(domain)) : undefined,
+    webhook: url === undefined ? undefined : { url, format: formatOf(url) },
+  }
+  await requireConsent(request, partnerTrust, 'Trust this partner with your visitors?')
+  return await withEdges(request, true, async ask => {
+    const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
+    let last = added
+    await poll({ withinMs: firstCopiesMs, pauseMs: 1000 }, async () => {
+      const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+      last = partners.find(({ id, role }) => id === added.id && role === 'owner') ?? last
+      return last.state !== 'behind' || last.copies.every(({ state }) => state !== 'behind')
+    })
+    return { ...last, registrar: [...new Set([...added.registrar, ...last.registrar])] }
+  })
+}
+
+/** Returns the partnerships of both directions. Faults as `invitePartner`. */
+export function listPartners(request: SignedRequest): Promise<readonly PartnerState[]> {
+  return withEdges(
+    request,
+    false,
+    async ask => (await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))).partners,
+  )
+}
+
+/** Ends a partnership from either side, or revokes an invitation. `ask` must agree. Faults as `invitePartner`. */
+export async function removePartner(request: PartnerRequest): Promise<PartnerState> {
+  const details = ['The host deletes the copies, and stops answering for the domains.']
+  await requireConsent(request, details, `End the partnership ${request.partner}?`)
+  const body = { partner: request.partner }
+  return await withEdges(request, false, ask =>
+    ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body })),
+  )
+}
+
+/**
+ * Publishes the sites and records that are newer at a partner than in this restored network. `ask` must agree. Faults
+ * as `invitePartner`.
+ */
+export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
+  return withEdges(request, false, async ask => {
+    const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+    const found = partners.find(
+      ({ id, name, role, state }) =>
+        role === 'owner' && state !== 'ended' && [id, name].includes(request.partner),
+    )
+    if (found === undefined)
+      throw new Fault('input/invalid', 'no such partner keeps copies for this network', {
+        hint: 'Use a name or an id from `inxt partner list`.',
+      })
+    if (found.state === 'unreachable') throw new Fault('net/unreachable', found.problems.join('; '))
+    const newer = found.copies.filter(({ state }) => state === 'newer')
+    if (newer.length === 0) return []
+    const details = newer.map(
+      ({ kind, name, copiedAt = 0 }) =>
+        `The ${kind} ${name} of ${new Date(copiedAt).toISOString()} is newer there.`,
+    )
+    const question = request.discard
+      ? 'Overwrite these copies for good?'
+      : 'Replace what this network has by them?'
+    await requireConsent(request, details, question)
+    const taken: TakenCopy[] = []
+    // Records may name a site that the backup lacks, so sites come first.
+    for (const { kind, name } of newer.toSorted((a, b) => a.kind.localeCompare(b.kind))) {
+      const body = { partner: found.id, item: { kind, name } }
+      try {
+        const difference = request.discard ? [] : await takeCopy(request, ask, body)
+        await ask((edge, signed) => callEdge(edge, partnerApi.settle, { ...signed, body }))
+        taken.push({ kind, name, difference })
+      } catch (error) {
+        if (!isFault(error)) throw error
+        taken.push({ kind, name, difference: [], error: `${error.message} ${error.hint}` })
+      }
+    }
+    return taken
+  })
+}
+
+async function takeCopy(
+  request: SignedRequest,
+  ask: Ask,
+  body: { readonly partner: string; readonly item: PartnerItem },
+): Promise<readonly string[]> {
+  const { kind, name } = body.item
+  let content: string | undefined
+  while (content === undefined) {
+    const fetched = await ask((edge, signed) => callEdge(edge, partnerApi.fetchNewer, { ...signed, body }))
+    content = fetched.content
+  }
+  if (kind === 'site') {
+    await switchVersion({ ...request, name, root: content }, { isReturn: true })
+    return []
+  }
+  const sets: readonly RecordSet[] = JSON.parse(content)
+  await using session = await openDomain({ ...request, domain: name })
+  const change = await changeZone(session, 'taken from a partner', draft => {
+    const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set)
+    for (const set of draft.log.recordSets().filter(isOwn)) draft.replace({ ...set, entries: [] })
+    for (const set of sets.filter(isOwn)) draft.replace(set)
+  })
+  return change.difference
+}
+
+async function requireConsent(
+  { ask }: SignedRequest,
+  details: readonly string[],
+  text: string,
+): Promise<void> {
+  if (!(await ask?.({ kind: 'consent', details, text })))
+    throw new Fault('input/declined', 'Nothing was changed.')
+}
+
+/** Any edge may come to talk to the partners, so `needsAll` refuses a network with an earlier release. */
+function withEdges<T>(request: SignedRequest, needsAll: boolean, use: (ask: Ask) => Promise<T>): Promise<T> {
+  return withWallet(request, async (chain, wallet) => {
+    if (!isPrivateNetwork(chain.addresses))
+      throw new Fault('input/invalid', 'only private networks have partners', {
+        hint: 'In an open network, the edges of other operators serve your sites already.',
+      })
+    await using channel = await PrivateEdges.open(chain)
+    const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
+    const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
+    const edges = await edgesInRegistry(chain)
+    const requireRelease = async (): Promise<void> => requireFeature(await readFeatures(edges), 'partners')
+    if (needsAll) await requireRelease()
+    const ask: Ask = call =>
+      askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs })).catch(
+        async error => {
+          if (isEdgeFailure(error)) await requireRelease()
+          throw error
+        },
+      )
+    return await use(ask)
+  })
+}
