@@ -18,6 +18,7 @@ import { History } from './team/history.tsx'
 import { Keys } from './team/keys.tsx'
 import { Members } from './team/members.tsx'
 import { Monitoring } from './team/monitoring.tsx'
+import { Partners } from './team/partners.tsx'
 import { SignedIn, SignInPage, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
@@ -27,6 +28,7 @@ const titles = {
   network: 'Network',
   monitoring: 'Monitoring',
   members: 'Members',
+  partners: 'Partners',
   keys: 'Keys',
   history: 'History',
   spending: 'Spending',
@@ -42,7 +44,7 @@ function pagesOf(network: NetworkState | undefined): PageName[] {
     network.isPrivate
       ? isSite
         ? []
-        : ['monitoring', 'members', 'keys', 'history']
+        : ['monitoring', 'members', 'partners', 'keys', 'history']
       : ['spending', 'earnings'],
   )
 }
@@ -56,6 +58,7 @@ function Content({ page, below }: { readonly page: PageName; readonly below: rea
     domains: <Domains route={below} />,
     monitoring: <Monitoring />,
     members: <Members />,
+    partners: <Partners />,
     keys: <Keys />,
     history: <History />,
   }

@@ -8,6 +8,7 @@ import { keyOperations } from './keys.ts'
 import { memberOperations } from './members.ts'
 import { monitoringOperations } from './monitoring.ts'
 import type { Operation } from './operation.ts'
+import { partnerOperations } from './partners.ts'
 import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
@@ -23,6 +24,7 @@ export const operations = {
   ...domainImportOperations,
   ...storageOperations,
   ...monitoringOperations,
+  ...partnerOperations,
   ...edgeOperations,
 } satisfies Record<string, Operation>
 

@@ -1,0 +1,245 @@
+// The teams that keep this one online, and those that it keeps online.
+
+import { partnerTrust, usualQuota } from '../../../client/team/partner-terms.ts'
+import type { ResultOf } from '../../server/operations/all-operations.ts'
+import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
+import { Heading, Table } from '../controls/layout.tsx'
+import { OperationButton } from '../controls/operation-button.tsx'
+import { Badge, Warnings } from '../controls/states.tsx'
+import { agoText, bytesText, dayText, sentenceText } from '../format-text.ts'
+import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
+import { useVisitor } from '../wallet/visitor.tsx'
+
+type Partner = ResultOf<'partner.list'>[number]
+
+const gib = 2 ** 30
+
+const states = {
+  invited: ['plain', 'Not used yet'],
+  current: ['good', 'Current'],
+  behind: ['warning', 'Not current'],
+  unreachable: ['bad', 'No contact'],
+  'owner-down': ['bad', 'Its servers are down'],
+  ended: ['plain', 'Ended'],
+} as const
+
+const copyStates = {
+  current: ['good', 'Current'],
+  behind: ['warning', 'Not current'],
+  newer: ['warning', 'Newer at the partner'],
+  excluded: ['plain', 'Not mirrored'],
+  refused: ['bad', 'Refused'],
+} as const
+
+const domainsIn = ({ domains = '' }: FormValues): string[] => domains.split(/[\s,]+/).filter(Boolean)
+const warningsOf = ({ problems, registrar }: Partner): string[] => [
+  ...problems.map(sentenceText),
+  ...registrar,
+]
+
+export function Partners() {
+  const isAdministrator = useVisitor().visitor!.rights?.role === 'administrator'
+  const note = isAdministrator
+    ? 'Two teams keep the domains and static sites of each other online, and share no secret.'
+    : 'Only administrators see the partners.'
+  return (
+    <>
+      <Heading title="Partners" note={note} />
+      {isAdministrator && (
+        <div class="grid">
+          <PartnerList />
+        </div>
+      )}
+    </>
+  )
+}
+
+function PartnerList() {
+  return (
+    <ReadCard title="Partnerships" of={useOperation('partner.list', {})} what="partners">
+      {partners => (
+        <div class="stack">
+          {partners.length === 0 && <p class="soft">This network has no partners.</p>}
+          {partners.map(partner => (
+            <Partnership key={`${partner.role} ${partner.id}`} partner={partner} />
+          ))}
+          <div class="buttons">
+            <InviteButton />
+            <AddButton />
+          </div>
+        </div>
+      )}
+    </ReadCard>
+  )
+}
+
+function Partnership({ partner }: { readonly partner: Partner }) {
+  const { id, name, role, state, quota, used, heardAt, copies } = partner
+  const title =
+    name === '' ? `Invitation ${id}` : `${name} ${role === 'host' ? 'has copies here' : 'keeps your copies'}`
+  return (
+    <section class="stack">
+      <p class="breaks">
+        <b>{title}</b> <Badge tone={states[state][0]}>{states[state][1]}</Badge>
+      </p>
+      {quota && used && state !== 'ended' && (
+        <p class="soft">
+          Disk: {bytesText(used.diskBytes)} of {bytesText(quota.diskBytes)}. Traffic this month:{' '}
+          {bytesText(used.trafficBytes)} of {bytesText(quota.trafficBytes)}.
+          {heardAt !== undefined && ` Last contact: ${agoText(heardAt)}.`}
+        </p>
+      )}
+      {copies.length > 0 && (
+        <Table class="rows" heads={['Copy', 'State', 'Copied', 'Signed until']}>
+          {copies.map(copy => (
+            <tr key={`${copy.kind} ${copy.name}`}>
+              <td class="breaks">
+                {copy.name} <small>{copy.reason === undefined ? copy.kind : sentenceText(copy.reason)}</small>
+              </td>
+              <td>
+                <Badge tone={copyStates[copy.state][0]}>{copyStates[copy.state][1]}</Badge>
+              </td>
+              <td>{copy.copiedAt !== undefined && agoText(copy.copiedAt)}</td>
+              <td>{copy.validUntilAt !== undefined && dayText(copy.validUntilAt)}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+      <Warnings texts={warningsOf(partner)} />
+      <div class="buttons">
+        {copies.some(copy => copy.state === 'newer') && <TakeButton partner={partner} />}
+        {role === 'owner' && state !== 'ended' && <AddButton partner={partner} />}
+        <OperationButton
+          label="Remove"
+          class="small"
+          title={name === '' ? 'Revoke the invitation' : `End the partnership with ${name}`}
+          isDangerous
+          operation="partner.remove"
+          input={() => ({ partner: id })}
+          command={() => ({ command: 'partner remove', arguments: [id] })}
+          warningsOf={warningsOf}
+          done="The partnership has ended."
+        >
+          <p>Only a new invitation can begin it again.</p>
+        </OperationButton>
+      </div>
+    </section>
+  )
+}
+
+function InviteButton() {
+  return (
+    <OperationButton
+      label="Invite a team"
+      title="Offer space to another team"
+      confirm="Invite"
+      operation="partner.invite"
+      input={({ disk, traffic }) => ({ diskBytes: gib * Number(disk), trafficBytes: gib * Number(traffic) })}
+      command={({ disk, traffic }) => ({
+        command: 'partner invite',
+        options: { disk: `${disk}GiB`, traffic: `${traffic}GiB` },
+      })}
+      done={({ invitation, expiresAt }) => (
+        <>
+          <p>
+            Send this to the other team over a private channel. It works once, until {dayText(expiresAt)}.
+          </p>
+          <Copyable text={invitation} />
+          {partnerTrust.map(text => (
+            <p key={text}>{text}</p>
+          ))}
+        </>
+      )}
+    >
+      <Field
+        label="Disk on each edge, in GiB"
+        name="disk"
+        type="number"
+        min={1}
+        value={usualQuota.diskBytes / gib}
+        required
+      />
+      <Field
+        label="Traffic in a month, in GiB"
+        name="traffic"
+        type="number"
+        min={1}
+        value={usualQuota.trafficBytes / gib}
+        required
+      />
+    </OperationButton>
+  )
+}
+
+/** With `partner`, it changes the domains of that one. */
+function AddButton({ partner }: { readonly partner?: Partner }) {
+  const domains = partner?.copies.filter(({ kind }) => kind === 'zone').map(({ name }) => name)
+  const partnerIn = ({ invitation = '' }: FormValues): string => partner?.id ?? invitation
+  return (
+    <OperationButton
+      label={partner ? 'Change' : 'Use an invitation'}
+      class={partner ? 'small' : 'main'}
+      title={partner ? `Change the domains at ${partner.name}` : 'Let a partner serve your domains'}
+      confirm="Continue"
+      operation="partner.add"
+      input={values => ({
+        partner: partnerIn(values),
+        domains: domainsIn(values),
+        webhook: values['webhook'] || undefined,
+      })}
+      command={values => ({
+        command: 'partner add',
+        arguments: [partnerIn(values)],
+        options: { domain: domainsIn(values), webhook: values['webhook'] || undefined },
+      })}
+      warningsOf={added => [
+        ...warningsOf(added),
+        ...added.copies.flatMap(({ kind, name, state, reason }) =>
+          kind === 'site' && state === 'excluded'
+            ? `Only the DNS records of ${name} are copied, because ${reason}.`
+            : [],
+        ),
+      ]}
+      done="The partner is set up."
+    >
+      {!partner && <Field label="Invitation" name="invitation" rows={3} required />}
+      <Field
+        label="Domains"
+        name="domains"
+        rows={3}
+        value={domains?.join('\n')}
+        hint={!partner && 'Leave it empty for all.'}
+      />
+      <Field
+        label="Webhook (optional)"
+        name="webhook"
+        hint="The partner notifies this URL when all your servers are down, and can read it."
+      />
+    </OperationButton>
+  )
+}
+
+function TakeButton({ partner: { id, name } }: { readonly partner: Partner }) {
+  return (
+    <OperationButton
+      label="Take newer copies"
+      class="small"
+      title={`Take what is newer at ${name}`}
+      confirm="Continue"
+      operation="partner.take"
+      input={({ discard }) => ({ partner: id, discard: discard !== undefined })}
+      command={({ discard }) => ({
+        command: 'partner take',
+        arguments: [id],
+        options: { discard: discard !== undefined },
+      })}
+      warningsOf={copies =>
+        copies.flatMap(copy => (copy.error ? `${copy.name} was not taken: ${copy.error}` : []))
+      }
+      done="The request is finished."
+    >
+      <p>This network was restored from a backup that is older than these copies.</p>
+      <Check name="discard" label="Keep the restored state, and overwrite the copies" />
+    </OperationButton>
+  )
+}

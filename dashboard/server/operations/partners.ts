@@ -1,0 +1,34 @@
+// Operations on the partners of a private network.
+
+import * as v from 'valibot'
+import {
+  addPartner,
+  invitePartner,
+  listPartners,
+  removePartner,
+  takeFromPartner,
+} from '../../../client/team/partners.ts'
+import { domain, flag, listOf, operation, text, whole } from './operation.ts'
+
+const size = whole(0, Number.MAX_SAFE_INTEGER)
+const partner = text(253)
+
+export const partnerOperations = {
+  'partner.list': operation({ input: {}, run: (_, { request }) => listPartners(request) }),
+  'partner.invite': operation({
+    input: { diskBytes: size, trafficBytes: size },
+    run: (input, { request }) => invitePartner({ ...input, ...request }),
+  }),
+  'partner.add': operation({
+    input: { partner: text(4096), domains: listOf(domain, 100), webhook: v.optional(text(2048)) },
+    run: (input, { request }) => addPartner({ ...input, ...request }),
+  }),
+  'partner.take': operation({
+    input: { partner, discard: flag },
+    run: (input, { request }) => takeFromPartner({ ...input, ...request }),
+  }),
+  'partner.remove': operation({
+    input: { partner },
+    run: (input, { request }) => removePartner({ ...input, ...request }),
+  }),
+}
