@@ -1,5 +1,6 @@
 // A network namespace with name servers, in which a test types commands, signs zones and starts resolvers.
 
+import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { answers, type Namespace } from '../conformance/namespace.ts'
 import { inxtPath, outputOf, type Ran, until } from '../harness/processes.ts'
@@ -59,7 +60,7 @@ export class DnsLab {
   }
 
   /** Starts a validating Unbound, with its clock `aheadMs` ahead. */
-  async startResolver(address: string, aheadMs = 0): Promise<void> {
+  async startResolver(address: string, aheadMs = 0): Promise<ChildProcess> {
     const date = new Date(Date.now() + aheadMs).toISOString().replace(/\D/g, '').slice(0, 14)
     const lines = [
       `interface: ${address}`,
@@ -74,11 +75,12 @@ export class DnsLab {
       ...(aheadMs === 0 ? [] : [`val-override-date: ${date}`]),
     ]
     const text = `server:\n${lines.join('\n')}\nremote-control:\ncontrol-enable: no\n`
-    await this.namespace.start(address, 'unbound', [
+    const resolver = await this.namespace.start(address, 'unbound', [
       '-d',
       '-c',
       await this.namespace.file(`${address}.conf`, text),
     ])
     await answers(this.namespace, address, address, this.#anchor)
+    return resolver
   }
 }

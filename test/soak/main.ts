@@ -1,6 +1,6 @@
 // `npm run test:long -- soak [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N]
-// [--application] [--keep-going]`: a team uses a private network while faults strike it (docs/internals/soak.md). The
-// exit code is 1 after a violation.
+// [--application] [--partner] [--keep-going]`: a team uses a private network while faults strike it
+// (docs/internals/soak.md). The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
@@ -19,6 +19,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: '' },
     'keep-going': { type: 'boolean', default: false },
     application: { type: 'boolean', default: false },
+    partner: { type: 'boolean', default: false },
     sites: { type: 'string', default: '5' },
     names: { type: 'string', default: '0' },
   },
@@ -45,5 +46,6 @@ await exitAfter(() => {
     changesRules: true,
     breaksSites: true,
     hasApplication: values.application,
+    hasPartner: values.partner,
   })
 })

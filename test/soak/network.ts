@@ -76,6 +76,8 @@ export class Network {
   leftCount = 0
   /** The servers run applications. */
   hasHosting = false
+  /** The servers may reach each other as they reach origins. */
+  hasPartner = false
   readonly #delegations = new Map<string, readonly string[]>()
 
   private constructor(bed: Testbed, world: OutsideWorld, prefix: string, hosts: readonly Host[]) {
@@ -127,7 +129,7 @@ export class Network {
     const surroundings = [
       `domains.roots=${this.world.root}`,
       'certificates.trustFile=/usr/local/pebble.crt',
-      `origin.privateNetworks=${this.bed.hub}/32`,
+      `origin.privateNetworks=${this.hasPartner ? '198.18.0.0/15' : `${this.bed.hub}/32`}`,
       `origin.ports=${[80, 443, ...watchedPorts, closedPort]}`,
     ]
     const options = [...surroundings, ...quickSettings].map(setting => `--set ${setting}`)

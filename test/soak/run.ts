@@ -13,6 +13,7 @@ import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
 import { Origin } from './origin.ts'
+import { PartnerTeam } from './partner.ts'
 import { ProtectedPage } from './protected-page.ts'
 import { requestLogActions } from './request-log-actions.ts'
 import { useText } from './resources.ts'
@@ -45,6 +46,8 @@ export interface SoakOptions extends RunOptions {
   readonly breaksSites?: boolean
   /** The servers also run an application with a volume. */
   readonly hasApplication?: boolean
+  /** A second team keeps copies of the domains. */
+  readonly hasPartner?: boolean
 }
 
 const namesAtOnce = 20
@@ -76,7 +79,9 @@ export function runSoak(options: SoakOptions): Promise<string> {
 
 async function soakIn({ stack, logs, log: writeLog, report }: Run, options: SoakOptions): Promise<string> {
   const { servers, seed, only = /./, hasApplication = false } = options
-  const network = await Network.open(servers, hasApplication, logs, stack)
+  const partner = options.hasPartner ? new PartnerTeam() : undefined
+  const network = await Network.open(servers + (partner ? 1 : 0), hasApplication, logs, stack)
+  network.hasPartner = partner !== undefined
   const targets = options.breaksSites ? new WatchedTargets(stack) : undefined
   const soak = new Soak({
     network,
@@ -94,6 +99,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
       ...(options.changesRules && ruleActions()),
       ...(targets && breakingChanges(targets)),
       ...(hasApplication && applicationActions),
+      ...partner?.actions,
     },
     faults: Object.fromEntries(
       Object.entries({
@@ -103,6 +109,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
         ...(options.variesThreads && threadEvents),
         ...(options.hasThefts && theftEvents),
         ...targets?.faults,
+        ...partner?.faults,
       }).filter(([name]) => only.test(name)),
     ),
     writeLog,
@@ -115,7 +122,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     soak.reader.run(seededRandom(seed), over.signal),
     soak.endedKeys.run(over.signal),
     page.watch(over.signal),
-    live(soak, page, targets, options),
+    live(soak, page, { targets, partner }, options),
   ])
   return summary(soak, page)
 }
@@ -123,7 +130,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
 async function live(
   soak: Soak,
   page: ProtectedPage,
-  targets: WatchedTargets | undefined,
+  { targets, partner }: { targets: WatchedTargets | undefined; partner: PartnerTeam | undefined },
   { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
 ): Promise<void> {
   await found(soak)
@@ -151,6 +158,7 @@ async function live(
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await targets?.start(soak)
   for (const name of targets ? Object.keys(breakingChanges(targets)) : []) await soak.act(name)
+  await partner?.start(soak)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
     await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))

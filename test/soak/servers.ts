@@ -14,8 +14,8 @@ export async function found(soak: Soak): Promise<void> {
   await updateDelegation(soak)
 }
 
-export function createWords({ world, setUpOptions }: Network): string {
-  return `network create --domain ${suffix} --authority ${world.directoryUrl} ${setUpOptions}`
+export function createWords({ world, setUpOptions }: Network, domain = suffix): string {
+  return `network create --domain ${domain} --authority ${world.directoryUrl} ${setUpOptions}`
 }
 
 export async function inviteServer(soak: Soak, inviter: Host): Promise<string> {

@@ -1,0 +1,103 @@
+// Two private networks of one server each, with their default settings, in a small Internet whose clock can move.
+
+import type { ChildProcess } from 'node:child_process'
+import { join } from 'node:path'
+import type { Partner } from '../../base/api/partners.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { DomainLab, oldDelegation, resolverAddress } from '../e2e/domain-lab.ts'
+import { authorityAddress, authorityResolver, authorityUrl, startHttps } from '../e2e/https-lab.ts'
+import { type Launch, resumePrivateEdge, startPrivateEdge } from '../harness/launcher.ts'
+import { projectRoot, type Started, stopProcess } from '../harness/processes.ts'
+
+export const owner = { data: 'owner', suffix: 'owner-cdn.com', address: '46.1.1.1', adminPort: 9481 } as const
+export const host = { data: 'host', suffix: 'host-cdn.com', address: '47.1.1.1', adminPort: 9482 } as const
+/** The webhook, and the server that alters pages, are here. */
+export const helperAddress = '50.1.1.3'
+
+type Team = typeof owner | typeof host
+
+const clockModule = join(projectRoot, 'test', 'bed', 'shift-clock.mjs')
+
+export class Teams {
+  readonly lab: DomainLab
+  readonly #stack: AsyncDisposableStack
+  readonly #edges = new Map<Team, Started>()
+  /** The records in `com`, by their subject. */
+  readonly #registered = new Map([['name servers', oldDelegation]])
+  #resolvers: ChildProcess[] = []
+
+  private constructor(lab: DomainLab, stack: AsyncDisposableStack) {
+    this.lab = lab
+    this.#stack = stack
+  }
+
+  /** `records` are those of `example.com` at its old provider. */
+  static async open(stack: AsyncDisposableStack, records: string): Promise<Teams> {
+    const addresses = [owner.address, host.address, helperAddress, authorityAddress, authorityResolver]
+    const teams = new Teams(await DomainLab.withoutEdges(stack, records, addresses), stack)
+    await teams.setClock(0)
+    await startHttps(teams.lab.namespace)
+    for (const team of [owner, host]) await teams.#create(team)
+    return teams
+  }
+
+  /** Runs a command on the server of a team. */
+  on({ data }: Team, words: string, input = ''): Promise<string> {
+    const clock = `export NODE_OPTIONS=--import=${clockModule} INXT_TEST_CLOCK=$PWD/clock`
+    const trust = 'export NODE_EXTRA_CA_CERTS=$PWD/roots.pem'
+    return this.lab.type(`${clock}\n${trust}\nprintf '${input}' | inxt ${words}`, `${data}-home`)
+  }
+
+  /** Returns the only partnership of a team. */
+  async partnerOf(team: Team): Promise<Partner> {
+    return JSON.parse(await this.on(team, `partner list --json --data ${team.data}`)).partners[0]
+  }
+
+  register(subject: string, records: string): Promise<void> {
+    this.#registered.set(subject, records)
+    return this.lab.setParent([...this.#registered.values()].join(''))
+  }
+
+  /** Pebble and OpenSSL keep the real time. */
+  async setClock(aheadMs: number): Promise<void> {
+    await Promise.all(this.#resolvers.map(resolver => stopProcess(resolver)))
+    await this.lab.type(`echo ${aheadMs} >clock.new && mv clock.new clock`)
+    const addresses = [resolverAddress, authorityResolver]
+    this.#resolvers = await Promise.all(addresses.map(address => this.lab.startResolver(address, aheadMs)))
+  }
+
+  async kill(team: Team): Promise<void> {
+    await this.#edges.get(team)!.stop()
+  }
+
+  async resume(team: Team): Promise<void> {
+    this.#edges.set(team, this.#stack.use(await resumePrivateEdge(team.data, this.#launch(team))))
+  }
+
+  async #create(team: Team): Promise<void> {
+    const { data, suffix, address } = team
+    const command = `network create --domain ${suffix} --authority ${authorityUrl} --as ${data}`
+    const started = await startPrivateEdge(command, { ...this.#launch(team), address, data })
+    this.#edges.set(team, this.#stack.use(started))
+    const { servers }: { servers: NameServer[] } = JSON.parse(
+      await this.on(team, `network delegation --json --data ${data}`),
+    )
+    const records = servers.map(server => `${suffix}. NS ${server.host}.\n${server.host}. A ${address}\n`)
+    await this.register(suffix, records.join(''))
+  }
+
+  #launch({ data, adminPort }: Team): Launch {
+    const { folder, launch } = this.lab.namespace
+    return {
+      ...launch,
+      nodeFlags: ['--import', clockModule],
+      // Both servers share one loopback interface.
+      set: [`admin.port=${adminPort}`],
+      env: {
+        INXT_TEST_CLOCK: join(folder, 'clock'),
+        NODE_EXTRA_CA_CERTS: join(folder, 'roots.pem'),
+        XDG_CONFIG_HOME: join(folder, `${data}-home`),
+      },
+    }
+  }
+}

@@ -1,0 +1,154 @@
+// Rule 20: a second team with one server keeps copies of the domains. Its name server is not in the parent zone, so
+// the rules about readers stay as strict as without it.
+
+import type { Partner } from '../../base/api/partners.ts'
+import { until } from '../harness/processes.ts'
+import { lookUp } from '../harness/reader.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+import { type NameServer, parentZone, suffix } from './network.ts'
+import { createWords } from './servers.ts'
+import { impossible, type Soak, type Steps } from './soak.ts'
+import { alone, away, suffer } from './suffer.ts'
+import { type Domain, staffPage } from './team.ts'
+
+const partnerSuffix = `friend.${parentZone}`
+/** With the TTL of 30 s, this makes a minute. */
+const takeOverMs = 30_000
+const catchUpMs = 120_000
+
+export class PartnerTeam {
+  #server: Host | undefined
+  #domains: readonly Domain[] = []
+  /** The domains whose pages it served at the last check. */
+  #mirrored: readonly Domain[] = []
+
+  readonly actions: Steps = {
+    'give the partner all domains': {
+      weight: 2,
+      run: async soak => (this.#isUsable(soak) ? this.#add(soak, partnerSuffix) : impossible),
+    },
+    'end the partnership, and begin another': {
+      weight: 1,
+      run: async soak => {
+        if (!this.#isUsable(soak)) return impossible
+        const [side, name] = soak.chance(0.5)
+          ? [this.#host, suffix]
+          : [soak.network.sequencer, partnerSuffix]
+        await soak.insist(() => soak.on(side, `partner remove ${name} --yes`))
+        const hasLeft = async (): Promise<true | undefined> =>
+          (await this.#partner(soak)) === undefined || undefined
+        await within(catchUpMs, 'the team learns of the end', hasLeft)
+        if (side === this.#host)
+          await soak.insist(() => soak.on(soak.network.sequencer, `partner remove ${partnerSuffix} --yes`))
+        await within(takeOverMs, 'the partner refuses the domains', async () => {
+          const answers = this.#domains.map(({ name }) => lookUp(this.#host.address, name, 'A'))
+          return (await Promise.allSettled(answers)).every(({ status }) => status === 'rejected') || undefined
+        })
+        return this.#begin(soak)
+      },
+    },
+  }
+
+  readonly faults: Steps = {
+    // It explains no error: no command may fail because of a partner.
+    'power cut of the partner': alone(3, soak =>
+      suffer(soak, 'the partner loses power', { codes: [], hosts: [] }, async () => {
+        await this.#host.cutPower()
+        return () => this.#host.boot()
+      }),
+    ),
+    'only the partner runs': alone(3, async soak => {
+      const { edges } = soak.network
+      await soak.check('some')
+      soak.log('all servers lose power, and stay off until the partner answers alone')
+      const end = soak.troubles.begin(away(...edges))
+      await Promise.all(edges.map(edge => edge.cutPower()))
+      await within(takeOverMs, 'the partner answers alone', () => this.#requireAnswers(soak))
+      await Promise.all(edges.map(edge => edge.boot()))
+      await Promise.any(edges.map(edge => edge.untilReady()))
+      end()
+    }),
+  }
+
+  async start(soak: Soak): Promise<void> {
+    const { network } = soak
+    const server = network.spares.pop()!
+    await server.install()
+    await soak.insist(() => soak.on(server, createWords(network, partnerSuffix)))
+    const { servers } = await soak.insist(() => soak.on<{ servers: NameServer[] }>(server, 'network delegation'))
+    await network.delegate(partnerSuffix, servers)
+    this.#server = server
+    // The site of the first domain may have a password or functions.
+    await soak.act('connect a domain')
+    await this.#begin(soak)
+    soak.furtherChecks.push(() => this.#check(soak))
+  }
+
+  get #host(): Host {
+    return this.#server!
+  }
+
+  #isUsable(soak: Soak): boolean {
+    return this.#server?.isOn === true && soak.isBetweenFaults && soak.troubles.recent.length === 0
+  }
+
+  async #begin(soak: Soak): Promise<void> {
+    const invite = () => soak.on<{ invitation: string }>(this.#host, 'partner invite')
+    await this.#add(soak, (await soak.insist(invite)).invitation)
+  }
+
+  async #add(soak: Soak, partner: string): Promise<void> {
+    const domains = [...soak.team.domains]
+    const options = domains.map(({ name }) => `--domain ${name}`).join(' ')
+    await soak.insist(() => soak.on(soak.network.sequencer, `partner add ${partner} ${options} --yes`))
+    this.#domains = domains
+  }
+
+  /** Returns the partnership that has not ended. */
+  async #partner({ network }: Soak): Promise<Partner | undefined> {
+    const { stdout } = await network.sequencer.run('inxt partner list --json')
+    const { partners }: { partners: Partner[] } = JSON.parse(stdout)
+    return partners.find(({ state }) => state !== 'ended')
+  }
+
+  async #check(soak: Soak): Promise<void> {
+    if (!this.#host.isOn) return
+    await within(catchUpMs, 'the partner is current', async () => {
+      const { state, copies, problems } = (await this.#partner(soak))!
+      if (state !== 'current') throw new Error(`it is ${state}: ${problems.join('; ')}`)
+      const current = copies.filter(copy => copy.kind === 'site' && copy.state === 'current')
+      this.#mirrored = this.#domains.filter(({ site }) => current.some(({ name }) => name === site.name))
+      return this.#requireAnswers(soak)
+    })
+    for (const { name, site } of this.#domains) {
+      const page = await soak.browser.load(this.#host.address, name, `/${staffPage.file}`).catch(() => undefined)
+      const atHome = await soak.browser.load(soak.network.sequencer.address, name, `/${staffPage.file}`)
+      if (page?.status === 200 && atHome.status !== 200)
+        throw new Violation(20, `the partner serves the protected page of ${site.name}`)
+      if (site.kind === 'app' && this.#mirrored.some(domain => domain.site === site))
+        throw new Violation(20, `the partner mirrors ${site.name}, which has functions`)
+    }
+  }
+
+  async #requireAnswers({ team }: Soak): Promise<true> {
+    const { address } = this.#host
+    for (const domain of this.#domains) {
+      const isMirrored = this.#mirrored.includes(domain)
+      const addresses = await lookUp(address, domain.name, 'A')
+      if (isMirrored ? `${addresses}` !== address : addresses.length === 0 || addresses.includes(address))
+        throw new Error(`it names ${addresses} for ${domain.name}`)
+      const record = team.record(domain, 'a')
+      const text = await record.read(address)
+      if (!record.possible.has(text)) throw new Error(`${record.name} is ${text} there`)
+      const version = isMirrored ? await team.readHost(address, domain.name, domain.site.kind) : undefined
+      if (version !== undefined && !domain.site.live.possible.has(version))
+        throw new Error(`it serves ${version} for ${domain.name}`)
+    }
+    return true
+  }
+}
+
+function within(ms: number, what: string, probe: () => Promise<true | undefined>): Promise<true> {
+  return until(what, ms, probe).catch(({ message }: Error) => Promise.reject(new Violation(20, message)))
+}
