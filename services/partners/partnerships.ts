@@ -55,9 +55,9 @@ type Statement = Infer<typeof statement>
 type Of<Type> = Extract<Statement, { readonly type: Type }>
 type Draft<S> = S extends Statement ? Omit<S, 'version'> & { readonly version?: number } : never
 
-/** This team keeps the copies. */
+/** A partnership in which this team keeps the copies. */
 export type Hosted = Of<'host'>
-/** This team owns the copies. */
+/** A partnership in which this team owns the copies. */
 export type Owned = Of<'owner'>
 export type Sent = Pick<Of<'sent'>, 'version' | 'content'>
 
