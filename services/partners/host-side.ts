@@ -309,7 +309,8 @@ export class HostSide {
     const ofOthers = [...this.#mirrors].flatMap(([other, { copies }]) =>
       other === id ? [] : [...copies.zones.keys()],
     )
-    const isTaken = !domain.includes('.') || own.some(overlaps) || ofOthers.some(overlaps)
+    // A numeric last label could make a host that is the address of an edge.
+    const isTaken = !/\.[a-z][^.]*$/.test(domain) || own.some(overlaps) || ofOthers.some(overlaps)
     return isTaken ? 'the host serves this name, or one above or below it' : undefined
   }
 

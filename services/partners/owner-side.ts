@@ -128,7 +128,7 @@ export class OwnerSide {
     const registrar = this.#removals(owned, owned.domains)
     const problems = [
       ...(endedBy === 'host' && !isRemoved
-        ? [`${name} has ended the partnership, and has deleted the copies`]
+        ? [`${name} has ended the partnership, and has deleted the copies: run \`inxt partner remove ${id}\``]
         : []),
       ...(isTold
         ? []

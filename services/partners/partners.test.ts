@@ -352,7 +352,7 @@ describe('the host keeps control', () => {
       'a.own.example.net',
       'example.net',
     ]
-    for (const name of [...taken, domain, blog, 'info']) {
+    for (const name of [...taken, domain, blog, 'info', host.address, '2.2']) {
       assert.match((await offer(name)).zones[0]!.refusal!, /the host serves this name/, name)
       await assert.rejects(putZone(name), { code: 'access/denied' })
     }

@@ -265,7 +265,8 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
   },
   partners: {
-    summary: 'a partner keeps a domain and its site online through the loss and the restore of the only server',
+    summary:
+      'a partner keeps a domain and its site online through the loss and the restore of the only server',
     command: 'test/partners/main.ts',
     covers: ['services/partners', 'daemon/partners', 'client/team', 'resolver', 'docs/operating/partners.md'],
     debian: ['tcpdump'],

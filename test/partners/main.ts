@@ -48,7 +48,12 @@ describe('a partner keeps a team online', () => {
   const asMember = (words: string, input = ''): Promise<string> => teams.on(owner, words, input)
 
   async function publish(name: string, page: string, more = {}, options = ''): Promise<string> {
-    const files = { 'index.html': page, _redirects: '/old / 301\n', _headers: '/*\n  X-Shop: open\n', ...more }
+    const files = {
+      'index.html': page,
+      _redirects: '/old / 301\n',
+      _headers: '/*\n  X-Shop: open\n',
+      ...more,
+    }
     await teams.lab.type('rm -rf site')
     for (const [path, content] of Object.entries<string>(files)) await writeWhole(at('site', path), content)
     return asMember(`publish ./site ${name} --yes ${options} 2>&1`)
@@ -93,12 +98,19 @@ describe('a partner keeps a team online', () => {
     await asMember('secret set TOKEN shop', hidden.secret)
     await teams.lab.namespace.file('export.txt', `$ORIGIN example.com.\n$TTL 30\n${records}`)
     await asMember('domain add example.com export.txt --yes')
-    for (const site of ['shop', 'app', 'staff']) await asMember(`domain dns set example.com ${site} SITE ${site}`)
+    for (const site of ['shop', 'app', 'staff'])
+      await asMember(`domain dns set example.com ${site} SITE ${site}`)
     await teams.register('name servers', ownServers)
     await teams.register('key', recordIn(await asMember('domain dns sign example.com'), 'DS'))
     await teams.lab.stopProvider()
     await asMember('rule add staff password --yes', hidden.password)
-    const helper = [join(import.meta.dirname, 'webhook-and-detour.mjs'), helperAddress, host.address, providerAddress, webHost]
+    const helper = [
+      join(import.meta.dirname, 'webhook-and-detour.mjs'),
+      helperAddress,
+      host.address,
+      providerAddress,
+      webHost,
+    ]
     await teams.lab.namespace.start('helper', process.execPath, helper)
     // The uploads are over, so whatever the capture finds was sent by an edge.
     capture = await teams.lab.namespace.start('tcpdump', 'tcpdump', '-Z root -i lo -U -w capture'.split(' '))
@@ -106,7 +118,9 @@ describe('a partner keeps a team online', () => {
   after(() => stack.disposeAsync())
 
   test('two commands and one name server begin it, and only the static site is mirrored', async () => {
-    const { invitation } = JSON.parse(await teams.on(host, `partner invite --disk 2MiB --json --data ${host.data}`))
+    const { invitation } = JSON.parse(
+      await teams.on(host, `partner invite --disk 2MiB --json --data ${host.data}`),
+    )
     const output = await asMember(`partner add ${invitation} --webhook http://${helperAddress}/alarm --yes`)
     console.log(output)
     assert.match(output, new RegExp(`Add the name server ${partnerServer}`))
@@ -115,7 +129,10 @@ describe('a partner keeps a team online', () => {
     await teams.register('name servers', `${ownServers}example NS ${partnerServer}.\n`)
     await visitor.requireServed({ page: 'the first version', note: 'first' })
     await untilCurrent()
-    assert.deepEqual([await namedByHost(), await namedByHost('staff.example.com')], [host.address, owner.address])
+    assert.deepEqual(
+      [await namedByHost(), await namedByHost('staff.example.com')],
+      [host.address, owner.address],
+    )
     await onServer('edge backup ./old.tar.gz')
   })
 
@@ -142,10 +159,15 @@ describe('a partner keeps a team online', () => {
 
   test('a partner with wrong pages leaves the answers, and returns', async () => {
     const detour = `ip daddr ${host.address} ip saddr != ${helperAddress} tcp dport 443 dnat to ${helperAddress}`
-    await teams.lab.type(`nft 'table ip detour { chain out { type nat hook output priority -100; ${detour}; }; }'`)
+    await teams.lab.type(
+      `nft 'table ip detour { chain out { type nat hook output priority -100; ${detour}; }; }'`,
+    )
     try {
       await visitor.requireServed({ page: 'the last version', note: 'last', only: owner.address })
-      assert.match(`${(await teams.partnerOf(owner)).problems}`, /fails at the partner: it(s content| answers)/)
+      assert.match(
+        `${(await teams.partnerOf(owner)).problems}`,
+        /fails at the partner: it(s content| answers)/,
+      )
     } finally {
       await teams.lab.type('nft delete table ip detour')
     }
@@ -211,11 +233,15 @@ describe('a partner keeps a team online', () => {
   })
 
   test('removal deletes the copies, and names the change at the registrar', async () => {
-    assert.match(await onServer(`partner remove ${host.suffix} --yes`), new RegExp(`registrar .*${partnerServer}`))
+    assert.match(
+      await onServer(`partner remove ${host.suffix} --yes`),
+      new RegExp(`registrar .*${partnerServer}`),
+    )
     assert.match(await teams.lab.dig(host.address, 'example.com', 'MX'), /status: REFUSED/)
     await visitor.requireServed({ page: 'the last version', note: 'last', only: owner.address })
     await teams.register('name servers', ownServers)
     const files = await filesOfHost()
-    for (const needle of ['the last version', 'mail.example.com']) assert.deepEqual(pathsWith(files, needle), [])
+    for (const needle of ['the last version', 'mail.example.com'])
+      assert.deepEqual(pathsWith(files, needle), [])
   })
 })

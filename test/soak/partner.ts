@@ -32,19 +32,19 @@ export class PartnerTeam {
       weight: 1,
       run: async soak => {
         if (!this.#isUsable(soak)) return impossible
-        const [side, name] = soak.chance(0.5)
-          ? [this.#host, suffix]
-          : [soak.network.sequencer, partnerSuffix]
-        await soak.insist(() => soak.on(side, `partner remove ${name} --yes`))
-        const hasLeft = async (): Promise<true | undefined> =>
-          (await this.#partner(soak)) === undefined || undefined
+        const sides = [
+          () => soak.on(this.#host, `partner remove ${suffix} --yes`),
+          () => soak.on(soak.network.sequencer, `partner remove ${partnerSuffix} --yes`),
+        ]
+        if (soak.chance(0.5)) sides.reverse()
+        await soak.insist(sides[0]!)
+        const hasLeft = async () => (await this.#partner(soak)) === undefined || undefined
         await within(catchUpMs, 'the team learns of the end', hasLeft)
-        if (side === this.#host)
-          await soak.insist(() => soak.on(soak.network.sequencer, `partner remove ${partnerSuffix} --yes`))
         await within(takeOverMs, 'the partner refuses the domains', async () => {
           const answers = this.#domains.map(({ name }) => lookUp(this.#host.address, name, 'A'))
           return (await Promise.allSettled(answers)).every(({ status }) => status === 'rejected') || undefined
         })
+        await soak.insist(sides[1]!)
         return this.#begin(soak)
       },
     },
@@ -76,7 +76,9 @@ export class PartnerTeam {
     const server = network.spares.pop()!
     await server.install()
     await soak.insist(() => soak.on(server, createWords(network, partnerSuffix)))
-    const { servers } = await soak.insist(() => soak.on<{ servers: NameServer[] }>(server, 'network delegation'))
+    const { servers } = await soak.insist(() =>
+      soak.on<{ servers: NameServer[] }>(server, 'network delegation'),
+    )
     await network.delegate(partnerSuffix, servers)
     this.#server = server
     // The site of the first domain may have a password or functions.
@@ -122,7 +124,9 @@ export class PartnerTeam {
       return this.#requireAnswers(soak)
     })
     for (const { name, site } of this.#domains) {
-      const page = await soak.browser.load(this.#host.address, name, `/${staffPage.file}`).catch(() => undefined)
+      const page = await soak.browser
+        .load(this.#host.address, name, `/${staffPage.file}`)
+        .catch(() => undefined)
       const atHome = await soak.browser.load(soak.network.sequencer.address, name, `/${staffPage.file}`)
       if (page?.status === 200 && atHome.status !== 200)
         throw new Violation(20, `the partner serves the protected page of ${site.name}`)
