@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { runInSlices } from '../../base/io/yield.ts'
 import { createMeter } from '../../base/meter.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import { createResponder } from '../authoritative/responder.ts'
 import { type BuiltZone, buildServedZone } from '../changes/build-served-zone.ts'
 import type { ChangeLog } from '../changes/change-log.ts'
+import { copyZone, createCopySigner } from '../changes/copy-zone.ts'
 import type { Surroundings } from '../changes/surroundings.ts'
 import { adding, date, edited, logWith } from '../changes/testing-changes.ts'
 import { ZoneSigner } from '../changes/zone-signer.ts'
 import { type KeyPair, signingKey } from '../dnssec/dnskey.ts'
+import { openCopy, packCopy } from '../transfer/copied-zone.ts'
 import { types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
 import { defaultTtls } from '../zone/suffix-zone.ts'
@@ -103,4 +106,22 @@ test('checked servers and wrapped zones are left to the main thread', async () =
   const { zone } = build(log, [])
   assert.throws(() => answerOf(follower()([zone]), 'app.', types.A), notReplicated)
   assert.throws(() => answerOf(follower()([withoutDenials(zone)]), 'www.', types.A), notReplicated)
+})
+
+test('a replica answers from the copy of a partner as the main thread does', async () => {
+  const log = await logWith('@ MX 10 mail.example.com.')
+  const source = { kind: 'log', log, around, keys: [key], hosts: undefined } as const
+  const sites = [{ name: 'shop', hosts: ['example.com'] }]
+  const terms = { edge: { ipv4: '192.0.2.99' }, sites, signer: createCopySigner(source), nowS: nowS() }
+  const copy = { name: 'example.com', ...(await runInSlices(copyZone(source, terms))) }
+  const follow = follower()
+  for (const isAlone of [false, true]) {
+    const held = { kind: 'copy', packed: packCopy(copy, isAlone ? ['shop'] : []), isAlone } as const
+    const zones = [withSource(openCopy(held), held)]
+    const replicas = follow(zones)
+    assert.equal(answerOf(replicas, '', types.A).includes(Buffer.of(192, 0, 2, 99)), isAlone)
+    for (const host of ['', '_acme-challenge.', 'missing.'])
+      for (const type of [types.A, types.MX, types.TXT])
+        assert.deepEqual(answerOf(replicas, host, type), answerOf(zones, host, type))
+  }
 })
