@@ -132,11 +132,13 @@ export class Planner {
     const ofVersion = root === undefined ? 'it has no version' : this.#knownObstacle(root)
     if (ofVersion === '') this.#wereStatic.add(name)
     else if (ofVersion !== undefined) this.#wereStatic.delete(name)
-    if ((this.#withdrawnUntil.get(name) ?? 0) <= this.#host.clock.now()) this.#withdrawnUntil.delete(name)
+    const lasting = this.#own.obstacleOf(name) ?? ofVersion
+    const isOver = (this.#withdrawnUntil.get(name) ?? 0) <= this.#host.clock.now()
+    if (lasting || isOver) this.#withdrawnUntil.delete(name)
     const withdrawal = this.#withdrawnUntil.has(name)
       ? 'it is getting functions, an origin or rules'
       : undefined
-    const obstacle = this.#own.obstacleOf(name) ?? (ofVersion || withdrawal)
+    const obstacle = lasting || withdrawal
     return { name, hosts: [], root: obstacle === undefined && ofVersion === '' ? root : undefined, obstacle }
   }
 

@@ -328,6 +328,16 @@ describe('a site that stops being static', () => {
     assert.equal(host.store.blocks.size, 0)
   })
 
+  test('returns as soon as it is static again', async () => {
+    const { world, owner, host } = await partnered()
+    await owner.partners.owning.withdraw('shop')
+    owner.withRules.add('shop')
+    await world.pass(2)
+    owner.withRules.clear()
+    await world.pass(15)
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+  })
+
   test('names a host that cannot be reached, which drops it later', async () => {
     const { world, owner, host } = await partnered()
     host.isReachable = false

@@ -145,7 +145,7 @@ describe('a partner keeps a team online', () => {
   test('a site leaves the partner before it gets functions', async () => {
     await publish('shop', 'the second version')
     await untilCurrent()
-    assert.doesNotMatch(await publish('shop', 'a dynamic version', functionFiles), /could not be reached/)
+    assert.doesNotMatch(await publish('shop', 'a dynamic version', functionFiles), /reached|not answer/)
     assert.notEqual(await namedByHost(), host.address)
     assert.doesNotMatch(await visitor.load(host.address, '/').catch(() => ''), /version/)
   })
