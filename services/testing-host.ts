@@ -236,7 +236,7 @@ export class TestNetwork {
   }
 
   /** Returns a function that puts the state files back as they are now. Call that while the edges are stopped. */
-  snapshot(): () => void {
+  snapshotOfFiles(): () => void {
     const files = new Map(this.#files)
     return () => {
       this.#files.clear()

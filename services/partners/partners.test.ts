@@ -256,7 +256,7 @@ describe('when the owner is gone', () => {
 describe('after a restore from an older backup', () => {
   async function restored() {
     const { world, owner, host } = await partnered()
-    const [files, log, root] = [owner.network.snapshot(), owner.log, owner.roots.get('shop')!]
+    const [files, log, root] = [owner.network.snapshotOfFiles(), owner.log, owner.roots.get('shop')!]
     const newer = await owner.publish('shop', page('second'))
     owner.log = await edited(owner.log!, adding('new A 198.51.100.7'))
     await world.pass(15)

@@ -40,7 +40,7 @@ export class Visitor {
   }
 
   async #visit({ page, note, only }: Expected): Promise<void> {
-    const wanted = {
+    const wanted: Record<string, RegExp> = {
       [`${webHost} A`]: /^NOERROR\n.* IN A /,
       [`${webHost} AAAA`]: /^NOERROR$/,
       [`${webHost} HTTPS`]: /^NOERROR/,
