@@ -4,61 +4,23 @@ import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { type Feed, itemKey, type Link } from './feed.ts'
+import type { Feed } from './feed.ts'
+import { isAnswering, type Link } from './link.ts'
 import type { PlannedSite, PlannedZone } from './mirror-plan.ts'
+import { itemKey } from './sent-copies.ts'
 
 export type FeedState = Pick<Partner, 'state' | 'quota' | 'used' | 'heardAt' | 'copies' | 'problems'>
 
 const coveredMs = 14 * 86_400_000
-
-const zoneObstacles = {
-  released: 'the team no longer has this domain',
-  unsupported: 'its zone is generated or a zone file: import its records with `inxt domain import`',
-}
+/** A copy that takes longer is a problem, even if the host names none. */
+const lagMs = 60_000
 
 export function describeFeed(feed: Feed, date: number): FeedState {
-  const { name } = feed.owned
-  const answering = feed.links.filter(
-    ({ holdings, failure }) => holdings !== undefined && failure === undefined,
-  )
+  const answering = feed.links.filter(isAnswering)
   const links = answering.length > 0 ? answering : feed.links
-  const { zones, sites } = feed.plan()
-  const newer = feed.newer()
-  const copies: PartnerCopy[] = [
-    ...[...newer.values()].map(({ kind, name, version }) => ({
-      kind,
-      name,
-      state: 'newer' as const,
-      copiedAt: version,
-    })),
-    ...[
-      ...zones.map(zone => zoneCopy(feed, zone, links)),
-      ...sites.map(site => siteCopy(site, links)),
-    ].filter(copy => !newer.has(itemKey(copy))),
-  ]
+  const copies = copiesAt(feed, links, date)
   const { quota, used } = links.find(({ holdings }) => holdings !== undefined)?.holdings ?? {}
-  const problems = feed.links.flatMap(({ failure }) =>
-    failure ? `${name} cannot be updated: ${failure}` : [],
-  )
-  if (newer.size > 0)
-    problems.push(
-      `${name} has newer copies of ${listed([...newer.keys()])} than this restored network: ` +
-        `run \`inxt partner take ${feed.owned.id}\``,
-    )
-  const isOverTraffic = quota !== undefined && used !== undefined && used.trafficBytes >= quota.trafficBytes
-  if (isOverTraffic)
-    problems.push(
-      `the monthly traffic of ${sizeText(quota.trafficBytes)} at ${name} is used up, so it serves no sites`,
-    )
-  for (const copy of copies) {
-    const isExpected = copy.kind === 'site' && (copy.state === 'excluded' || isOverTraffic)
-    if (copy.reason !== undefined && !isExpected)
-      problems.push(`${itemKey(copy)} is not current at ${name}: ${copy.reason}`)
-    if (copy.state === 'current' && (copy.validUntilAt ?? Number.POSITIVE_INFINITY) < date + coveredMs)
-      problems.push(
-        `${copy.name} has signatures that expire within 14 days, and only the owner can renew them`,
-      )
-  }
+  const problems = problemsOf(feed, { copies, quota, used }, date)
   const isCurrent =
     problems.length === 0 && copies.every(({ state }) => state === 'current' || state === 'excluded')
   return {
@@ -71,20 +33,79 @@ export function describeFeed(feed: Feed, date: number): FeedState {
   }
 }
 
+function problemsOf(
+  { owned: { id, name }, links }: Feed,
+  { copies, quota, used }: Pick<FeedState, 'copies' | 'quota' | 'used'>,
+  date: number,
+): string[] {
+  const problems = links.flatMap(({ failure }) => (failure ? `${name} cannot be updated: ${failure}` : []))
+  const newer = copies.filter(({ state }) => state === 'newer').map(itemKey)
+  if (newer.length > 0)
+    problems.push(
+      `${name} has newer copies of ${listed(newer)} than this restored network: run \`inxt partner take ${id}\``,
+    )
+  const isOverTraffic = quota !== undefined && used !== undefined && used.trafficBytes >= quota.trafficBytes
+  if (isOverTraffic)
+    problems.push(
+      `the monthly traffic of ${sizeText(quota.trafficBytes)} at ${name} is used up, so it serves no sites`,
+    )
+  for (const copy of copies) {
+    const isExpected = copy.kind === 'site' && (copy.state === 'excluded' || isOverTraffic)
+    if (copy.reason !== undefined && !isExpected)
+      problems.push(`${itemKey(copy)} is not current at ${name}: ${copy.reason}`)
+    if (copy.state === 'current' && (copy.validUntilAt ?? Number.POSITIVE_INFINITY) < date + coveredMs)
+      problems.push(`${copy.name} has signatures that expire within 14 days, and ${name} cannot renew them`)
+  }
+  return problems
+}
+
+function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy[] {
+  const { zones, sites } = feed.plan()
+  const newer = feed.sent.newer()
+  const planned = [
+    ...zones.map(zone => zoneCopy(feed, zone, links)),
+    ...sites.map(site => siteCopy(site, links)),
+  ]
+  const withLag = (copy: PartnerCopy): PartnerCopy => {
+    const isUnexplained = copy.state === 'behind' && copy.reason === undefined && links.every(isAnswering)
+    const isLate = isUnexplained && date - (feed.sent.lastOf(copy)?.version ?? date) > lagMs
+    return isLate ? { ...copy, reason: 'the partner has not confirmed the present version' } : copy
+  }
+  return [
+    ...[...newer.values()].map(({ kind, name, version }) => ({
+      kind,
+      name,
+      state: 'newer' as const,
+      copiedAt: version,
+    })),
+    ...planned.filter(copy => !newer.has(itemKey(copy))).map(withLag),
+  ]
+}
+
 function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): PartnerCopy {
   const { name, own } = zone
-  if (own === 'released' || own === 'unsupported')
-    return { kind: 'zone', name, state: 'excluded', reason: zoneObstacles[own] }
+  if (own === 'released' || own === 'unsupported') {
+    const { id } = feed.owned
+    const reason =
+      own === 'released'
+        ? `the team no longer has this domain: name the others with \`inxt partner add ${id} --domain\``
+        : 'its zone is generated or a zone file: import its records with `inxt domain import`'
+    return { kind: 'zone', name, state: 'excluded', reason }
+  }
   const all = links.map(link => ({ link, ...link.holdings?.zones.find(there => there.name === name) }))
-  const lagging = all.filter(({ link, held }) => held?.digest !== feed.digestOf(zone, link.edge))
-  const [refusal] = lagging.flatMap(({ link, refusal }) => refusal ?? link.refusals.get(name)?.reason ?? [])
+  const lagging = all.filter(({ link, held }) => held?.digest !== feed.zones.digestOf(zone, link))
+  const [refusal] = lagging.flatMap(
+    ({ link, refusal }) => refusal ?? link.deliveries.get(name)?.failure ?? [],
+  )
+  const waiting =
+    own === 'waiting' ? 'the edge that talks to the partners does not serve this zone' : undefined
   return {
     kind: 'zone',
     name,
     state: refusal !== undefined ? 'refused' : lagging.length === 0 ? 'current' : 'behind',
     copiedAt: earliest(all.map(({ held }) => held?.at)),
     validUntilAt: earliest(all.map(({ held }) => held?.validUntilAt)),
-    reason: refusal && printableText(refusal),
+    reason: refusal === undefined ? waiting : printableText(refusal),
   }
 }
 

@@ -1,4 +1,4 @@
-// The side of a team that uses a partner: it adds and ends partnerships, withdraws sites, and takes newer copies back.
+// The side of a team that uses partners: it adds and ends partnerships, and runs a feed for each.
 
 import {
   type Partner,
@@ -6,21 +6,20 @@ import {
   type PartnerItem,
   type PartnerWebhook,
   partnerApi,
-  partnerLimits,
 } from '../../base/api/partners.ts'
-import { targetOf } from '../../base/api/route.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
-import { parseCid } from '../../content/dag/cid.ts'
-import { copyVersion } from './copy-store.ts'
+import { acceptInvitation, requireCopyable } from './accept-invitation.ts'
 import { describeFeed } from './describe-feed.ts'
-import { Feed, type FeedOptions, itemKey, type NewerCopy } from './feed.ts'
+import { Feed, type FeedOptions } from './feed.ts'
+import { NewerFetcher } from './fetch-newer.ts'
 import { isWithinDomain } from './held-copies.ts'
 import { Planner } from './mirror-plan.ts'
-import { deriveSeed, idOfInvitation, isInvitation, PartnerKey, parseInvitation } from './partner-key.ts'
-import { askAny, callPartner, downloadBlock } from './partner-wire.ts'
+import { isInvitation, PartnerKey } from './partner-key.ts'
+import { askAny, callPartner } from './partner-wire.ts'
 import type { Owned } from './partnerships.ts'
+import { nameServerOf, RegistrarAdvice } from './registrar-advice.ts'
 
 export interface OwnerSideOptions extends Omit<FeedOptions, 'planner'> {
   /** Whether this edge acts for its team. */
@@ -36,35 +35,27 @@ export interface NewPartner {
 
 const lookUpEveryMs = 600_000
 const tellEveryMs = 60_000
+/** A host that is gone for good must not remain a problem. The signatures of its copies have expired by then. */
+const tellForMs = 16 * 86_400_000
 /** How long a request waits for work that continues afterwards. */
-const waitMs = { reading: 2000, lookUps: 3000, download: 10_000 }
-
-const nameServerOf = ({ name }: Owned): string => pairHosts(name)[0]!
+const waitMs = { reading: 2000, lookUps: 3000, partners: 5000 }
 
 export class OwnerSide {
   readonly #options: OwnerSideOptions & FeedOptions
   readonly #feeds = new Map<string, Feed>()
-  /** Downloads of newer sites, by their root. */
-  readonly #downloads = new Map<string, Promise<unknown>>()
+  readonly #advice: RegistrarAdvice
+  readonly #fetcher: NewerFetcher
 
   constructor(options: OwnerSideOptions) {
-    const { host, own, store, partnerships } = options
+    const { host, own, store } = options
     this.#options = { ...options, planner: new Planner(host, own, store) }
-    const inCharge = (task: (owned: Owned) => Promise<unknown>) => async (): Promise<void> => {
-      if (options.isInCharge())
-        await Promise.all(partnerships.owned().map(owned => task(owned).catch(withoutFault)))
-    }
+    this.#advice = new RegistrarAdvice(own, () => this.#active())
+    this.#fetcher = new NewerFetcher(options)
     host.every(1000, 'updating partners', () => this.#round())
-    host.every(
-      tellEveryMs,
-      'telling former partners',
-      inCharge(owned => this.#tellEnd(owned)),
-    )
+    host.every(tellEveryMs, 'telling former partners', () => this.#forEach(owned => this.#tellEnd(owned)))
     // The NS set of a zone follows the parent, and resolvers that prefer it must find the partner there too.
-    host.every(
-      lookUpEveryMs,
-      'looking up the name servers of partners',
-      inCharge(owned => this.#lookUp(owned)),
+    host.every(lookUpEveryMs, 'looking up the name servers of partners', () =>
+      this.#forEach(owned => this.#advice.lookUp(owned)),
     )
   }
 
@@ -81,84 +72,73 @@ export class OwnerSide {
         'this edge has just started, is a test restore, or has a wrong clock',
       )
     const chosen = domains && [...new Set(domains)].sort()
-    for (const domain of chosen ?? []) this.#requireCopyable(domain)
+    for (const domain of chosen ?? []) requireCopyable(own, domain)
     const before = isInvitation(partner)
-      ? await this.#accept(partner, chosen)
+      ? await acceptInvitation(this.#options, partner, chosen)
       : partnerships.find(partner, this.#active())
     const owned = { ...before, domains: chosen ?? before.domains, webhook: webhook ?? before.webhook }
     await partnerships.put(owned)
     await this.#round()
     const described = await this.refreshed(owned)
     const dropped = before.domains.filter(domain => !owned.domains.includes(domain))
-    return { ...described, registrar: [...described.registrar, ...this.#removals(owned, dropped)] }
+    return { ...described, registrar: [...described.registrar, ...this.#advice.removals(owned, dropped)] }
   }
 
   async remove(owned: Owned): Promise<Partner> {
-    const ended = { ...owned, endedBy: owned.endedBy ?? 'owner', isRemoved: true } as const
-    await this.#options.partnerships.put(ended)
+    const { host, own, partnerships } = this.#options
+    await partnerships.put({ ...owned, endedBy: owned.endedBy ?? 'owner', isRemoved: true })
     this.#feeds.delete(owned.id)
-    const lookUps = Promise.all(owned.domains.map(domain => this.#options.own.lookUp(domain)))
-    await Promise.all([this.#tellEnd(ended), within(this.#options.host.clock, waitMs.lookUps, lookUps)])
-    return this.describe(this.#present(ended))
+    const lookUps = Promise.all(owned.domains.map(domain => own.lookUp(domain)))
+    await Promise.all([this.#tellEnd(this.#present(owned)), within(host.clock, waitMs.lookUps, lookUps)])
+    return this.describe(this.#present(owned))
   }
 
   /** Asks the partner and the parent zones first. */
   async refreshed(owned: Owned): Promise<Partner> {
+    const { clock } = this.#options.host
     const feed = this.#feedOf(owned)
-    const syncs =
-      feed?.links.filter(({ failure }) => failure === undefined).map(link => feed.sync(link)) ?? []
-    await Promise.all([...syncs, within(this.#options.host.clock, waitMs.lookUps, this.#lookUp(owned))])
+    await Promise.all([
+      feed && this.#syncAll(feed),
+      within(clock, waitMs.lookUps, this.#advice.lookUp(owned)),
+    ])
     return this.describe(this.#present(owned))
   }
 
   describe(owned: Owned): Partner {
-    const { id, name, endedBy, isTold, isRemoved } = owned
+    const { id, name } = owned
     const common = { id, name, role: 'owner', nameServer: nameServerOf(owned) } as const
     const feed = this.#feedOf(owned)
     if (feed !== undefined) {
       const state = describeFeed(feed, this.#options.host.date())
-      // A name server without the zone would be lame.
       const held = state.copies.filter(({ kind, copiedAt }) => kind === 'zone' && copiedAt !== undefined)
-      const lacking = this.#undelegated(owned).filter(domain => held.some(copy => copy.name === domain))
-      const registrar = lacking.map(
-        domain => `Add the name server ${common.nameServer} to those of ${domain}.`,
-      )
-      return { ...common, ...state, registrar }
+      const domains = held.map(zone => zone.name)
+      return { ...common, ...state, registrar: this.#advice.additions(owned, domains) }
     }
-    const registrar = this.#removals(owned, owned.domains)
-    const problems = [
-      ...(endedBy === 'host' && !isRemoved
-        ? [`${name} has ended the partnership, and has deleted the copies: run \`inxt partner remove ${id}\``]
-        : []),
-      ...(isTold
-        ? []
-        : [`${name} could not be reached, and keeps its copies until an edge has told it of the end`]),
-    ]
+    const problems: string[] = []
+    if (owned.endedBy === 'host' && !owned.isRemoved)
+      problems.push(
+        `${name} has ended the partnership, and has deleted the copies: run \`inxt partner remove ${id}\``,
+      )
+    if (this.#mustTell(owned))
+      problems.push(`${name} could not be reached, and keeps its copies until an edge has told it of the end`)
+    const registrar = this.#advice.removals(owned, owned.domains)
     return { ...common, state: 'ended', copies: [], registrar, problems }
   }
 
   /**
    * Takes a site from all partners, unless `root` is a static version. Returns those that may still serve it, or
-   * undefined if another edge is in charge.
+   * undefined if only the edge in charge can tell.
    */
   async withdraw(label: string, root?: string): Promise<string[] | undefined> {
     const { planner, isInCharge } = this.#options
-    if (!isInCharge()) return undefined
-    const feeds = this.#active()
-      .flatMap(owned => this.#feedOf(owned) ?? [])
-      .filter(
-        feed =>
-          feed.plan().sites.some(({ name, obstacle }) => name === label && obstacle === undefined) ||
-          feed.links.some(({ holdings }) => holdings?.sites.some(({ name }) => name === label)),
-      )
-    if (feeds.length === 0 || (root !== undefined && (await planner.isStatic(root)))) return []
+    const concerned = this.#active().filter(owned => this.#mayHave(owned, label))
+    if (concerned.length === 0 || (root !== undefined && (await planner.isStatic(root)))) return []
+    // Every edge notes it, because any of them may be in charge a moment later.
     planner.withdraw(label)
-    const outcomes = feeds.map(async feed => {
-      // An edge that has just failed is not waited for again.
-      const taken = await Promise.all(feed.links.map(link => link.failure === undefined && feed.sync(link)))
-      return taken.includes(false) ? [feed.owned.name] : []
-    })
-    return (await Promise.all(outcomes)).flat()
+    if (!isInCharge()) return undefined
+    const feeds = concerned.flatMap(owned => this.#feedOf(owned) ?? [])
+    const taken = await Promise.all(feeds.map(feed => this.#syncAll(feed)))
+    return feeds.filter((_, i) => !taken[i]).map(feed => feed.owned.name)
   }
 
   /** Returns the edges of the partners that may order a certificate for a host. */
@@ -178,66 +158,21 @@ export class OwnerSide {
     )
   }
 
-  /** Returns the root of a site once it is stored here, or the record sets of a zone. Faults: content/*, net/*. */
+  /** Whether a name server belongs to a partner that gets the domain. */
+  isPartnerServer(domain: string, server: string): boolean {
+    return this.#active().some(
+      ({ name, domains }) => domains.includes(domain) && pairHosts(name).includes(server),
+    )
+  }
+
+  /** See `NewerFetcher.fetch`. */
   async fetchNewer(partner: string, item: PartnerItem): Promise<string | undefined> {
-    const { host, store, wire } = this.#options
-    const [{ key, owned }, { content, link }] = this.#newerCopy(partner, item)
-    if (item.kind === 'zone') {
-      const call = { key, params: { domain: item.name }, timeoutMs: 20_000 }
-      const text = key.open(
-        `records ${item.name}`,
-        (await callPartner(wire, link.edge, partnerApi.zoneBackup, call)).backup,
-      )
-      const backup: { content: string; sets: unknown } | undefined = text && JSON.parse(text)
-      if (backup?.content === content) return JSON.stringify(backup.sets)
-      throw new Fault('content/mismatch', `${owned.name} has altered the records of ${item.name}`)
-    }
-    if (!this.#downloads.has(content)) {
-      const download = copyVersion(store, {
-        root: parseCid(content),
-        download: cid =>
-          downloadBlock(wire, [link.edge], cid, {
-            key,
-            target: targetOf(partnerApi.block, { params: { cid: `${cid}` } }),
-          }),
-        known: [],
-        received: new Map(),
-        bytesMax: host.settings['content.siteBytesMax'],
-      })
-      // The next request gets the error.
-      download.catch(() => {})
-      this.#downloads.set(content, download)
-    }
-    const ending = this.#downloads.get(content)!
-    const bytes = await within(host.clock, waitMs.download, ending).catch(error => {
-      this.#downloads.delete(content)
-      throw error
-    })
-    if (bytes === undefined) return undefined
-    this.#downloads.delete(content)
-    return content
+    return await this.#fetcher.fetch(this.#findFeed(partner), item)
   }
 
   /** Lets the next offer replace a newer copy. */
   async settle(partner: string, item: PartnerItem): Promise<void> {
-    const { partnerships } = this.#options
-    const owned = partnerships.find(partner, this.#active())
-    const copy = this.#feedOf(owned)?.newer().get(itemKey(item))
-    if (copy === undefined) return
-    await partnerships.put({
-      type: 'sent',
-      id: owned.id,
-      item: itemKey(item),
-      content: copy.content,
-      version: copy.version,
-    })
-  }
-
-  #newerCopy(partner: string, item: PartnerItem): [Feed, NewerCopy] {
-    const feed = this.#feedOf(this.#options.partnerships.find(partner, this.#active()))
-    const copy = feed?.newer().get(itemKey(item))
-    if (feed !== undefined && copy !== undefined) return [feed, copy]
-    throw new Fault('input/invalid', `the partner has no newer copy of the ${itemKey(item)}`)
+    await this.#findFeed(partner).sent.settle(item)
   }
 
   #active(): Owned[] {
@@ -248,6 +183,12 @@ export class OwnerSide {
     return this.#options.partnerships.owned().find(({ id }) => id === owned.id) ?? owned
   }
 
+  /** Takes a name or an id. Fault input/invalid. */
+  #findFeed(partner: string): Feed {
+    return this.#feedOf(this.#options.partnerships.find(partner, this.#active()))!
+  }
+
+  /** Returns undefined if the partnership has ended. */
   #feedOf(given: Owned): Feed | undefined {
     const owned = this.#present(given)
     if (owned.endedBy !== undefined) return undefined
@@ -257,97 +198,56 @@ export class OwnerSide {
     return feed
   }
 
+  /** Whether a partner may have a copy of a site. An edge that is not ready may see rules where there are none. */
+  #mayHave({ id, domains }: Owned, label: string): boolean {
+    const { own, planner } = this.#options
+    const planned = planner.plan(domains).sites.find(({ name }) => name === label)
+    if (planned !== undefined && (planned.obstacle === undefined || !own.isReady())) return true
+    const feed = this.#feeds.get(id)
+    const held = feed?.links.flatMap(link => feed.sent.heldAt(link)) ?? []
+    return held.some(({ kind, name }) => kind === 'site' && name === label)
+  }
+
+  /** Returns whether all edges of the host have taken an offer in time. One that has just failed is not waited for. */
+  async #syncAll(feed: Feed): Promise<boolean> {
+    const syncs = Promise.all(feed.links.map(link => link.failure === undefined && feed.sync(link)))
+    const taken = await within(this.#options.host.clock, waitMs.partners, syncs)
+    return taken !== undefined && !taken.includes(false)
+  }
+
   async #round(): Promise<void> {
     const { host, planner, isInCharge } = this.#options
+    if (!this.hasPartners) return this.#feeds.clear()
     // Any edge may be asked for a challenge, so all of them know which versions are static.
     for (const { domains } of this.#active()) planner.plan(domains)
     const reading = planner.reading()
     if (reading !== undefined) await within(host.clock, waitMs.reading, reading)
-    const active = isInCharge() ? this.#active() : []
-    for (const id of this.#feeds.keys()) if (!active.some(owned => owned.id === id)) this.#feeds.delete(id)
-    for (const owned of active) this.#feedOf(owned)?.round()
+    const fed = isInCharge() ? this.#active() : []
+    for (const id of this.#feeds.keys()) if (!fed.some(owned => owned.id === id)) this.#feeds.delete(id)
+    for (const owned of fed) this.#feedOf(owned)?.round()
   }
 
-  /** Returns the partnership of an invitation, also if the command has run before. */
-  async #accept(text: string, chosen: readonly string[] | undefined): Promise<Owned> {
-    const { host, own, wire, partnerships } = this.#options
-    const { name, seed: invitationSeed, edges } = parseInvitation(text)
-    const suffix = host.settings['edge.suffix']
-    if (name === suffix) throw new Fault('input/invalid', 'this invitation is from your own network')
-    const invitationKey = new PartnerKey(invitationSeed)
-    const id = idOfInvitation(invitationKey)
-    const known = partnerships.owned().find(owned => owned.id === id)
-    if (known?.endedBy !== undefined)
-      throw new Fault('input/invalid', 'the partnership of this invitation has ended', {
-        hint: 'Ask for a new one.',
-      })
-    if (known !== undefined) return known
-    const domains = chosen ?? own.domains().sort()
-    if (domains.length === 0 || domains.length > partnerLimits.domainsMax)
-      throw new Fault(
-        'input/invalid',
-        `a partner takes 1 to ${partnerLimits.domainsMax} domains, not ${domains.length}`,
-        {
-          hint: 'Add a domain with `inxt domain add`, or choose some with --domain. The invitation is still valid.',
-        },
-      )
-    const seed = deriveSeed(host.peers.sign, `owner ${invitationKey.peer}`)
-    const call = { key: invitationKey, body: { name: suffix, key: new PartnerKey(seed).peer } }
-    await askAny(edges, edge => callPartner(wire, edge, partnerApi.accept, call))
-    return { type: 'owner', id, version: 0, name, seed, edges, domains }
+  /** Runs a task for all partnerships, also ended ones, if this edge is in charge. */
+  async #forEach(task: (owned: Owned) => Promise<void>): Promise<void> {
+    const { partnerships, isInCharge } = this.#options
+    if (isInCharge()) await Promise.all(partnerships.owned().map(owned => task(owned).catch(withoutFault)))
   }
 
-  #requireCopyable(domain: string): void {
-    const zone = this.#options.own.zoneOf(domain)
-    if (zone === 'released')
-      throw new Fault('input/invalid', `${domain} is not a domain of this team`, {
-        hint: '`inxt domain list` shows the domains.',
-      })
-    if (zone === 'unsupported')
-      throw new Fault(
-        'input/invalid',
-        `the zone of ${domain} is generated or a zone file, which a partner cannot get`,
-        {
-          hint: 'Give the domain records at the edges with `inxt domain import`.',
-        },
-      )
+  /** The version of a statement is the date of its last change. */
+  #mustTell({ endedBy, isTold, version }: Owned): boolean {
+    return endedBy !== undefined && !isTold && this.#options.host.date() < version + tellForMs
   }
 
   async #tellEnd(owned: Owned): Promise<void> {
     const { own, wire, partnerships } = this.#options
-    if (owned.endedBy === undefined || owned.isTold || !own.isReady()) return
+    if (!this.#mustTell(owned) || !own.isReady()) return
     const call = { key: new PartnerKey(owned.seed), body: { ends: true } }
-    const isTold = await askAny(owned.edges, edge => callPartner(wire, edge, partnerApi.sync, call)).then(
-      () => true,
-      error => withoutFault(error) ?? isFault(error, 'access/denied'),
-    )
-    if (isTold) await partnerships.put({ ...this.#present(owned), isTold })
-  }
-
-  /** A partner that has a zone and its parent answers for both. */
-  #undelegated(owned: Owned): string[] {
-    const { domains } = owned
-    return domains
-      .filter(domain => !domains.some(other => other !== domain && isWithinDomain(domain, other)))
-      .filter(domain => !this.#options.own.nameServersOf(domain)?.includes(nameServerOf(owned)))
-  }
-
-  /** Returns the domains that still list the partner, unless a newer partnership with it has them. */
-  #lame(owned: Owned, domains: readonly string[]): string[] {
-    const renewed = this.#active().filter(({ name }) => name === owned.name)
-    return domains
-      .filter(domain => this.#options.own.nameServersOf(domain)?.includes(nameServerOf(owned)))
-      .filter(domain => !renewed.some(other => other.domains.includes(domain)))
-  }
-
-  #removals(owned: Owned, domains: readonly string[]): string[] {
-    return this.#lame(owned, domains).map(
-      domain => `Remove the name server ${nameServerOf(owned)} from those of ${domain}.`,
-    )
-  }
-
-  async #lookUp(owned: Owned): Promise<void> {
-    const awaited = owned.endedBy === undefined ? this.#undelegated(owned) : this.#lame(owned, owned.domains)
-    for (const domain of awaited) await this.#options.own.lookUp(domain)
+    try {
+      await askAny(owned.edges, edge => callPartner(wire, edge, partnerApi.sync, call))
+    } catch (error) {
+      // A host that has forgotten the partnership needs no message.
+      if (!isFault(error, 'access/denied')) return withoutFault(error)
+    }
+    await partnerships.put({ ...this.#present(owned), isTold: true })
   }
 }

@@ -1,0 +1,59 @@
+// Turns the invitation of a host into a partnership of the owner.
+
+import { partnerApi, partnerLimits } from '../../base/api/partners.ts'
+import { Fault } from '../../base/fault.ts'
+import type { FeedOptions } from './feed.ts'
+import type { OwnContent } from './mirror-plan.ts'
+import { deriveSeed, idOfInvitation, PartnerKey, parseInvitation } from './partner-key.ts'
+import { askAny, callPartner } from './partner-wire.ts'
+import type { Owned } from './partnerships.ts'
+
+/**
+ * Returns the partnership, also if the invitation was accepted before. The caller stores it. Faults: input/invalid,
+ * access/denied, net/unreachable.
+ */
+export async function acceptInvitation(
+  { host, own, wire, partnerships }: FeedOptions,
+  text: string,
+  chosen: readonly string[] | undefined,
+): Promise<Owned> {
+  const invitation = parseInvitation(text)
+  const { name, edges } = invitation
+  const suffix = host.settings['edge.suffix']
+  if (name === suffix) throw new Fault('input/invalid', 'this invitation is from your own network')
+  const invitationKey = new PartnerKey(invitation.seed)
+  const id = idOfInvitation(invitationKey)
+  const known = partnerships.owned().find(owned => owned.id === id)
+  if (known?.endedBy !== undefined)
+    throw new Fault('input/invalid', 'the partnership of this invitation has ended', {
+      hint: 'Ask for a new one.',
+    })
+  if (known !== undefined) return known
+  const domains = chosen ?? own.domains().sort()
+  const { domainsMax } = partnerLimits
+  if (domains.length === 0 || domains.length > domainsMax)
+    throw new Fault('input/invalid', `a partner takes 1 to ${domainsMax} domains, not ${domains.length}`, {
+      hint: 'Add a domain with `inxt domain add`, or choose some with --domain. The invitation is still valid.',
+    })
+  const seed = deriveSeed(host.peers.sign, `owner ${invitationKey.peer}`)
+  const call = { key: invitationKey, body: { name: suffix, key: new PartnerKey(seed).peer } }
+  await askAny(edges, edge => callPartner(wire, edge, partnerApi.accept, call))
+  return { type: 'owner', id, version: 0, name, seed, edges, domains }
+}
+
+/** Fault input/invalid. */
+export function requireCopyable(own: OwnContent, domain: string): void {
+  const zone = own.zoneOf(domain)
+  if (zone === 'released')
+    throw new Fault('input/invalid', `${domain} is not a domain of this team`, {
+      hint: '`inxt domain list` shows the domains.',
+    })
+  if (zone === 'unsupported')
+    throw new Fault(
+      'input/invalid',
+      `the zone of ${domain} is generated or a zone file, and cannot be copied`,
+      {
+        hint: 'Give the domain records at the edges with `inxt domain import`.',
+      },
+    )
+}

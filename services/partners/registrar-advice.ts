@@ -1,0 +1,59 @@
+// Tells an owner which name servers of partners to add or remove at the registrar.
+
+import { pairHosts } from '../../base/name-server-pair.ts'
+import { isWithinDomain } from './held-copies.ts'
+import type { OwnContent } from './mirror-plan.ts'
+import type { Owned } from './partnerships.ts'
+
+export const nameServerOf = ({ name }: Owned): string => pairHosts(name)[0]!
+
+export class RegistrarAdvice {
+  readonly #own: OwnContent
+  readonly #active: () => readonly Owned[]
+
+  /** `active` returns the partnerships that have not ended. */
+  constructor(own: OwnContent, active: () => readonly Owned[]) {
+    this.#own = own
+    this.#active = active
+  }
+
+  /** `held` are the domains that the partner has. For any other, its name server would be lame. */
+  additions(owned: Owned, held: readonly string[]): string[] {
+    return this.#undelegated(owned)
+      .filter(domain => held.includes(domain))
+      .map(domain => `Add the name server ${nameServerOf(owned)} to those of ${domain}.`)
+  }
+
+  /** `former` are domains that the partner no longer has. */
+  removals(owned: Owned, former: readonly string[]): string[] {
+    return this.#lame(owned, former).map(
+      domain => `Remove the name server ${nameServerOf(owned)} from those of ${domain}.`,
+    )
+  }
+
+  /** Asks the parents of the domains for which a change is awaited. */
+  async lookUp(owned: Owned): Promise<void> {
+    const awaited = owned.endedBy === undefined ? this.#undelegated(owned) : this.#lame(owned, owned.domains)
+    for (const domain of awaited) await this.#own.lookUp(domain)
+  }
+
+  /** A partner that has a zone and its parent answers for both, so only the parent needs its name server. */
+  #undelegated(owned: Owned): string[] {
+    const { domains } = owned
+    return domains
+      .filter(domain => !domains.some(other => other !== domain && isWithinDomain(domain, other)))
+      .filter(domain => !this.#isListed(owned, domain))
+  }
+
+  /** Returns the domains that still list the partner, unless another partnership with it has them. */
+  #lame(owned: Owned, former: readonly string[]): string[] {
+    const renewed = this.#active().filter(({ name }) => name === owned.name)
+    return former
+      .filter(domain => this.#isListed(owned, domain))
+      .filter(domain => !renewed.some(other => other.domains.includes(domain)))
+  }
+
+  #isListed(owned: Owned, domain: string): boolean {
+    return this.#own.nameServersOf(domain)?.includes(nameServerOf(owned)) ?? false
+  }
+}
