@@ -1,9 +1,9 @@
 // Connects the partners of a private network (services/partners/) to the edge's domains, rules, store and webhooks.
 
 import { withoutFault } from '../../base/fault.ts'
+import { createHostResolver } from '../../base/io/host-addresses.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { memoize } from '../../base/memoize.ts'
-import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
@@ -13,6 +13,7 @@ import type { Domains } from '../../services/domains/domains.ts'
 import type { BaseHost } from '../../services/host.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
+import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
 import type { OwnContent } from '../../services/partners/mirror-plan.ts'
 import { Partners } from '../../services/partners/partners.ts'
 import type { RuleStore } from '../../services/rules/rules.ts'
@@ -102,7 +103,11 @@ function ownContent(
 
 function tellOwner(host: BaseHost): HostSideOptions['tell'] {
   const suffix = host.settings['edge.suffix']
-  const { guard } = createOriginRules(host, { suffix, isOurs: () => false })
+  const permits = partnerAddresses(host)
+  // A request from the edge itself would pass the firewall of its server.
+  const isOurs = (address: string): boolean =>
+    host.peers.registered().some(edge => edge.address === address || edge.ipv6 === address)
+  const guard = { resolve: createHostResolver(), permits: (to: string) => permits(to) && !isOurs(to) }
   const client = createHttpClient({ connectionsMax: 2, guard })
   host.stack.defer(() => client.close())
   return async ({ url, format }, { owner, isDown }) => {

@@ -8,9 +8,9 @@ import { createHttpClient } from '../../../base/io/http-client.ts'
 import { visitedAt } from '../../../base/io/own-edge.ts'
 import { dialEdge, edgeOrigin } from '../../../base/io/pinned/dial.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
-import { permittedAddresses } from '../../health/server-target.ts'
 import type { BaseHost } from '../../host.ts'
 import type { PartnerWire } from '../partner-wire.ts'
+import { partnerAddresses } from './partner-addresses.ts'
 
 const dialMs = 4000
 /** The first handshake for a host waits for its certificate, and a later visit finds it. */
@@ -20,12 +20,14 @@ const pageBytesMax = 1024 * 1024
 
 export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWire {
   const { settings } = host
-  const permits = permittedAddresses(host)
+  const permits = partnerAddresses(host)
   const client = createHttpClient({ connectionsMax: 16, idleConnectionMs: 10_000 })
   host.stack.defer(() => client.close())
   const requirePermitted = (address: string): void => {
     if (!permits(address))
-      throw new Fault('net/unreachable', `${address} is neither public nor in origin.privateNetworks`)
+      throw new Fault('net/unreachable', `${address} is not a public address`, {
+        hint: 'If both teams are in one private network, or in one subnet, list it in origin.privateNetworks.',
+      })
   }
   return {
     async request(edge, { method, target, json, key, bytesMax, timeoutMs }) {
