@@ -440,7 +440,7 @@ async function openNaming(
     challenges,
     namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {
-      if (partners?.hosting.table.labelOf(name)) return network.liveEdges().map(({ address }) => address)
+      if (partners?.isMirrored(name)) return network.liveEdges().map(({ address }) => address)
       if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
       // The host of an edge has a certificate that only this edge gets.
       const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === name)

@@ -37,7 +37,8 @@ interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'
   readonly mayBeTrial?: (() => boolean) | undefined
 }
 
-interface ManagedHosts extends Pick<CertificateManagerOptions, 'isServed' | 'obtain' | 'challenge'> {
+interface ManagedHosts
+  extends Pick<CertificateManagerOptions, 'isServed' | 'isOfPartner' | 'obtain' | 'challenge'> {
   /** Whether another edge has the host's first certificate, which ends the backoff after a failed order. */
   readonly isIssuedElsewhere?: (host: string) => Promise<boolean>
   /** Whether DNS has dropped an edge since an order failed. */

@@ -57,6 +57,26 @@ test('edges that DNS names order first, and the refusal of a stranger does not c
   }
 })
 
+test('an edge without the copy of a partner does not keep the others from ordering', async () => {
+  const host = 'shop.example.org'
+  const ordered = currentCertificate(
+    host,
+    await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now()),
+  )
+  const issuer = new CertificateIssuer({
+    context: { folder: 'unused', settings: { 'domains.roots': '' } },
+    network: { follower: {}, overlay: { peer: 'self', records: { get: async () => [], publish() {} } } },
+    isPrivate: true,
+    partners: { isMirrored: () => true },
+    edgesOf: () => [{ peer: 'self' }, { peer: 'new' }],
+    namedFor: () => [{ peer: 'new' }],
+    requestFrom: () => Promise.reject(new Fault('certificate/refused', 'DNS does not list it for this host')),
+  } as never)
+  issuer.account.order = async () => ordered
+  issuer.account.adoptPause = async () => {}
+  assert.equal(await issuer.obtain(host, undefined, assert.fail), ordered)
+})
+
 test('an edge that cannot reach the authority reports that, not the refusal of the next edge', async () => {
   const unreachable = new Fault('net/unreachable', 'the authority has a self-signed certificate')
   for (const isPrivate of [false, true]) {

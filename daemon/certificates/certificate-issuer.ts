@@ -51,6 +51,8 @@ export interface IssuerOptions {
 
 /** An authority may reach the edges of either team for a mirrored host. */
 export interface PartnerOrders {
+  /** Whether this edge serves the host for a partner. */
+  isMirrored(host: string): boolean
   isPartnerAddress(address: string): boolean
   challengesFor(host: string): Promise<readonly string[]>
 }
@@ -98,7 +100,7 @@ export class CertificateIssuer {
     old: StoredCertificate | undefined,
     begin: () => void,
   ): Promise<StoredCertificate | undefined> {
-    const { network, edgesOf, isPrivate } = this.#options
+    const { network, edgesOf, isPrivate, partners } = this.#options
     const edges = new Map(edgesOf(host).map(edge => [edge.peer, edge]))
     let failure: unknown
     // The next edges ask this one, so their errors only echo its own and would hide the cause.
@@ -123,7 +125,9 @@ export class CertificateIssuer {
         const isOutage =
           isFault(error, 'net/unreachable') ||
           (!isOfOther && isFault(error) && (await this.account.outageOf(host)) !== undefined)
-        if (!isOutage && (isPrivate || !isOfOther)) throw isOfOther ? (ownFailure ?? error) : error
+        // An edge that joined while the owner was down has no copy, and so refuses a mirrored host.
+        const isFinal = !isOfOther || (isPrivate && !partners?.isMirrored(host))
+        if (!isOutage && isFinal) throw isOfOther ? (ownFailure ?? error) : error
         if (!isOfOther) ownFailure = error
         failure = error
       }

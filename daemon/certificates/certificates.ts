@@ -218,6 +218,7 @@ async function openAuthority(
   let offer: ReturnType<typeof openCertificateOffers> | undefined
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
+    isOfPartner: host => partners?.isMirrored(host) === true,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
     isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
     hasLostEdge: host => issuer.hasLostEdge(host),

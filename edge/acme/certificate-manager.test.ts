@@ -313,6 +313,18 @@ describe('the certificate manager', () => {
     assert.equal(most, 8)
   })
 
+  test('the hosts of partners leave half of the hourly orders to the own ones', async () => {
+    const { certificates, served, ordered } = world({
+      ordersPerHourMax: 4,
+      isOfPartner: host => host.endsWith('.partner'),
+    })
+    for (const host of ['a.partner', 'b.partner', 'c.partner', 'a.example', 'b.example']) {
+      served.add(host)
+      await certificates.find(host)
+    }
+    assert.deepEqual(ordered, ['a.partner', 'b.partner', 'a.example', 'b.example'])
+  })
+
   test('orders of other edges do not count for the limit', async () => {
     let had = 0
     const { certificates, served, meter } = world({

@@ -68,6 +68,8 @@ export interface CertificateManagerOptions {
   /** Called for each failed order, and when another attempt fails for a new reason. */
   readonly onFailed: (host: string, error: Error) => void
   readonly ordersPerHourMax: number
+  /** Hosts of another team are ordered only while half of that limit is left. */
+  readonly isOfPartner?: ((host: string) => boolean) | undefined
   /** How long a handshake waits for the first certificate of its name. */
   readonly handshakeWaitMs: number
 }
@@ -357,15 +359,16 @@ export class CertificateManager implements Certificates {
   }
 
   /** Counts a new order. Returns a Fault instead if the hourly limit is reached. */
-  #countOrder(): Fault | undefined {
-    const { now, meter, ordersPerHourMax } = this.#options
+  #countOrder(host: string): Fault | undefined {
+    const { now, meter, ordersPerHourMax, isOfPartner } = this.#options
+    const ordersMax = isOfPartner?.(host) ? Math.ceil(ordersPerHourMax / 2) : ordersPerHourMax
     const at = now()
     while (this.#orderedAt.length > 0 && this.#orderedAt[0]! <= at - hourMs) this.#orderedAt.shift()
-    if (this.#orderedAt.length >= ordersPerHourMax) {
+    if (this.#orderedAt.length >= ordersMax) {
       meter.count('certificates.limited')
       return new Fault(
         'certificate/refused',
-        `the limit of ${ordersPerHourMax} certificate orders an hour is reached`,
+        `the limit of ${ordersMax} certificate orders an hour is reached`,
       )
     }
     this.#orderedAt.push(at)
@@ -384,7 +387,7 @@ export class CertificateManager implements Certificates {
     let limitFault: Fault | undefined
     const begin = (): void => {
       hasBegun = true
-      limitFault = this.#countOrder()
+      limitFault = this.#countOrder(host)
       if (limitFault !== undefined) throw limitFault
     }
     try {

@@ -57,6 +57,10 @@ export class Partners {
     return new Partners(options, partnerships, hosting)
   }
 
+  isMirrored(host: string): boolean {
+    return this.hosting.table.labelOf(host) !== undefined
+  }
+
   /** Whether an address belongs to an edge of a partner, at which a certificate authority may arrive. */
   isPartnerAddress(address: string): boolean {
     return this.owning.isPartnerAddress(address) || this.hosting.isOwnerAddress(address)
@@ -105,7 +109,7 @@ export class Partners {
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
         const partners = owning.edgesFor(host)
-        if (partners.length === 0 && hosting.table.labelOf(host) === undefined) return { challenges: [] }
+        if (partners.length === 0 && !this.isMirrored(host)) return { challenges: [] }
         // An authority may reach one partner for the order of another. Only the owner asks on, so there is no loop.
         const all = await Promise.all([
           challengesOf(host),
