@@ -15,3 +15,15 @@ test('the hosts of a site follow its owner, and other hosts have none', async t 
   assert.deepEqual(hosts.map(tenureOf), ['buyer', 'buyer'])
   for (const host of ['other.inxt', '127.0.0.1', '[x', '']) assert.equal(tenureOf(host), undefined)
 })
+
+test('the hosts of a partner have no request log', async t => {
+  const { addThread, domains, shared } = testHosts(t, ['shop', 'shop~1a2b'])
+  domains.set('own.example', { label: 'shop', byHost: undefined })
+  domains.set('partner.example', { label: 'shop~1a2b', byHost: undefined })
+  const { table } = await addThread()
+  shared.domainsChanged()
+  await table.catchUp()
+  await Promise.all([table.pending('shop'), table.pending('shop~1a2b')])
+  const tenureOf = tenuresOfHosts('inxt', table)
+  assert.deepEqual(['own.example', 'partner.example'].map(tenureOf), ['first owner', undefined])
+})

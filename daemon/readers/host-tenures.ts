@@ -5,6 +5,7 @@ import { detachedString } from '../../edge/semantics/detached-string.ts'
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
+import { MirrorTable } from '../../services/partners/mirror-table.ts'
 import type { HostTable } from './host-table.ts'
 
 const hostsMax = 4096
@@ -30,7 +31,8 @@ export function tenuresOfHosts(suffix: string, hosts: HostTable): (field: string
   let epoch = hosts.epoch
   const lookUp = (field: string): string | undefined => {
     const label = labelOfHost(parseAuthority(field).host, suffix, hosts)
-    if (label === undefined) return undefined
+    // Nobody may read the log of a partner's site, so none is kept.
+    if (label === undefined || MirrorTable.isMirrored(label)) return undefined
     const isCurrent = hosts.pending(label) === undefined
     const record = hosts.recordOf(label)
     if (record === undefined || record.found === 'unknown') return undefined
