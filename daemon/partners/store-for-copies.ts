@@ -9,7 +9,7 @@ import type { ContentPart } from '../content/content.ts'
 import type { Network } from '../live-network.ts'
 
 export function storeForCopies({ named }: Network, content: ContentPart): CopyStore {
-  const { store, blocks, pinnedSites, replication, denied } = content
+  const { store, blocks, pinnedSites, replication, denied, versions } = content
   return {
     blocksOf: root => cid => blocks.get(cid, { root }),
     async sizeIn(cid, roots) {
@@ -22,7 +22,8 @@ export function storeForCopies({ named }: Network, content: ContentPart): CopySt
     hold: root => replication.holdUploaded(root, realClock.now()),
     isLost: root => content.isResponsible(root) && !pinnedSites.isComplete(parseCid(root)),
     async erase(root) {
-      if (!named.has(root)) await erase(content, denied, parseCid(root))
+      // An owner can name any version of the host that was ever public.
+      if (!named.has(root) && !versions.fallbacks().has(root)) await erase(content, denied, parseCid(root))
     },
     pinnedShare() {
       const { pinnedBytes, bytesMax } = store.usage()

@@ -11,7 +11,7 @@ import type { Surroundings } from '../changes/surroundings.ts'
 import { adding, date, edited, logWith } from '../changes/testing-changes.ts'
 import { ZoneSigner } from '../changes/zone-signer.ts'
 import { type KeyPair, signingKey } from '../dnssec/dnskey.ts'
-import { openCopy, packCopy } from '../transfer/copied-zone.ts'
+import { copySource, openCopy, packCopy } from '../transfer/copied-zone.ts'
 import { types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
 import { defaultTtls } from '../zone/suffix-zone.ts'
@@ -116,7 +116,7 @@ test('a replica answers from the copy of a partner as the main thread does', asy
   const copy = { name: 'example.com', ...(await runInSlices(copyZone(source, terms))) }
   const follow = follower()
   for (const isAlone of [false, true]) {
-    const held = { kind: 'copy', packed: packCopy(copy, isAlone ? ['shop'] : []), isAlone } as const
+    const held = copySource(await runInSlices(packCopy(copy)), isAlone ? ['shop'] : [], isAlone)
     const zones = [withSource(openCopy(held), held)]
     const replicas = follow(zones)
     assert.equal(answerOf(replicas, '', types.A).includes(Buffer.of(192, 0, 2, 99)), isAlone)

@@ -2,10 +2,12 @@
 
 import type { ZoneCopy } from '../../base/api/partners.ts'
 import { Fault } from '../../base/fault.ts'
+import type { Work } from '../../base/work-in-steps.ts'
 import { dataOf } from '../dnssec/canonical-form.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
+import { spansOf } from '../dnssec/validate-zone.ts'
 import { classes, types } from '../wire/codes.ts'
-import { foldCase, nameText, parseName } from '../wire/name.ts'
+import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import { challengeLabel } from '../zone/acme-challenges.ts'
@@ -14,13 +16,29 @@ import { packZone } from '../zone/build-zone.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Zone, ZoneNode } from '../zone/zone.ts'
 
-export interface CopySource {
+/** A copy in binary form. Choosing the sites for which the partner names itself needs no further packing. */
+export interface PackedCopy {
+  /** The zone with the owner's addresses. */
+  readonly whole: PackedZone
+  /** The hosts of all sites with the partner's addresses, and the apex. */
+  readonly variants: PackedZone
+  /** By site, its hosts in `variants`. */
+  readonly hosts: ReadonlyMap<string, readonly Name[]>
+  /** When its signatures are valid. */
+  readonly spans: ReturnType<typeof spansOf>
+}
+
+export interface CopySource extends Pick<PackedCopy, 'whole' | 'variants'> {
   readonly kind: 'copy'
-  readonly packed: PackedZone
+  /** The hosts that are answered from `variants`. */
+  readonly named: readonly Name[]
   /** Whether the owner's name servers are down. */
   readonly isAlone: boolean
 }
 
+/** A zone is packed in one step. Its time grows with the names, and with the square of the types at one name. */
+const namesMax = 100_000
+const typesMax = 128
 const linePattern = /^(\S{1,1024}) (\d{1,10}) (\d{1,5}) ([A-Za-z0-9+/=]*)$/
 const challengePrefix = String.fromCharCode(challengeLabel.length) + challengeLabel
 const unknown: ZoneNode = { empty: false, rrset: () => ({ kind: 'unavailable' }) }
@@ -33,7 +51,7 @@ export function copiedLines(set: Rrset): string[] {
 }
 
 /** Throws a Fault for a line that is no record of a zone. */
-export function copiedRecord(line: string): ResourceRecord {
+function copiedRecord(line: string): ResourceRecord {
   const [, name, ttl, code, base64 = ''] = linePattern.exec(line) ?? []
   const type = Number(code)
   const octets = Buffer.from(base64, 'base64')
@@ -44,27 +62,75 @@ export function copiedRecord(line: string): ResourceRecord {
   return { name: parseName(name), type, class: classes.IN, ttlS: Number(ttl), data: dataOf(type, octets) }
 }
 
-/** `named` are the sites for which the partner names itself. Throws a Fault for an invalid copy. */
-export function packCopy(
-  copy: Pick<ZoneCopy, 'name' | 'records' | 'sites'>,
-  named: readonly string[],
-): PackedZone {
-  const own = copy.sites
-    .flatMap(({ name, records }) => (named.includes(name) ? records : []))
-    .map(copiedRecord)
-  const replaced = new Set(own.map(({ name }) => foldCase(name)))
-  const others = copy.records.map(copiedRecord).filter(({ name }) => !replaced.has(foldCase(name)))
-  return packZone([...others, ...own], parseName(copy.name))
+/** Throws a Fault for an invalid copy. */
+export function* packCopy(copy: Pick<ZoneCopy, 'name' | 'records' | 'sites'>): Work<PackedCopy> {
+  const apex = parseName(copy.name)
+  const read = createReader(apex)
+  const records = yield* read(copy.records)
+  const variants: ResourceRecord[][] = []
+  const hosts = new Map<string, Name[]>()
+  for (const site of copy.sites) {
+    const own = yield* read(site.records)
+    const names = new Set(own.map(({ name }) => foldCase(name)))
+    hosts.set(
+      site.name,
+      site.hosts.map(host => parseName(host)).filter(name => names.has(name)),
+    )
+    variants.push(own)
+    yield
+  }
+  const isApex = ({ name }: ResourceRecord): boolean => foldCase(name) === apex
+  if (!variants.some(own => own.some(isApex))) variants.push(records.filter(isApex))
+  const spans = spansOf(records)
+  yield
+  const whole = packZone(records, apex)
+  yield
+  return { whole, variants: packZone(variants.flat(), apex), hosts, spans }
 }
 
-/** Only the owner knows its pending DNS-01 challenges, so SERVFAIL sends an authority there. */
-export function openCopy({ packed, isAlone }: CopySource): Zone {
-  const zone = openZone(packed)
-  if (isAlone) return zone
+/** All calls of the result count towards the same limits. */
+function createReader(apex: Name): (lines: readonly string[]) => Work<ResourceRecord[]> {
+  const names = new Set([apex])
+  const usedTypes = new Set<number>()
+  return function* (lines) {
+    const records: ResourceRecord[] = []
+    for (const line of lines) {
+      const record = copiedRecord(line)
+      let name = foldCase(record.name)
+      for (; isWithin(name, apex) && !names.has(name); name = parentOf(name)) names.add(name)
+      if (names.size > namesMax || usedTypes.add(record.type).size > typesMax)
+        throw new Fault('bytes/too-large', `it has more than ${namesMax} names or ${typesMax} record types`)
+      records.push(record)
+      yield
+    }
+    return records
+  }
+}
+
+/** `sites` are those for which the partner names itself. */
+export function copySource(copy: PackedCopy, sites: readonly string[], isAlone: boolean): CopySource {
+  const named = sites.flatMap(site => copy.hosts.get(site) ?? [])
+  return { kind: 'copy', whole: copy.whole, variants: copy.variants, named, isAlone }
+}
+
+export function openCopy(source: CopySource): Zone {
+  const whole = openZone(source.whole)
+  const variants = openZone(source.variants)
+  const named = new Set(source.named)
+  const zoneOf = (name: Name): Zone => (named.has(name) ? variants : whole)
+  const { denial } = whole
   return {
-    apex: zone.apex,
-    denial: zone.denial,
-    soa: apex => zone.soa(apex),
-    node: (name, apex) => (name.startsWith(challengePrefix) ? unknown : zone.node(name, apex)),
+    apex: whole.apex,
+    // The two versions of a host may have different types, and so different NSEC records.
+    denial: denial && {
+      ...denial,
+      nodata: (name, type) => (zoneOf(name).denial ?? denial).nodata(name, type),
+    },
+    soa: apex => whole.soa(apex),
+    node(name, apex) {
+      // Only the owner knows its pending DNS-01 challenges, so SERVFAIL sends an authority there.
+      if (!source.isAlone && name.startsWith(challengePrefix)) return unknown
+      return zoneOf(name).node(name, apex)
+    },
   }
 }

@@ -11,15 +11,16 @@ import {
 } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { runInSlices } from '../../base/io/yield.ts'
 import type { Infer } from '../../base/schema.ts'
 import { parseCid } from '../../content/dag/cid.ts'
-import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
-import { copiedRecord, packCopy } from '../../resolver/transfer/copied-zone.ts'
+import { lifetimeOf } from '../../resolver/dnssec/validate-zone.ts'
+import { type PackedCopy, packCopy } from '../../resolver/transfer/copied-zone.ts'
 import type { BaseHost } from '../host.ts'
 import { type CopyStore, copyVersion, obstacleIn } from './copy-store.ts'
 import { downloadBlock, type PartnerWire } from './partner-wire.ts'
 
-export const heldZone = v.object({
+export const savedZone = v.object({
   copy: zoneCopy,
   at: v.number(),
   bytes: v.number(),
@@ -41,7 +42,8 @@ export const savedCopies = v.object({
   trash: v.array(v.string()),
 })
 
-export type HeldZone = Infer<typeof heldZone>
+type SavedZone = Infer<typeof savedZone>
+export type HeldZone = SavedZone & { readonly packed: PackedCopy }
 type HeldSite = Infer<typeof heldSite>
 
 export interface CopiesOptions {
@@ -73,6 +75,11 @@ const noRoom = 'the host needs its disk for its own sites'
 
 export const isWithinDomain = (host: string, domain: string): boolean => `.${host}`.endsWith(`.${domain}`)
 
+/** Throws a Fault for an invalid copy. */
+export async function restoreZone(saved: SavedZone): Promise<HeldZone> {
+  return { ...saved, packed: await runInSlices(packCopy(saved.copy)) }
+}
+
 export class HeldCopies {
   offer: Offer | undefined
   readonly zones: Map<string, HeldZone>
@@ -95,12 +102,20 @@ export class HeldCopies {
     return { offer: this.offer, sites: [...this.sites.values()], trash: [...this.#trash] }
   }
 
+  savedZones(): SavedZone[] {
+    return [...this.zones.values()].map(({ packed: _, ...saved }) => saved)
+  }
+
   get isEmpty(): boolean {
     return this.offer === undefined && this.zones.size + this.sites.size + this.#trash.size === 0
   }
 
   get bytes(): number {
-    return bytesOf(this.zones.values()) + bytesOf(this.sites.values())
+    return this.zoneBytes + bytesOf(this.sites.values())
+  }
+
+  get zoneBytes(): number {
+    return bytesOf(this.zones.values())
   }
 
   /** Without an offer, all copies are deleted. */
@@ -137,32 +152,18 @@ export class HeldCopies {
   }
 
   /** Throws a Fault that says why the copy is refused. */
-  putZone(copy: ZoneCopy): void {
-    const { host, diskBytes, onChange } = this.#options
-    const { name } = copy
-    const refusal = this.offer?.zones.some(zone => zone.name === name)
-      ? this.#zoneRefusal(name)
-      : 'it is not offered'
-    if (refusal !== undefined) throw new Fault('access/denied', refusal)
-    const others = [...this.zones.values()].filter(zone => zone.copy.name !== name)
-    const hosts = copy.sites.flatMap(site => site.hosts)
-    const otherHosts = others.flatMap(zone => zone.copy.sites.flatMap(site => site.hosts))
-    if (
-      hosts.some(one => !isWithinDomain(one, name)) ||
-      hosts.length + otherHosts.length > partnerLimits.hostsMax
-    )
-      throw new Fault('input/invalid', 'it has too many hosts, or one outside the domain')
-    const bytes = JSON.stringify(copy).length
-    if (bytesOf(others) + bytes > Math.min(zonesBytesMax, diskBytes() - bytesOf(this.sites.values())))
-      throw this.#overQuota()
-    packCopy(
-      copy,
-      copy.sites.map(site => site.name),
-    )
+  async putZone(copy: ZoneCopy): Promise<void> {
+    const { host, onChange } = this.#options
+    const textBytes = JSON.stringify(copy).length
+    this.#requireAdmitted(copy, textBytes)
+    const packed = await runInSlices(packCopy(copy))
+    // A name with many labels is short as text, and takes an entry for each label.
+    const bytes = Math.max(textBytes, packed.whole.octets.length + packed.variants.octets.length)
+    this.#requireAdmitted(copy, bytes)
     const at = Math.floor(host.date())
-    const { endsAtS } = lifetimeOf(spansOf(copy.records.map(copiedRecord)), Math.floor(at / 1000))
+    const { endsAtS } = lifetimeOf(packed.spans, Math.floor(at / 1000))
     const validUntilAt = Number.isFinite(endsAtS) ? Math.max(0, 1000 * endsAtS) : undefined
-    this.zones.set(name, { copy, at, bytes, validUntilAt })
+    this.zones.set(copy.name, { copy, packed, at, bytes, validUntilAt })
     onChange('zones')
   }
 
@@ -193,13 +194,21 @@ export class HeldCopies {
 
   /** Fetches what is due, and deletes the blocks of dropped versions. Calls must not overlap. */
   async work(): Promise<void> {
-    const { host, store, onChange } = this.#options
+    const { host, store } = this.#options
     for (const { name } of this.offer?.sites ?? []) {
       const root = this.#wantedOf(name)?.root
       if (root === undefined || this.hostsOf(name).length === 0) continue
       const isLost = host.clock.now() > this.#startedAt + startMs && store.isLost(root)
-      if (this.sites.get(name)?.root !== root || isLost) await this.#fetch(name, root)
+      if (this.sites.get(name)?.root === root && !isLost) continue
+      await this.#fetch(name, root)
+      // The blocks of a refused version count towards no quota, so they must be gone before the next one arrives.
+      await this.#emptyTrash()
     }
+    await this.#emptyTrash()
+  }
+
+  async #emptyTrash(): Promise<void> {
+    const { store, onChange } = this.#options
     for (const root of [...this.#trash]) {
       // A download that was interrupted continues with the blocks that it has.
       if ([...this.#attempts.values()].some(one => one.root === root && one.received.size > 0)) continue
@@ -272,6 +281,25 @@ export class HeldCopies {
   #zoneRefusal(name: string): string | undefined {
     const { store, conflictOf } = this.#options
     return store.denies([name]) ? denied : conflictOf(name)
+  }
+
+  /** Throws the Fault of `putZone`. */
+  #requireAdmitted({ name, sites }: ZoneCopy, bytes: number): void {
+    const isOffered = this.offer?.zones.some(zone => zone.name === name)
+    const refusal = isOffered ? this.#zoneRefusal(name) : 'it is not offered'
+    if (refusal !== undefined) throw new Fault('access/denied', refusal)
+    const others = [...this.zones.values()].filter(zone => zone.copy.name !== name)
+    const hosts = sites.flatMap(site => site.hosts)
+    const otherHosts = others.flatMap(zone => zone.copy.sites.flatMap(site => site.hosts))
+    if (
+      hosts.some(one => !isWithinDomain(one, name)) ||
+      hosts.length + otherHosts.length > partnerLimits.hostsMax
+    )
+      throw new Fault('input/invalid', 'it has too many hosts, or one outside the domain')
+    if (bytesOf(others) + bytes > zonesBytesMax)
+      throw new Fault('store/full', `the zones of a partner may have ${sizeText(zonesBytesMax)} in all`)
+    if (bytesOf(others) + bytes + bytesOf(this.sites.values()) > this.#options.diskBytes())
+      throw this.#overQuota()
   }
 
   #overQuota(): Fault {

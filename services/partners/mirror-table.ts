@@ -49,7 +49,7 @@ export class MirrorTable {
     this.#onRoots.push(action)
   }
 
-  setRoots(held: readonly { readonly root: string }[]): void {
+  #setRoots(held: readonly { readonly root: string }[]): void {
     const roots = held.map(({ root }) => root)
     if (`${roots}` === `${this.roots}`) return
     this.roots = roots
@@ -85,6 +85,6 @@ export class MirrorTable {
       this.#labels = new Map([...domains.values()].flatMap(own => [...own]))
       for (const action of this.#onSites) action(labels)
     }
-    this.setRoots([...mirrors.values()].flatMap(({ copies }) => [...copies.sites.values()]))
+    this.#setRoots([...mirrors.values()].flatMap(({ copies }) => [...copies.sites.values()]))
   }
 }

@@ -7,10 +7,10 @@
 
 import * as v from 'valibot'
 import { type Offer, partnerApi, type ZoneCopy } from '../../base/api/partners.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { Infer } from '../../base/schema.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
-import { openCopy, packCopy } from '../../resolver/transfer/copied-zone.ts'
+import { copySource, openCopy } from '../../resolver/transfer/copied-zone.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost } from '../host.ts'
@@ -74,23 +74,24 @@ export class Mirror {
     this.#offeredAt = clock.now()
     this.contact.heardAt = Math.floor(date())
     this.#setDown(false)
-    this.copies.follow(offer)
     for (const name of this.#currentAt.keys()) if (!this.copies.zones.has(name)) this.#currentAt.delete(name)
     for (const { name, digest } of offer.zones)
       if (digest !== undefined && this.copies.zones.get(name)?.copy.digest === digest)
         this.#currentAt.set(name, clock.now())
+    this.copies.follow(offer)
   }
 
   /** Throws the Faults of `HeldCopies.putZone`. */
-  putZone(copy: ZoneCopy): void {
-    this.copies.putZone(copy)
+  async putZone(copy: ZoneCopy): Promise<void> {
+    await this.copies.putZone(copy)
     this.#currentAt.set(copy.name, this.#options.host.clock.now())
   }
 
   /** Asks a silent owner whether it is ready. */
   async probe(): Promise<void> {
     const { host, wire } = this.#options
-    const [edges, offeredAt] = [this.copies.offer?.edges, this.#offeredAt]
+    const edges = this.copies.offer?.edges
+    const offeredAt = this.#offeredAt
     const now = host.clock.now()
     if (edges === undefined || now - offeredAt < silenceMs || now < this.#probeAt) return
     this.#probeAt = now + probeEveryMs
@@ -126,7 +127,7 @@ export class Mirror {
   zones(): Zone[] {
     const served = this.#options.isOverTraffic() ? [] : this.served().map(({ name }) => name)
     for (const name of this.#built.keys()) if (!this.copies.zones.has(name)) this.#built.delete(name)
-    return [...this.copies.zones].map(([name, { copy }]) => {
+    return [...this.copies.zones].map(([name, { copy, packed }]) => {
       const isOrphan = this.copies.offer?.zones.find(zone => zone.name === name)?.isOrphan === true
       const isAlone = this.isOwnerDown || isOrphan
       const named = copy.sites
@@ -136,25 +137,21 @@ export class Mirror {
       const mode = isAnswered ? `${isAlone} ${named}` : ''
       const known = this.#built.get(name)
       if (known?.copy === copy && known.mode === mode) return known.zone
-      const zone = (isAnswered && build(copy, named, isAlone)) || createUnavailableZone(parseName(name))
+      const source = copySource(packed, named, isAlone)
+      const zone = isAnswered ? withSource(openCopy(source), source) : createUnavailableZone(parseName(name))
       this.#built.set(name, { copy, mode, zone })
       return zone
     })
+  }
+
+  setReported(isDown: boolean): void {
+    this.contact.isReported = isDown
+    this.#options.onChange()
   }
 
   #setDown(isDown: boolean): void {
     if (isDown === this.isOwnerDown) return
     this.contact.downSinceAt = isDown ? Math.floor(this.#options.host.date()) : undefined
     this.#options.onChange()
-  }
-}
-
-function build(copy: ZoneCopy, named: readonly string[], isAlone: boolean): Zone | undefined {
-  try {
-    const source = { kind: 'copy', packed: packCopy(copy, named), isAlone } as const
-    return withSource(openCopy(source), source)
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
   }
 }

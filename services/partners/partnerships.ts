@@ -99,6 +99,10 @@ export class Partnerships {
     return this.#table.of('*').filter((one): one is Hosted => one.type === 'host' && this.#isNeeded(one))
   }
 
+  hostedById(id: string): Hosted | undefined {
+    return this.hosted().find(one => one.id === id)
+  }
+
   owned(): Owned[] {
     return this.#table.of('*').filter((one): one is Owned => one.type === 'owner')
   }

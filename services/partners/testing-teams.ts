@@ -26,8 +26,8 @@ import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import type { Host } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
 import type { CopyStore } from './copy-store.ts'
-import type { OwnerNews } from './host-side.ts'
 import type { OwnContent, OwnZone } from './mirror-plan.ts'
+import type { OwnerNews } from './owner-alarms.ts'
 import {
   callPartner,
   type Page,

@@ -1,0 +1,88 @@
+// Describes what one edge of a host holds for an owner: to that owner, and to the host's own team.
+
+import type { Holdings, Partner, PartnerCopy } from '../../base/api/partners.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
+import type { BaseHost } from '../host.ts'
+import type { HostedTraffic } from './hosted-traffic.ts'
+import type { Mirror } from './mirror.ts'
+import type { Mirrors } from './mirrors.ts'
+import { partnerEdgesOf } from './partner-wire.ts'
+import type { Hosted } from './partnerships.ts'
+
+export interface HostedSources {
+  readonly host: Pick<BaseHost, 'clock' | 'peers' | 'settings'>
+  readonly mirrors: Mirrors
+  readonly traffic: HostedTraffic
+}
+
+export function holdingsOf({ host, mirrors, traffic }: HostedSources, hosted: Hosted): Holdings {
+  const isEnded = hosted.endedBy !== undefined
+  const copies = isEnded ? undefined : mirrors.get(hosted.id)?.copies
+  return {
+    isEnded,
+    edges: partnerEdgesOf(host.peers.registered()),
+    quota: hosted.quota,
+    used: { diskBytes: copies?.bytes ?? 0, trafficBytes: traffic.bytesOf(hosted.id) },
+    ...(copies?.describe() ?? { zones: [], sites: [] }),
+  }
+}
+
+export function describeHosted(sources: HostedSources, hosted: Hosted): Partner {
+  const { id, name, quota } = hosted
+  const mirror = hosted.endedBy === undefined ? sources.mirrors.get(id) : undefined
+  const copies = mirror === undefined ? [] : copiesOf(mirror)
+  const problems: string[] = []
+  if (mirror?.isOwnerDown) problems.push(`all servers of ${name} are down, and only this team answers for it`)
+  else if (mirror?.isOwnerSilent) problems.push(`${name} sends no updates, although its servers answer`)
+  if (mirror !== undefined && sources.traffic.isOverQuota(id))
+    problems.push(`${name} has used its monthly traffic of ${sizeText(quota.trafficBytes)}`)
+  const isCurrent = problems.length === 0 && copies.every(({ state }) => state === 'current')
+  return {
+    id,
+    name,
+    role: 'host',
+    state: stateOf(hosted, mirror, isCurrent),
+    nameServer: pairHosts(sources.host.settings['edge.suffix'])[0]!,
+    quota,
+    used: holdingsOf(sources, hosted).used,
+    heardAt: mirror?.contact.heardAt,
+    copies,
+    registrar: [],
+    problems,
+  }
+}
+
+function stateOf(hosted: Hosted, mirror: Mirror | undefined, isCurrent: boolean): Partner['state'] {
+  if (hosted.endedBy !== undefined) return 'ended'
+  if (hosted.ownerKey === undefined) return 'invited'
+  if (mirror?.isOwnerDown) return 'owner-down'
+  if (mirror === undefined || mirror.isOwnerSilent) return 'unreachable'
+  return isCurrent ? 'current' : 'behind'
+}
+
+function copiesOf(mirror: Mirror): PartnerCopy[] {
+  const { zones, sites } = mirror.copies.describe()
+  return [
+    ...zones.map(({ name, held, refusal }) => ({
+      kind: 'zone' as const,
+      name,
+      state: copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.isCurrent(name))),
+      copiedAt: held?.at,
+      validUntilAt: held?.validUntilAt,
+      reason: refusal,
+    })),
+    ...sites.map(({ name, held, refusal }) => ({
+      kind: 'site' as const,
+      name,
+      state: copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.isApproved(name))),
+      copiedAt: held?.at,
+      reason: refusal,
+    })),
+  ]
+}
+
+function copyState(refusal: string | undefined, isCurrent: boolean): PartnerCopy['state'] {
+  if (refusal !== undefined) return 'refused'
+  return isCurrent ? 'current' : 'behind'
+}

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Offer, partnerApi, type ZoneCopy } from '../../base/api/partners.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import { logWith } from '../../resolver/changes/testing-changes.ts'
+import { signedLog } from '../../resolver/changes/testing-surroundings.ts'
+import { sourceOf } from '../../resolver/replica/zone-sources.ts'
+import { types } from '../../resolver/wire/codes.ts'
+import { partnerAddresses } from './io/partner-addresses.ts'
+import { PartnerKey, parseInvitation } from './partner-key.ts'
+import { callPartner } from './partner-wire.ts'
+import { domain, World } from './testing-teams.ts'
+
+const digest = '0'.repeat(32)
+const soa = `${domain}. 60 ${types.SOA} ${Buffer.alloc(22).toString('base64')}`
+const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i)
+
+/** Returns a host, and the calls of an owner that does not run this code. */
+async function hostOfStranger(diskBytes = 100_000_000) {
+  const world = new World()
+  const host = await world.add()
+  const owner = await world.add()
+  const quota = { diskBytes, trafficBytes: 1_000_000 }
+  const invitation = parseInvitation((await host.call(partnerApi.invite, { body: { quota } })).invitation)
+  const edge = invitation.edges[0]!
+  const key = new PartnerKey('1'.repeat(64))
+  const accept = (name: string) =>
+    callPartner(owner.wire, edge, partnerApi.accept, {
+      key: new PartnerKey(invitation.seed),
+      body: { name, key: key.peer },
+    })
+  const offer = (sites: Offer['sites'] = []) => {
+    const edges = [{ ...edge, address: owner.address }]
+    const body = { offer: { edges, zones: [{ name: domain, digest }], sites } }
+    return callPartner(owner.wire, edge, partnerApi.sync, { key, body })
+  }
+  const putZone = (records: string[], sites: ZoneCopy['sites'] = []) => {
+    const body = { name: domain, digest, note: '', records: [soa, ...records], sites, backup: '' }
+    return callPartner(owner.wire, edge, partnerApi.putZone, { key, body })
+  }
+  await accept(owner.suffix)
+  await offer()
+  return { world, host, owner, accept, offer, putZone }
+}
+
+/** Returns records whose names have 100 labels below the domain. */
+const deepRecords = (count: number): string[] =>
+  range(count).map(i => `${'a.'.repeat(99)}n${i}.${domain}. 60 ${types.A} AAAAAA==`)
+
+test('a zone that would take too long to pack is refused', async () => {
+  const manyTypes = range(200).map(i => `${domain}. 60 ${1000 + i} AA==`)
+  for (const records of [manyTypes, deepRecords(1001)]) {
+    const { host, putZone } = await hostOfStranger()
+    await assert.rejects(putZone(records), { code: 'bytes/too-large' })
+    assert.deepEqual(host.table.zones(), [])
+  }
+})
+
+test('a zone counts towards the quota with the memory that it takes', async () => {
+  const records = deepRecords(20)
+  const { putZone } = await hostOfStranger(2 * JSON.stringify(records).length)
+  await assert.rejects(putZone(records), /exceeds the disk quota/)
+})
+
+test('after a large zone, the next one of the same owner waits', async () => {
+  const { world, putZone } = await hostOfStranger()
+  const data = Buffer.alloc(30_000).toString('base64')
+  await putZone(range(100).map(i => `n${i}.${domain}. 60 1000 ${data}`))
+  let isStored = false
+  const next = putZone([]).then(() => (isStored = true))
+  await world.pass(1)
+  assert.equal(isStored, false)
+  await world.pass(2)
+  await next
+})
+
+test('the blocks of a refused site are deleted before the next site arrives', async () => {
+  const { world, host, owner, offer, putZone } = await hostOfStranger()
+  const sites: Offer['sites'][number][] = []
+  for (const name of ['a', 'b', 'c']) {
+    const root = await owner.upload({ '_functions.json': name })
+    sites.push({ name, current: { root, note: '' }, isServed: true, isApproved: false })
+  }
+  const counts: number[] = []
+  const { put } = host.store
+  host.store.put = block => put.call(host.store, block).then(() => void counts.push(host.store.blocks.size))
+  await offer(sites)
+  await putZone(
+    [],
+    sites.map(({ name }) => ({ name, hosts: [`${name}.${domain}`], records: [] })),
+  )
+  await world.pass(3)
+  assert.deepEqual(counts, [1, 2, 1, 2, 1, 2])
+})
+
+test('a used invitation cannot rename the partner', async () => {
+  const { host, owner, accept } = await hostOfStranger()
+  await accept('bank.example')
+  assert.equal((await host.listed('host'))!.name, owner.suffix)
+})
+
+test('a host changes the addresses that it names without packing the zone again', async () => {
+  const world = new World()
+  const owner = await world.add()
+  const host = await world.add()
+  owner.log = await signedLog(await logWith())
+  await owner.publish('shop', { 'index.html': 'first' })
+  const quota = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
+  const { invitation } = await host.call(partnerApi.invite, { body: { quota } })
+  await owner.call(partnerApi.add, { body: { partner: invitation } })
+  await world.pass(15)
+  const packed = () => {
+    const source = sourceOf(host.table.zones()[0]!)
+    assert.ok(source?.kind === 'copy')
+    return source.whole
+  }
+  const before = packed()
+  assert.equal(host.addressesOf(domain), host.address)
+  host.alter = () => 'wrong'
+  await world.pass(30)
+  assert.equal(host.addressesOf(domain), owner.address)
+  assert.equal(packed(), before)
+})
+
+test('only an edge without a public address contacts its private network for a partner', () => {
+  const permitted = (address: string): string[] => {
+    const settings = { ...settingsFrom([]), 'edge.address': address, 'origin.privateNetworks': '10.1.0.0/16' }
+    return ['46.1.1.1', '10.1.0.5', '10.2.0.5', '169.254.169.254'].filter(partnerAddresses({ settings }))
+  }
+  assert.deepEqual(permitted('47.1.1.1'), ['46.1.1.1'])
+  assert.deepEqual(permitted('10.1.0.1'), ['46.1.1.1', '10.1.0.5'])
+})

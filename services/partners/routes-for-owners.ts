@@ -1,0 +1,111 @@
+// The routes at which the edges of an owner reach an edge of its host.
+
+import { partnerApi } from '../../base/api/partners.ts'
+import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { Fault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import type { Route, Routes } from '../../edge/dependencies.ts'
+import { type CallerCheck, serve } from '../../edge/serve-route.ts'
+import type { CopyStore } from './copy-store.ts'
+import { type HostedSources, holdingsOf } from './describe-hosted.ts'
+import type { Hosted, Partnerships } from './partnerships.ts'
+
+interface Sources extends HostedSources {
+  readonly partnerships: Partnerships
+  readonly store: CopyStore
+}
+
+/** The main thread reads a new zone, and then saves all zones. After that it gets a pause at these rates. */
+const bytesPerMs = { received: 2000, saved: 32_000 }
+/** The rate limit of the routes allows one request in this time. */
+const pauseMsMin = 20
+
+export function routesForOwners(sources: Sources): Routes {
+  const { mirrors, partnerships, store } = sources
+  const owners = callersBy(partnerships, 'ownerKey')
+  const invited = callersBy(partnerships, 'invitationKey')
+  // A partnership may have changed while the body of a request arrived.
+  const present = (hosted: Hosted): Hosted => partnerships.hostedById(hosted.id) ?? hosted
+  return {
+    ...serve(partnerApi.accept, invited, async ({ caller, body: { name, key } }) => {
+      const hosted = present(caller)
+      if (hosted.endedBy !== undefined || (hosted.ownerKey ?? key) !== key)
+        throw new Fault('access/denied', 'the invitation was used or revoked', { hint: 'Ask for a new one.' })
+      if (hosted.ownerKey === undefined) await partnerships.put({ ...hosted, name, ownerKey: key })
+      return {}
+    }),
+    ...serve(partnerApi.sync, owners, async ({ caller, body: { offer, ends } }) => {
+      const hosted = present(caller)
+      if (hosted.endedBy === undefined && ends) await partnerships.put({ ...hosted, endedBy: 'owner' })
+      else if (hosted.endedBy === undefined && offer !== undefined) mirrors.require(hosted.id).take(offer)
+      await mirrors.settle()
+      return holdingsOf(sources, present(caller))
+    }),
+    ...paced(sources, {
+      ...serve(partnerApi.putZone, owners, async ({ caller, body }) => {
+        await mirrors.require(caller.id).putZone(body)
+        await mirrors.settle()
+        return holdingsOf(sources, present(caller))
+      }),
+      ...serve(partnerApi.zoneBackup, owners, ({ caller, params }) => {
+        const backup = mirrors.require(caller.id).copies.zones.get(params.domain)?.copy.backup
+        if (backup === undefined) throw new Fault('content/missing', 'this edge has no copy of that zone')
+        return { backup }
+      }),
+    }),
+    ...serve(partnerApi.block, owners, async ({ caller, params }) => {
+      const cid = parseCid(params.cid)
+      const roots = [...mirrors.require(caller.id).copies.sites.values()].map(({ root }) => root)
+      if ((await store.sizeIn(cid, roots)) === undefined)
+        throw new Fault('content/missing', 'no copy at this edge has that block')
+      return streamOf(await store.blocksOf(cid)(cid))
+    }),
+  }
+}
+
+function callersBy(
+  partnerships: Partnerships,
+  key: 'ownerKey' | 'invitationKey',
+): CallerCheck<'partner', Hosted> {
+  return {
+    caller: 'partner',
+    check({ peer }) {
+      const found = partnerships.hosted().find(one => peer !== undefined && one[key] === peer)
+      if (found !== undefined) return found
+      throw new Fault('access/denied', 'this network knows no such partner or invitation', {
+        hint: 'An invitation is valid for seven days. Ask for a new one.',
+      })
+    },
+  }
+}
+
+/** Answers one request of an owner at a time. The bodies of those that wait stay in the network. */
+function paced({ host, mirrors, partnerships }: Sources, routes: Routes): Routes {
+  const inTurn = createKeyedMutex()
+  const pace = ({ definition, answer }: Route): Route => ({
+    definition,
+    answer(request) {
+      const id = partnerships.hosted().find(({ ownerKey }) => ownerKey && ownerKey === request.peer)?.id
+      if (id === undefined) return answer(request)
+      let receivedBytes = 0
+      async function* counted(): AsyncGenerator<Uint8Array> {
+        for await (const part of request.body) {
+          receivedBytes += part.length
+          yield part
+        }
+      }
+      const answering = inTurn(id, async () => answer({ ...request, body: counted() }))
+      void inTurn(id, async () => {
+        const savedBytes = mirrors.get(id)?.copies.zoneBytes ?? 0
+        const pauseMs = receivedBytes / bytesPerMs.received + savedBytes / bytesPerMs.saved
+        if (pauseMs > pauseMsMin) await new Promise<void>(resolve => host.clock.after(pauseMs, resolve))
+      })
+      return answering
+    },
+  })
+  return Object.fromEntries(Object.entries(routes).map(([key, route]) => [key, pace(route)]))
+}
+
+async function* streamOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}
