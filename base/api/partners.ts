@@ -220,8 +220,12 @@ export const partnerApi = defineRoutes({
     method: 'POST',
     path: '/inxt/partner/accept',
     summary: 'Exchanges the key of an invitation for that of the owner.',
-    bytesMax: 1024,
-    body: v.object({ name: domainName, key: about(text(64), 'The new key, as a peer id.') }),
+    bytesMax: 4096,
+    body: v.object({
+      name: domainName,
+      key: about(text(64), 'The new key, as a peer id.'),
+      edges: about(v.optional(partnerEdges), 'The edges of the owner. The host must be able to contact one.'),
+    }),
     response: v.object({}),
   },
   sync: {

@@ -5,7 +5,7 @@ import { Fault } from '../../base/fault.ts'
 import type { FeedOptions } from './feed.ts'
 import type { OwnContent } from './mirror-plan.ts'
 import { deriveSeed, idOfInvitation, PartnerKey, parseInvitation } from './partner-key.ts'
-import { askAny, callPartner } from './partner-wire.ts'
+import { askAny, callPartner, partnerEdgesOf } from './partner-wire.ts'
 import type { Owned } from './partnerships.ts'
 
 /**
@@ -36,7 +36,12 @@ export async function acceptInvitation(
       hint: 'Add a domain with `inxt domain add`, or choose some with --domain. The invitation is still valid.',
     })
   const seed = deriveSeed(host.peers.sign, `owner ${invitationKey.peer}`)
-  const call = { key: invitationKey, body: { name: suffix, key: new PartnerKey(seed).peer } }
+  const body = {
+    name: suffix,
+    key: new PartnerKey(seed).peer,
+    edges: partnerEdgesOf(host.peers.registered()),
+  }
+  const call = { key: invitationKey, body }
   await askAny(edges, edge => callPartner(wire, edge, partnerApi.accept, call))
   return { type: 'owner', id, version: 0, name, seed, edges, domains }
 }

@@ -33,7 +33,9 @@ export function describeHosted(sources: HostedSources, hosted: Hosted): Partner 
   const mirror = hosted.endedBy === undefined ? sources.mirrors.get(id) : undefined
   const copies = mirror === undefined ? [] : copiesOf(mirror)
   const problems: string[] = []
-  if (mirror?.isOwnerDown) problems.push(`all servers of ${name} are down, and only this team answers for it`)
+  if (mirror?.isOwnerForbidden) problems.push(`the edges of ${name} are not in origin.privateNetworks`)
+  else if (mirror?.isOwnerDown)
+    problems.push(`all servers of ${name} are down, and only this team answers for it`)
   else if (mirror?.isOwnerSilent) problems.push(`${name} sends no updates, although its servers answer`)
   if (mirror !== undefined && sources.traffic.isOverQuota(id))
     problems.push(`${name} has used its monthly traffic of ${sizeText(quota.trafficBytes)}`)

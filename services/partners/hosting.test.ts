@@ -5,7 +5,7 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { logWith } from '../../resolver/changes/testing-changes.ts'
 import { signedLog } from '../../resolver/changes/testing-surroundings.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
-import { types } from '../../resolver/wire/codes.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { partnerAddresses } from './io/partner-addresses.ts'
 import { PartnerKey, parseInvitation } from './partner-key.ts'
 import { callPartner } from './partner-wire.ts'
@@ -41,6 +41,17 @@ async function hostOfStranger(diskBytes = 100_000_000) {
   await accept(owner.suffix)
   await offer()
   return { world, host, owner, accept, offer, putZone }
+}
+
+async function invited() {
+  const world = new World()
+  const owner = await world.add()
+  const host = await world.add()
+  owner.log = await signedLog(await logWith())
+  await owner.publish('shop', { 'index.html': 'first' })
+  const quota = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
+  const { invitation } = await host.call(partnerApi.invite, { body: { quota } })
+  return { world, owner, host, add: () => owner.call(partnerApi.add, { body: { partner: invitation } }) }
 }
 
 /** Returns records whose names have 100 labels below the domain. */
@@ -99,15 +110,24 @@ test('a used invitation cannot rename the partner', async () => {
   assert.equal((await host.listed('host'))!.name, owner.suffix)
 })
 
+test('a host that may not contact the owner says so, and does not take over', async () => {
+  const { world, owner, host, add } = await invited()
+  host.wire.permits = () => false
+  await assert.rejects(add(), /may not contact the edges of the owner: 192.0.2.1/)
+  host.wire.permits = () => true
+  await add()
+  await world.pass(15)
+  host.wire.permits = () => false
+  owner.isReachable = false
+  await world.pass(90)
+  assert.equal(host.addressesOf(domain), `rcode ${rcodes.SERVFAIL}`)
+  assert.match(`${host.problems}`, /not in origin.privateNetworks/)
+  assert.match(`${owner.problems}`, /may not contact/)
+})
+
 test('a host changes the addresses that it names without packing the zone again', async () => {
-  const world = new World()
-  const owner = await world.add()
-  const host = await world.add()
-  owner.log = await signedLog(await logWith())
-  await owner.publish('shop', { 'index.html': 'first' })
-  const quota = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
-  const { invitation } = await host.call(partnerApi.invite, { body: { quota } })
-  await owner.call(partnerApi.add, { body: { partner: invitation } })
+  const { world, owner, host, add } = await invited()
+  await add()
   await world.pass(15)
   const packed = () => {
     const source = sourceOf(host.table.zones()[0]!)

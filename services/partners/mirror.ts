@@ -69,6 +69,12 @@ export class Mirror {
     return this.#options.host.clock.now() - this.#offeredAt > lagMs
   }
 
+  /** Whether the settings have changed so that this edge may contact no edge of the owner. */
+  get isOwnerForbidden(): boolean {
+    const edges = this.copies.offer?.edges
+    return edges !== undefined && !edges.some(({ address }) => this.#options.wire.permits(address))
+  }
+
   take(offer: Offer): void {
     const { clock, date } = this.#options.host
     this.#offeredAt = clock.now()
@@ -95,6 +101,7 @@ export class Mirror {
     const now = host.clock.now()
     if (edges === undefined || now - offeredAt < silenceMs || now < this.#probeAt) return
     this.#probeAt = now + probeEveryMs
+    if (this.isOwnerForbidden) return
     const answers = await Promise.all(
       edges.map(edge => callPartner(wire, edge, partnerApi.ready, {}).catch(withoutFault)),
     )

@@ -36,8 +36,10 @@ export interface Page {
   readonly body: Uint8Array
 }
 
-/** Both methods throw Fault net/unreachable. */
+/** The asynchronous methods throw Fault net/unreachable. */
 export interface PartnerWire {
+  /** Whether this edge may contact an address for a partner. */
+  permits(address: string): boolean
   /** Sends nothing unless the edge proves its key. */
   request(edge: PartnerEdge, request: WireRequest): Promise<{ status: number; body: Uint8Array }>
   /** Requests a page as a visitor does, from this edge if `address` is undefined. */

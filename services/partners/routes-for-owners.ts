@@ -1,6 +1,6 @@
 // The routes at which the edges of an owner reach an edge of its host.
 
-import { partnerApi } from '../../base/api/partners.ts'
+import { type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -8,11 +8,13 @@ import type { Route, Routes } from '../../edge/dependencies.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { CopyStore } from './copy-store.ts'
 import { type HostedSources, holdingsOf } from './describe-hosted.ts'
+import type { PartnerWire } from './partner-wire.ts'
 import type { Hosted, Partnerships } from './partnerships.ts'
 
 interface Sources extends HostedSources {
   readonly partnerships: Partnerships
   readonly store: CopyStore
+  readonly wire: PartnerWire
 }
 
 /** The main thread reads a new zone, and then saves all zones. After that it gets a pause at these rates. */
@@ -21,23 +23,27 @@ const bytesPerMs = { received: 2000, saved: 32_000 }
 const pauseMsMin = 20
 
 export function routesForOwners(sources: Sources): Routes {
-  const { mirrors, partnerships, store } = sources
+  const { mirrors, partnerships, store, wire } = sources
   const owners = callersBy(partnerships, 'ownerKey')
   const invited = callersBy(partnerships, 'invitationKey')
   // A partnership may have changed while the body of a request arrived.
   const present = (hosted: Hosted): Hosted => partnerships.hostedById(hosted.id) ?? hosted
   return {
-    ...serve(partnerApi.accept, invited, async ({ caller, body: { name, key } }) => {
+    ...serve(partnerApi.accept, invited, async ({ caller, body: { name, key, edges } }) => {
       const hosted = present(caller)
       if (hosted.endedBy !== undefined || (hosted.ownerKey ?? key) !== key)
         throw new Fault('access/denied', 'the invitation was used or revoked', { hint: 'Ask for a new one.' })
+      if (edges !== undefined) requirePermitted(wire, edges)
       if (hosted.ownerKey === undefined) await partnerships.put({ ...hosted, name, ownerKey: key })
       return {}
     }),
     ...serve(partnerApi.sync, owners, async ({ caller, body: { offer, ends } }) => {
       const hosted = present(caller)
       if (hosted.endedBy === undefined && ends) await partnerships.put({ ...hosted, endedBy: 'owner' })
-      else if (hosted.endedBy === undefined && offer !== undefined) mirrors.require(hosted.id).take(offer)
+      else if (hosted.endedBy === undefined && offer !== undefined) {
+        requirePermitted(wire, offer.edges)
+        mirrors.require(hosted.id).take(offer)
+      }
       await mirrors.settle()
       return holdingsOf(sources, present(caller))
     }),
@@ -61,6 +67,16 @@ export function routesForOwners(sources: Sources): Routes {
       return streamOf(await store.blocksOf(cid)(cid))
     }),
   }
+}
+
+/** A host that may not contact the owner could neither fetch its sites, nor notice that it is down. */
+function requirePermitted(wire: PartnerWire, edges: readonly PartnerEdge[]): void {
+  if (edges.some(({ address }) => wire.permits(address))) return
+  const addresses = edges.map(({ address }) => address).join(', ')
+  throw new Fault('access/denied', `the host may not contact the edges of the owner: ${addresses}`, {
+    meaning: 'These addresses are private, or in the subnet of its server.',
+    hint: 'Its team can add them to origin.privateNetworks on every edge.',
+  })
 }
 
 function callersBy(

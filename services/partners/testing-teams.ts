@@ -201,6 +201,7 @@ export class Team {
   }
 
   readonly wire: PartnerWire = {
+    permits: () => true,
     request: async ({ address }, request) => {
       const other = this.#reach(address)
       const response = await other.#answer(request)

@@ -24,12 +24,14 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
   const client = createHttpClient({ connectionsMax: 16, idleConnectionMs: 10_000 })
   host.stack.defer(() => client.close())
   const requirePermitted = (address: string): void => {
-    if (!permits(address))
-      throw new Fault('net/unreachable', `${address} is not a public address`, {
-        hint: 'If both teams are in one private network, or in one subnet, list it in origin.privateNetworks.',
-      })
+    if (permits(address)) return
+    throw new Fault('net/unreachable', `${address} is a private address, or in the subnet of this server`, {
+      meaning: 'Edges contact such addresses only if their settings permit it.',
+      hint: 'Add it to origin.privateNetworks on every edge. An edge with a public address takes no private partner.',
+    })
   }
   return {
+    permits,
     async request(edge, { method, target, json, key, bytesMax, timeoutMs }) {
       requirePermitted(edge.address)
       const place = { ...edge, ownKey: key?.privateKey, isFromOutside: true }
