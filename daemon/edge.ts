@@ -423,6 +423,7 @@ async function openNaming(
     },
     checkZoneFile:
       chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
+    isPartnerServer: (domain, server): boolean => partners?.owning.isPartnerServer(domain, server) ?? false,
   })
   network.addReferences(() => ownerZones.roots())
   const labelOf = (name: string): string | undefined =>

@@ -131,9 +131,15 @@ export const domainApi = defineRoutes({
       isClear: about(v.boolean(), 'False if the servers of the parent failed or disagree.'),
       hosts: about(
         v.array(
-          v.object({ host: v.string(), addresses: v.array(v.string()), isEdge: v.optional(v.boolean()) }),
+          v.object({
+            host: v.string(),
+            addresses: v.array(v.string()),
+            isEdge: v.optional(v.boolean()),
+            isPartner: v.optional(v.boolean()),
+          }),
         ),
-        'The name servers of the domain. In a private network, `isEdge` marks those that lead to its edges.',
+        'The name servers of the domain. In a private network, `isEdge` marks those that lead to its edges, and ' +
+          '`isPartner` those of its partners.',
       ),
       ds: about(
         v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})+$/))),

@@ -24,7 +24,7 @@ export interface Parent {
   readonly isDelegated: boolean
   /** Whether an edge answers for the domain, possibly because of its TXT record. */
   readonly isServed: boolean
-  /** Addresses of another provider's name servers. */
+  /** Addresses of another provider's name servers. A partner is none: it has the zone and the keys of the edges. */
   readonly otherServers: readonly string[]
 }
 
@@ -57,7 +57,9 @@ export async function askParent(
   // One edge alone must not name the server from which a zone is imported.
   const isAgreed = (address: string): boolean =>
     clear.every(answer => answer.hosts.some(({ addresses }) => addresses.includes(address)))
-  const others = hosts.filter(host => !isOurs(host)).flatMap(({ addresses }) => addresses.filter(isAgreed))
+  const others = hosts
+    .filter(host => !isOurs(host) && !host.isPartner)
+    .flatMap(({ addresses }) => addresses.filter(isAgreed))
   return {
     isClear,
     isUnanswered: answers.length === 0,

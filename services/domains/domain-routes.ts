@@ -32,6 +32,9 @@ const unpagedBytes = 16 * 1024 * 1024
 /** Throws a Fault unless the account may point a domain to the zone file with this CID. */
 export type CheckZoneFile = (account: string, root: string) => Promise<void>
 
+/** Whether a name server belongs to a partner that gets a copy of the domain. */
+export type IsPartnerServer = (domain: string, server: string) => boolean
+
 interface RouteParts {
   readonly domains: Domains
   readonly exchange: LogExchange
@@ -41,6 +44,7 @@ interface RouteParts {
   /** Absent on an open network, where all content is public. */
   readonly checkZoneFile: CheckZoneFile | undefined
   readonly keys?: CallerKeys | undefined
+  readonly isPartnerServer?: IsPartnerServer | undefined
 }
 
 /** Whoever may change a domain may read its zone file, so that must not be the content of another site. */
@@ -83,7 +87,11 @@ export function domainRoutes(parts: RouteParts): Routes {
     const servers = await Promise.all(withAddresses)
     return {
       isClear,
-      hosts: servers.map(one => ({ ...one, isEdge: domains.isOwnServer(one) })),
+      hosts: servers.map(one => ({
+        ...one,
+        isEdge: domains.isOwnServer(one),
+        ...(parts.isPartnerServer?.(domain, one.host) && { isPartner: true }),
+      })),
       ds: ds.map(toHex),
     }
   }
