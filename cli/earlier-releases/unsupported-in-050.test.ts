@@ -82,6 +82,21 @@ test('only the domains and rules that release 0.5.0 does not serve are named', a
   assert.deepEqual(await findUnsupported(await folderWith(t, {}), settings), [])
 })
 
+test('partnerships of both directions are named, but no ended one and no open invitation', async t => {
+  const owned = { type: 'owner', version: 1, seed: '1'.repeat(64), edges: [], domains: [] }
+  const quota = { diskBytes: 1, trafficBytes: 1 }
+  const hosted = { type: 'host', version: 1, quota, invitationKey: 'key', expiresAt: 1 }
+  const statements = [
+    ['*', { ...owned, id: '1', name: 'host.example' }],
+    ['*', { ...owned, id: '2', name: 'former.example', endedBy: 'host' }],
+    ['*', { ...hosted, id: '3', name: 'owner.example', ownerKey: 'key' }],
+    ['*', { ...hosted, id: '4', name: '' }],
+    ['*sent 1', { type: 'sent', id: '1', version: 1, item: 'site shop', content: 'root' }],
+  ]
+  const data = await folderWith(t, { 'statements/partners.json': { version: 1, statements } })
+  assert.deepEqual(namesIn(await findUnsupported(data, settings)), [['host.example', 'owner.example']])
+})
+
 test('data that cannot be read does not count as empty', async t => {
   const damaged = await folderWith(t, { 'statements/rules.json': 'damaged' })
   await assert.rejects(findUnsupported(damaged, settings), /rules\.json is damaged/)

@@ -27,6 +27,7 @@ import { LogFile, logFilesIn } from '../../services/domains/io/log-file.ts'
 import { decodeSecrets, secretsKey } from '../../services/functions/site-secrets.ts'
 import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
 import { isSpaceOf, labelOfSpace } from '../../services/key-value/value-spaces.ts'
+import { partnerStatement } from '../../services/partners/partnerships.ts'
 import { readSavedNames } from '../backups/saved-names.ts'
 
 export interface Unsupported {
@@ -67,6 +68,7 @@ export async function unsupportedIn(
   const all = [
     { effect: 'It does not answer for these domains', names: await domainsIn(copy, suffix, network?.team) },
     { effect: 'It ignores or widens these rules with a query or a ban', names: await rulesIn(copy) },
+    { effect: 'It neither updates nor serves the copies of these partners', names: await partnersIn(copy) },
     ...(network?.team.people.devices.all().length ? await madeByDevices(copy, network) : []),
   ]
   return all.filter(({ names }) => names.length > 0)
@@ -88,6 +90,14 @@ async function rulesIn(copy: string): Promise<string[]> {
     if (change.rule === undefined || !isInForce(change, Date.now())) return []
     return isNewerThan050(fromStoredRule(change.rule)) ? `${change.id} of ${site}` : []
   })
+}
+
+async function partnersIn(copy: string): Promise<string[]> {
+  const names = (await readStatements(copy, 'partners', partnerStatement)).flatMap(([, one]) => {
+    const isPartnership = one.type === 'owner' || (one.type === 'host' && one.ownerKey !== undefined)
+    return isPartnership && one.endedBy === undefined ? one.name : []
+  })
+  return [...new Set(names)]
 }
 
 async function madeByDevices(copy: string, network: PrivateNetwork): Promise<Unsupported[]> {

@@ -20,7 +20,7 @@ const partnership = {
   isRemoved: v.optional(v.boolean()),
 }
 
-const statement = v.variant('type', [
+export const partnerStatement = v.variant('type', [
   v.object({
     type: v.literal('host'),
     ...partnership,
@@ -51,7 +51,7 @@ const statement = v.variant('type', [
   }),
 ])
 
-type Statement = Infer<typeof statement>
+type Statement = Infer<typeof partnerStatement>
 type Of<Type> = Extract<Statement, { readonly type: Type }>
 type Draft<S> = S extends Statement ? Omit<S, 'version'> & { readonly version?: number } : never
 
@@ -86,7 +86,7 @@ export class Partnerships {
     const all = new Partnerships(host)
     all.#table = await host.statements.open<Statement>({
       name: 'partners',
-      schema: statement,
+      schema: partnerStatement,
       subjectOf,
       judge: (_, one, known) => (all.#isNeeded(one) && (!known || replaces(one, known)) ? 'new' : 'old'),
       isNeeded: (_, one) => all.#isNeeded(one),
