@@ -4,10 +4,12 @@ import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { leavePartners } from '../publish/leave-partners.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { edgesInRegistry, requireStored } from '../registry-from-edges.ts'
 import { keepProtection } from '../rules/keep-protection.ts'
 import type { SiteRequest } from '../site-request.ts'
+import { edgeReports } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import type { Step } from '../wallet/send-steps.ts'
@@ -56,6 +58,10 @@ export function setName(request: SetNameRequest): Promise<ChangedName> {
         await keepEncrypted(chain, edges, next)
         const name = { label, contenthash: (await session.registrar.record(label)).contenthash }
         await keepProtection(request, { chain, edges, name, next: next.version })
+        if (chain.addresses.builtIn !== undefined && session.wallet.print === undefined) {
+          const reports = await edgeReports({ edges })
+          await leavePartners({ name: label, root: cid, wallet: session.wallet, reports }, request.onWarning)
+        }
       }
       add('content', content, await calls.setContenthash(label, contenthash))
     }

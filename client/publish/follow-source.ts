@@ -134,7 +134,10 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
     return awaitVersion(session, name.label, source)
   })
   const { root } = edges.find(({ isCurrent }) => isCurrent)!
-  if (root !== null) await session.keepProtection(name, parseCid(root))
+  if (root !== null) {
+    await session.keepProtection(name, parseCid(root))
+    await session.leavePartners(name.label, root)
+  }
   const { transaction, ...pointed } = await steps.step(`${name.label} follows its source`, () =>
     pointName(account, name, sourceContenthash(source)),
   )

@@ -6,34 +6,35 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { EdgeReport } from '../status.ts'
-import type { Delivery } from './store-copies.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
-interface Session extends Pick<Delivery, 'monitor'> {
+interface NextVersion {
+  readonly name: string
+  readonly root: string
+  /** May publish the site. */
+  readonly wallet: Wallet
   readonly reports: readonly EdgeReport[]
-  readonly account: { readonly wallet: Wallet }
 }
 
 const timeoutMs = 15_000
 
-/** Returns a warning if a partner may still serve the site. For a static version, no partner is contacted. */
+/** Warns if a partner may still serve the site. For a static version, no partner is contacted. */
 export async function leavePartners(
-  session: Session,
-  name: string,
-  root: string,
-): Promise<string | undefined> {
-  if (!session.reports.some(({ status }) => status?.hasPartners)) return undefined
-  const call = {
-    params: { name },
-    authorization: await signGrant(session.account.wallet, name, root),
-    timeoutMs,
-  }
+  { name, root, wallet, reports }: NextVersion,
+  onWarning: ((text: string) => void) | undefined,
+): Promise<void> {
+  const edges = reports.filter(({ status }) => status?.hasPartners).map(({ edge }) => edge)
+  if (edges.length === 0) return
+  const call = { params: { name }, authorization: await signGrant(wallet, name, root), timeoutMs }
   const answers = await Promise.all(
-    session.monitor.live().map(edge => callEdge(edge, partnerApi.prepare, call).catch(withoutFault)),
+    edges.map(edge => callEdge(edge, partnerApi.prepare, call).catch(withoutFault)),
   )
-  const decided = answers.flatMap(answer => (answer?.unreached === undefined ? [] : [answer.unreached]))
-  if (decided.length > 0) return unreachedWarning(name, decided.flat())
-  return `The edge that talks to the partners did not answer. They may serve the last version of ${name} for now.`
+  const verdicts = answers.map(answer => answer?.unreached).filter(unreached => unreached !== undefined)
+  const warning =
+    verdicts.length > 0
+      ? unreachedWarning(name, verdicts.flat())
+      : `The edge that talks to the partners did not answer. They may serve the last version of ${name} for now.`
+  if (warning !== undefined) onWarning?.(warning)
 }
 
 export function unreachedWarning(site: string, partners: readonly string[] = []): string | undefined {

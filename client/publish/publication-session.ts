@@ -265,6 +265,12 @@ export class Session implements Delivery, AsyncDisposable {
     })
   }
 
+  /** Takes a site from the partners of the network, unless `root` is a static version. */
+  leavePartners(name: string, root: string): Promise<void> {
+    const reports = this.reports.filter(({ edge }) => !this.monitor.hasFailed(edge.address))
+    return leavePartners({ name, root, wallet: this.account.wallet, reports }, this.#options.onWarning)
+  }
+
   /**
    * Points the name to `cid`, and returns when every live edge answers with it. Faults: publish/conflict,
    * publish/discloses, publish/timeout, chain/*, net/unreachable.
@@ -279,8 +285,7 @@ export class Session implements Delivery, AsyncDisposable {
     const { label } = name
     const root = formatCid(cid)
     const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
-    const partnerWarning = await leavePartners(this, label, root)
-    if (partnerWarning !== undefined) this.#options.onWarning?.(partnerWarning)
+    await this.leavePartners(label, root)
     const noting = this.#keepVersions(name, { ...keeping, root })
     // It may fail before `pointName` awaits it.
     noting.catch(() => {})
