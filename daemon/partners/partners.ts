@@ -68,7 +68,9 @@ function ownContent(
     if (owner === undefined || zone?.isUnavailable) return 'waiting'
     const [source, log] = [zone && sourceOf(zone), domains.logs.find({ domain, owner })]
     if (!log?.hasZone) return 'unsupported'
-    return source?.kind === 'log' && source.log === log ? { source, log } : 'waiting'
+    return source?.kind === 'log' && source.log === log
+      ? { source, log, healthy: domainZones.healthy }
+      : 'waiting'
   }
   return {
     isReady: () =>

@@ -45,21 +45,31 @@ export function withChosenAddresses(
   }
 }
 
+/** Returns a function that gives the servers in use. `servers` are those of one family, and at least one. */
+export function createPool<T extends Server>(
+  servers: readonly T[],
+  healthy: ServerKnowledge['healthy'],
+): () => readonly T[] {
+  const isUsual = ({ entry }: Server): boolean => !entry.isBackup && entry.weight !== 0
+  const usual = servers.filter(isUsual)
+  const spare = servers.filter(server => !isUsual(server))
+  // If every server fails, the checks are more likely wrong than an empty answer is useful.
+  return () => [healthy(usual), healthy(spare), usual, spare].find(({ length }) => length > 0)!
+}
+
 function choiceOf(all: readonly Server[], ttlS: number, { healthy, rttMs }: ServerKnowledge): HostChoice {
   const servers = all.map(server => {
     const { address } = server
     const answer: EdgeAddress = address.includes(':') ? { ipv6: address } : { ipv4: address }
     return { ...server, answer }
   })
-  const isUsual = ({ entry }: Server): boolean => !entry.isBackup && entry.weight !== 0
-  const [usual, spare] = [servers.filter(isUsual), servers.filter(server => !isUsual(server))]
+  const poolNow = createPool(servers, healthy)
   const isWeighted = servers.some(({ entry }) => entry.weight !== undefined)
   let turn = 0
   return {
     ttlS,
     near(client, countMax) {
-      // If every server fails, the checks are more likely wrong than an empty answer is useful.
-      const pool = [healthy(usual), healthy(spare), usual, spare].find(({ length }) => length > 0)!
+      const pool = poolNow()
       const nearest = bandsOf(pool, ({ entry }) => (entry.near ? rttMs(entry.near, client) : undefined))[0]!
       // Resolvers shuffle an answer, so weights have an effect only on a single address.
       const count = isWeighted ? 1 : countMax

@@ -6,18 +6,27 @@ import { signingKeyOf } from '../dnssec/dnskey.ts'
 import { createOnlineSigner, type OnlineSigner } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'
 import { copiedLines } from '../transfer/copied-zone.ts'
+import { types } from '../wire/codes.ts'
 import { foldCase, type Name, parseName } from '../wire/name.ts'
+import { absoluteName } from '../wire/zone-file-words.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import type { Zone } from '../zone/zone.ts'
 import { zoneOfRecords } from './build-served-zone.ts'
-import { isPresigned, ZoneRecords } from './zone-records.ts'
+import { createPool, type ServerKnowledge } from './choose-servers.ts'
+import { addressRecords } from './generated-set.ts'
+import { familyOf } from './host-addresses.ts'
+import type { Server } from './surroundings.ts'
+import { type Audience, isPresigned, type NameContent, ZoneRecords } from './zone-records.ts'
 import { presignedView } from './zone-view.ts'
+
+export type Healthy = ServerKnowledge['healthy']
 
 export interface CopyTerms {
   /** The edge that gets the copy. */
   readonly edge: EdgeAddress
   /** Sites that it may name itself for. */
   readonly sites: readonly { readonly name: string; readonly hosts: readonly string[] }[]
+  readonly healthy: Healthy
   readonly signer: OnlineSigner | undefined
   readonly nowS: number
 }
@@ -50,12 +59,47 @@ export function* copyZone(source: LogSource, terms: CopyTerms): Work<Pick<ZoneCo
   return { records, sites }
 }
 
+/** Returns the servers of each host that has a health check. */
+export function checkedHosts({ log, around, hosts, keys }: LogSource): (readonly Server[])[] {
+  if (isPresigned(log)) return []
+  const records = new ZoneRecords(log, around, keys.length > 0, hosts)
+  return log.names.marked('check').flatMap(name => {
+    const { chosen } = records.at(name)
+    return chosen?.kind === 'servers' ? [chosen.servers] : []
+  })
+}
+
+/** Returns the addresses of a host that the edges give out now. */
+export function addressesInUse(servers: readonly Server[], healthy: Healthy): string[] {
+  const families = [...Map.groupBy(servers, ({ address }) => familyOf(address)).values()]
+  return families.flatMap(family => createPool(family, healthy)()).map(({ address }) => address)
+}
+
+/** A partner runs no health checks, so its copy has the result of the owner's. */
+class CheckedRecords extends ZoneRecords {
+  readonly #healthy: Healthy
+
+  constructor(healthy: Healthy, ...zone: ConstructorParameters<typeof ZoneRecords>) {
+    super(...zone)
+    this.#healthy = healthy
+  }
+
+  override at(name: string, audience?: Audience): NameContent {
+    const { records, chosen } = super.at(name, audience)
+    if (chosen?.kind !== 'servers') return { records, chosen }
+    const owner = absoluteName(name, this.log.apex)
+    const others = records.filter(({ type }) => type !== types.A && type !== types.AAAA)
+    const addresses = addressesInUse(chosen.servers, this.#healthy)
+    return { records: [...others, ...addresses.flatMap(one => addressRecords(owner, chosen.ttlS, one))] }
+  }
+}
+
 function zoneWith({ log, around }: LogSource, edges: readonly EdgeAddress[], terms: CopyTerms): Zone {
-  const { signer, nowS } = terms
+  const { healthy, signer, nowS } = terms
   if (isPresigned(log)) return presignedView(log)
-  return zoneOfRecords(new ZoneRecords(log, { ...around, edges }, signer !== undefined), {
+  return zoneOfRecords(new CheckedRecords(healthy, log, { ...around, edges }, signer !== undefined), {
     names: { site: () => undefined, serial: () => 0 },
-    knowledge: { healthy: servers => servers, rttMs: () => undefined },
+    knowledge: { healthy, rttMs: () => undefined },
     signerFor: signer && (() => signer),
     nowS: () => nowS,
   })

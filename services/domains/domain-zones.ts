@@ -59,6 +59,7 @@ export class DomainZones implements Service {
   readonly exchange: LogExchange
   readonly protocols: ZoneProtocols
   readonly secrets: ZoneSecrets
+  readonly healthy: RecordHealth['healthy']
   readonly #options: DomainZonesOptions
   readonly #built: BuiltZones
   readonly #aliases: AliasTargets
@@ -89,6 +90,7 @@ export class DomainZones implements Service {
     this.secrets = secrets
     this.#aliases = aliases
     this.#health = new RecordHealth(host, options.checks, { permits, probe: sockets.probe })
+    this.healthy = this.#health.healthy
     this.#built = new BuiltZones({
       host,
       names,

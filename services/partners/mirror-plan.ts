@@ -8,6 +8,7 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { addressesInUse, checkedHosts, type Healthy } from '../../resolver/changes/copy-zone.ts'
 import type { LogSource } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { BaseHost } from '../host.ts'
@@ -17,6 +18,7 @@ export interface OwnZone {
   /** The same object until the zone is built again. */
   readonly source: LogSource
   readonly log: ChangeLog
+  readonly healthy: Healthy
 }
 
 /** What an edge knows of the domains and sites of its own team. */
@@ -60,7 +62,9 @@ export interface Plan {
 
 interface ZoneFacts {
   readonly hosts: ReadonlyMap<string, readonly string[]>
-  readonly obstacles: ReadonlyMap<string, string>
+  /** Hosts that MX and SRV records name, with what that means. A partner serves only HTTP. */
+  readonly otherUses: ReadonlyMap<string, string>
+  readonly checked: ReturnType<typeof checkedHosts>
   readonly fingerprint: string
 }
 
@@ -92,12 +96,13 @@ export class Planner {
       const own = this.#own.zoneOf(name)
       return { name, own, facts: typeof own === 'string' ? undefined : factsOf(own) }
     })
-    const labels = new Set(zones.flatMap(({ facts }) => [...(facts?.hosts.keys() ?? [])]))
+    const allFacts = zones.flatMap(({ facts }) => facts ?? [])
+    const labels = new Set(allFacts.flatMap(facts => [...facts.hosts.keys()]))
     const room = { sites: partnerLimits.sitesMax as number, hosts: partnerLimits.hostsMax as number }
     const sites = [...labels].sort().map((name): PlannedSite => {
-      const hosts = zones.flatMap(({ facts }) => facts?.hosts.get(name) ?? [])
+      const hosts = allFacts.flatMap(facts => facts.hosts.get(name) ?? [])
       const site = this.siteOf(name)
-      let obstacle = site.obstacle ?? zones.flatMap(({ facts }) => facts?.obstacles.get(name) ?? [])[0]
+      let obstacle = site.obstacle ?? hosts.flatMap(host => obstacleAt(host, allFacts) ?? [])[0]
       if (obstacle === undefined && (room.sites < 1 || room.hosts < hosts.length))
         obstacle = `a partner takes ${partnerLimits.sitesMax} sites and ${partnerLimits.hostsMax} hosts at most`
       if (obstacle !== undefined) return { name, hosts, root: undefined, obstacle }
@@ -116,11 +121,13 @@ export class Planner {
           const hosts = facts?.hosts.get(site.name)
           return hosts === undefined ? [] : { name: site.name, hosts }
         })
+        const inUse =
+          typeof own === 'string' ? [] : facts!.checked.map(one => addressesInUse(one, own.healthy))
         return {
           name,
           own,
           sites: shown,
-          fingerprint: `${facts?.fingerprint} ${shown.map(site => site.name)}`,
+          fingerprint: `${facts?.fingerprint} ${shown.map(site => site.name)} ${inUse.join(' ')}`,
         }
       }),
     }
@@ -179,21 +186,28 @@ export class Planner {
   }
 }
 
+function obstacleAt(host: string, zones: readonly ZoneFacts[]): string | undefined {
+  // A wildcard may be an alias of another host, and a wildcard certificate needs the key of the zone.
+  if (!v.is(domainName, host)) return `a partner cannot get a certificate for ${host}`
+  const use = zones.find(({ otherUses }) => otherUses.has(host))?.otherUses.get(host)
+  return use && `its host ${host} ${use}`
+}
+
 const knownFacts = new WeakMap<LogSource, ZoneFacts>()
 
 function factsOf({ source, log }: OwnZone): ZoneFacts {
   const known = knownFacts.get(source)
   if (known !== undefined) return known
-  const exchanges = log.recordSets().flatMap(({ type, entries }) => (type === 'MX' ? entries : []))
-  const mailHosts = new Set(exchanges.map(({ data }) => data.split(' ').at(-1)!.toLowerCase()))
+  const otherUses = new Map<string, string>()
+  for (const { type, entries } of log.recordSets()) {
+    if (type !== 'MX' && type !== 'SRV') continue
+    const use = type === 'MX' ? 'also receives mail' : 'is the target of an SRV record'
+    for (const { data } of entries) otherUses.set(data.split(' ').at(-1)!.slice(0, -1).toLowerCase(), use)
+  }
   const hosts = new Map<string, string[]>()
-  const obstacles = new Map<string, string>()
   for (const [name, site] of source.hosts?.sites ?? []) {
     const host = nameText(name).slice(0, -1).toLowerCase()
     hosts.set(site, [...(hosts.get(site) ?? []), host])
-    // A wildcard may be an alias of another host, and a wildcard certificate needs the key of the zone.
-    if (!v.is(domainName, host)) obstacles.set(site, `a partner cannot get a certificate for ${host}`)
-    if (mailHosts.has(`${host}.`)) obstacles.set(site, `its host ${host} also receives mail`)
   }
   const { around, keys } = source
   // A publication changes a zone only through a DNSLink record.
@@ -202,7 +216,7 @@ function factsOf({ source, log }: OwnZone): ZoneFacts {
     around.unlinked?.includes(site) ? !cid : cid,
   ])
   const fingerprint = hash('sha256', JSON.stringify([log.digest, keys.length, { ...around, sites }]))
-  const facts = { hosts, obstacles, fingerprint }
+  const facts = { hosts, otherUses, checked: checkedHosts(source), fingerprint }
   knownFacts.set(source, facts)
   return facts
 }

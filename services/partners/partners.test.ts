@@ -110,6 +110,8 @@ describe('while both teams are healthy', () => {
     ])
     owner.nameServers = [`a.ns.${host.suffix}`]
     assert.deepEqual((await owner.listed('owner'))!.registrar, [])
+    assert.ok(owner.partners.owning.isPartnerServer(domain, `a.ns.${host.suffix}`))
+    assert.ok(!owner.partners.owning.isPartnerServer('example.org', `a.ns.${host.suffix}`))
     const { name, state, used } = (await host.listed('host'))!
     assert.deepEqual([name, state, used!.diskBytes > 0], [owner.suffix, 'current', true])
   })
@@ -123,6 +125,24 @@ describe('while both teams are healthy', () => {
     assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', host.address])
     assert.equal(host.addressesOf(`new.${domain}`), '198.51.100.7')
     assert.ok(!host.store.blocks.has(first))
+  })
+
+  test('a record with a health check fails over at the host too', async () => {
+    const { world, owner, host } = await partnered()
+    const [usual, backup] = ['198.51.100.1', '198.51.100.2']
+    owner.log = await edited(owner.log!, draft => {
+      draft.add('api', 'A', { ttlS: 60, data: usual, check: 'tcp:80' })
+      draft.add('api', 'A', { ttlS: 60, data: backup, isBackup: true })
+    })
+    await world.pass(3)
+    assert.equal(host.addressesOf(`api.${domain}`), usual)
+    owner.failing.add(usual)
+    await world.pass(3)
+    assert.equal(host.addressesOf(`api.${domain}`), backup)
+    requireValid(host, `api.${domain}`, types.A, world.date())
+    owner.failing.clear()
+    await world.pass(3)
+    assert.equal(host.addressesOf(`api.${domain}`), usual)
   })
 
   test('the host gets no key, no protected page, and no signed address for it', async () => {
@@ -161,6 +181,7 @@ describe('while both teams are healthy', () => {
   for (const [record, reason] of [
     ['* CNAME example.com.', /cannot get a certificate/],
     ['lists MX 10 example.com.', /also receives mail/],
+    ['_xmpp-client._tcp SRV 0 0 5222 example.com.', /SRV record/],
   ] as const)
     test(`a site is not mirrored beside ${record}`, async () => {
       const { owner, host } = await partnered({ records: [record] })
@@ -349,6 +370,47 @@ describe('a site that stops being static', () => {
   })
 })
 
+describe('the owner does not trust the host', () => {
+  test('a site is not named before it is known to be static', async () => {
+    const { world, owner, host } = await partnered()
+    const root = await owner.publish('blog', { 'index.html': 'unread', '_functions.json': '{}' })
+    owner.store.blocks.delete(root)
+    await world.pass(10)
+    assert.ok(!host.received.join().includes('"name":"blog"'))
+  })
+
+  test('it cannot find the names of sites by claiming to hold them', async () => {
+    const { world, owner, host } = await partnered()
+    const root = await owner.publish('unannounced', page('soon'))
+    const claimed = { name: 'unannounced', held: { root, note: '', at: 0 } }
+    host.misreport = holdings => ({ ...holdings, sites: [...holdings.sites, claimed] })
+    owner.hasZone = false
+    await world.pass(60)
+    assert.ok(!host.received.join().includes('unannounced'))
+    assert.equal(await textAt(host), 'first')
+    assert.match(`${owner.problems}`, /does not serve this zone/)
+  })
+
+  test('one that denies its copies gets each zone twice a minute, and is a problem', async () => {
+    const { world, owner, host } = await partnered()
+    host.misreport = holdings => ({ ...holdings, zones: [{ name: domain }], sites: [{ name: 'shop' }] })
+    host.received.length = 0
+    await world.pass(120)
+    assert.ok(host.received.filter(json => json.includes('"records"')).length <= 5)
+    assert.match(`${owner.problems}`, /site shop is not current/)
+  })
+
+  test('its list of edges changes once a minute at most', async () => {
+    const { world, host } = await partnered()
+    let httpPort = 1000
+    host.misreport = holdings => ({ ...holdings, edges: [{ ...holdings.edges[0]!, httpPort: httpPort++ }] })
+    host.received.length = 0
+    await world.pass(50)
+    // The owner asks each new edge what it has, without an offer.
+    assert.equal(host.received.filter(json => json === '{}').length, 1)
+  })
+})
+
 describe('the host keeps control', () => {
   test('no owner gets a name that the host or another owner has, or one above or below it', async () => {
     const { world, host } = await partnered()
@@ -449,6 +511,17 @@ describe('removal', () => {
         [undefined, undefined, []],
       )
     })
+
+  test('stops waiting for a host that is gone for good', async () => {
+    const { world, owner, host } = await partnered()
+    await host.stop()
+    await owner.call(partnerApi.remove, { body: { partner: host.suffix } })
+    await world.pass(3)
+    assert.equal(owner.problems.length, 1)
+    world.skip(16 * dayMs)
+    await world.pass(3)
+    assert.deepEqual([await owner.listed('owner'), owner.problems], [undefined, []])
+  })
 
   test('reaches a host that was away', async () => {
     const { world, owner, host } = await partnered()

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
-import { type Partner, partnerApi } from '../../base/api/partners.ts'
+import { type Holdings, type Partner, partnerApi } from '../../base/api/partners.ts'
 import type { JsonRoute } from '../../base/api/response.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -96,6 +96,8 @@ export class Team {
   /** By label. */
   readonly roots = new Map<string, string>()
   readonly withRules = new Set<string>()
+  /** Addresses that fail their health checks. */
+  readonly failing = new Set<string>()
   readonly store = new TestStore(root => [...this.roots.values(), ...this.table.roots].includes(root))
   /** What other teams have sent to this one. */
   readonly received: string[] = []
@@ -106,10 +108,14 @@ export class Team {
   problems: string[] = []
   partners!: Partners
   isReady = true
+  /** Whether its edge can build the zone. */
+  hasZone = true
   /** Whether other teams reach its edge. */
   isReachable = true
   /** Changes the pages that its edge serves. */
   alter = (text: string): string => text
+  /** Changes what its edge tells an owner of the copies. */
+  misreport = (holdings: Holdings): Holdings => holdings
   readonly #world: World
   readonly #number: number
   #routes: Routes | undefined
@@ -247,7 +253,12 @@ export class Team {
           signal: new AbortController().signal,
         })
         if ('stream' in result) return { status: 200, body: await buffer(result.stream) }
-        return { status: 200, body: utf8(JSON.stringify('json' in result ? result.json : undefined)) }
+        const answered = 'json' in result ? result.json : undefined
+        const hasHoldings = target === partnerApi.sync.path || target === partnerApi.putZone.path
+        return {
+          status: 200,
+          body: utf8(JSON.stringify(hasHoldings ? this.misreport(answered as Holdings) : answered)),
+        }
       } catch (error) {
         if (!isFault(error)) throw error
         return { status: 400, body: utf8(JSON.stringify({ code: error.code, what: error.message })) }
@@ -267,14 +278,15 @@ export class Team {
     const { sign: _, ...key } = zoneKey
     const keys = log.settings.signing ? [key] : []
     const hosts = new ZoneRecords(log, around, keys.length > 0)
-    return (this.#zone = { log, source: { kind: 'log', log, around, hosts, keys } })
+    const healthy: OwnZone['healthy'] = servers => servers.filter(({ address }) => !this.failing.has(address))
+    return (this.#zone = { log, healthy, source: { kind: 'log', log, around, hosts, keys } })
   }
 
   #own(): OwnContent {
     return {
       isReady: () => this.isReady,
       domains: () => (this.log ? [domain] : []),
-      zoneOf: name => (name === domain && this.#zoneOf()) || 'released',
+      zoneOf: name => (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
       nameServersOf: () => this.nameServers,

@@ -102,6 +102,7 @@ export class ZoneSender {
       copyZone(own.source, {
         edge: { ipv4: edge.address, ipv6: edge.ipv6 || undefined, httpsPort },
         sites,
+        healthy: own.healthy,
         signer: this.#signerOf(name, own),
         nowS: Math.floor(host.date() / 1000),
       }),

@@ -173,7 +173,9 @@ function InviteButton() {
 
 /** With `partner`, it changes the domains of that one. */
 function AddButton({ partner }: { readonly partner?: Partner }) {
-  const domains = partner?.copies.filter(({ kind }) => kind === 'zone').map(({ name }) => name)
+  const domains = partner?.copies
+    .filter(({ kind, state }) => kind === 'zone' && state !== 'excluded')
+    .map(({ name }) => name)
   const partnerIn = ({ invitation = '' }: FormValues): string => partner?.id ?? invitation
   return (
     <OperationButton
