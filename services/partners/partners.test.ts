@@ -370,6 +370,39 @@ describe('a site that stops being static', () => {
   })
 })
 
+describe('an owner with two edges', () => {
+  async function withTwoEdges() {
+    const { world, owner, host } = await partnered()
+    const second = await world.add(owner)
+    second.log = owner.log
+    await second.publish('shop', page('first'))
+    await world.pass(20)
+    const isFirstInCharge = await owner.listed('owner').then(Boolean, () => false)
+    return { world, host, leader: isFirstInCharge ? owner : second, other: isFirstInCharge ? second : owner }
+  }
+
+  test('goes on without the edge in charge, and takes no copy for a newer one', async () => {
+    const { world, host, leader, other } = await withTwoEdges()
+    for (const edge of [leader, other]) await edge.publish('shop', page('second'))
+    await world.pass(10)
+    await leader.stop()
+    await other.publish('shop', page('third'))
+    await world.pass(15)
+    assert.deepEqual([await textAt(host), host.addressesOf(domain), host.news], ['third', host.address, []])
+    assert.equal((await other.listed('owner'))!.state, 'current')
+  })
+
+  test('keeps a site withdrawn when the other edge takes over', async () => {
+    const { world, host, leader, other } = await withTwoEdges()
+    assert.deepEqual(await other.partners.owning.withdraw('shop', other.roots.get('shop')), [])
+    assert.equal(await other.partners.owning.withdraw('shop'), undefined)
+    assert.deepEqual(await leader.partners.owning.withdraw('shop'), [])
+    await leader.stop()
+    await world.pass(30)
+    assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['status 421', other.address])
+  })
+})
+
 describe('the owner does not trust the host', () => {
   test('a site is not named before it is known to be static', async () => {
     const { world, owner, host } = await partnered()

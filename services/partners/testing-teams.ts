@@ -90,7 +90,7 @@ class TestStore implements CopyStore {
 }
 
 export class Team {
-  readonly network = new TestNetwork()
+  readonly network: TestNetwork
   readonly address: string
   readonly suffix: string
   /** By label. */
@@ -121,11 +121,13 @@ export class Team {
   #routes: Routes | undefined
   #zone: OwnZone | undefined
 
-  constructor(world: World, number: number) {
+  /** With `sibling`, it is a further edge of that team, with content of its own. */
+  constructor(world: World, number: number, sibling?: Team) {
+    this.network = sibling?.network ?? new TestNetwork()
     this.#world = world
     this.#number = number
     this.address = `192.0.2.${number}`
-    this.suffix = `cdn.team${number}.org`
+    this.suffix = sibling?.suffix ?? `cdn.team${number}.org`
     this.network.trustsEdges = true
   }
 
@@ -303,8 +305,8 @@ export class World {
     return epoch + this.#passedMs
   }
 
-  async add(): Promise<Team> {
-    const team = new Team(this, this.teams.length + 1)
+  async add(sibling?: Team): Promise<Team> {
+    const team = new Team(this, this.teams.length + 1, sibling)
     this.teams.push(team)
     await team.start()
     return team
@@ -318,7 +320,7 @@ export class World {
   async pass(seconds: number): Promise<void> {
     for (let step = 0; step < 2 * seconds; step++) {
       this.#passedMs += 500
-      for (const { network } of this.teams) await network.pass(500, 250)
+      for (const network of new Set(this.teams.map(team => team.network))) await network.pass(500, 250)
     }
   }
 }
