@@ -113,7 +113,8 @@ test('a replica answers from the copy of a partner as the main thread does', asy
   const source = { kind: 'log', log, around, keys: [key], hosts: undefined } as const
   const sites = [{ name: 'shop', hosts: ['example.com'] }]
   const terms = { edge: { ipv4: '192.0.2.99' }, sites, signer: createCopySigner(source), nowS: nowS() }
-  const copy = { name: 'example.com', ...(await runInSlices(copyZone(source, terms))) }
+  const copying = copyZone(source, { ...terms, healthy: servers => servers })
+  const copy = { name: 'example.com', ...(await runInSlices(copying)) }
   const follow = follower()
   for (const isAlone of [false, true]) {
     const held = copySource(await runInSlices(packCopy(copy)), isAlone ? ['shop'] : [], isAlone)
