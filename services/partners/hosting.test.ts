@@ -51,7 +51,11 @@ async function invited() {
   await owner.publish('shop', { 'index.html': 'first' })
   const quota = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
   const { invitation } = await host.call(partnerApi.invite, { body: { quota } })
-  return { world, owner, host, add: () => owner.call(partnerApi.add, { body: { partner: invitation } }) }
+  const body = {
+    partner: invitation,
+    webhook: { url: 'https://ntfy.example/alarm', format: 'ntfy' },
+  } as const
+  return { world, owner, host, add: () => owner.call(partnerApi.add, { body }) }
 }
 
 /** Returns records whose names have 100 labels below the domain. */
@@ -140,6 +144,27 @@ test('a host changes the addresses that it names without packing the zone again'
   await world.pass(30)
   assert.equal(host.addressesOf(domain), owner.address)
   assert.equal(packed(), before)
+})
+
+test('two edges of a host each name themselves, share the quota, and call the webhook once', async () => {
+  const { world, owner, host, add } = await invited()
+  const edges = [host, await world.add(host)]
+  const addresses = () => edges.map(edge => edge.addressesOf(domain))
+  await add()
+  await world.pass(90)
+  await owner.stop()
+  await world.pass(60)
+  assert.deepEqual(
+    addresses(),
+    edges.map(({ address }) => address),
+  )
+  assert.deepEqual(
+    edges.flatMap(({ news }) => news),
+    [{ owner: owner.suffix, isDown: true }],
+  )
+  for (const { partners, table } of edges) partners.hosting.countTraffic(table.labelOf(domain)!, 600_000)
+  await world.pass(35)
+  assert.deepEqual(addresses(), [owner.address, owner.address])
 })
 
 test('only an edge without a public address contacts its private network for a partner', () => {
