@@ -16,6 +16,7 @@ export const helperAddress = '50.1.1.3'
 
 type Team = typeof owner | typeof host
 
+const neighbours = [owner.address, host.address, helperAddress].map(address => `${address}/32`).join()
 const clockModule = join(projectRoot, 'test', 'bed', 'shift-clock.mjs')
 
 export class Teams {
@@ -91,8 +92,8 @@ export class Teams {
     return {
       ...launch,
       nodeFlags: ['--import', clockModule],
-      // Both servers share one loopback interface.
-      set: [`admin.port=${adminPort}`],
+      // All servers share one loopback interface, and an edge avoids the addresses of its own machine.
+      set: [`admin.port=${adminPort}`, `origin.privateNetworks=${neighbours}`],
       env: {
         INXT_TEST_CLOCK: join(folder, 'clock'),
         NODE_EXTRA_CA_CERTS: join(folder, 'roots.pem'),
