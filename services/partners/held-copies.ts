@@ -70,6 +70,8 @@ const zonesBytesMax = 64 * 1024 * 1024
 const retryMs = { usual: 10_000, refused: 60_000 }
 /** After a start, the store first has to find its versions again. */
 const startMs = 60_000
+/** How long the previous version of a site stays for downloads that have begun. It is outside the quota. */
+const previousMs = 10 * 60_000
 const denied = 'it is on the deny list of the host'
 const noRoom = 'the host needs its disk for its own sites'
 
@@ -87,6 +89,8 @@ export class HeldCopies {
   readonly #options: CopiesOptions
   readonly #trash: Set<string>
   readonly #attempts = new Map<string, Attempt>()
+  /** By site. These versions are in the trash too, so that a restart deletes them. */
+  readonly #previous = new Map<string, { readonly root: string; readonly untilAt: number }>()
   readonly #startedAt: number
 
   constructor(options: CopiesOptions, saved?: Infer<typeof savedCopies>, zones: readonly HeldZone[] = []) {
@@ -108,6 +112,11 @@ export class HeldCopies {
 
   get isEmpty(): boolean {
     return this.offer === undefined && this.zones.size + this.sites.size + this.#trash.size === 0
+  }
+
+  /** The versions that the store must keep. */
+  get roots(): string[] {
+    return [...this.sites.values(), ...this.#previous.values()].map(({ root }) => root)
   }
 
   get bytes(): number {
@@ -132,14 +141,15 @@ export class HeldCopies {
 
   /** Drops what is no longer offered, and what the host refuses. */
   enforce(): void {
-    const { store, onChange } = this.#options
+    const { host, store, onChange } = this.#options
     for (const name of this.zones.keys()) {
       if (this.offer?.zones.some(zone => zone.name === name) && !this.#zoneRefusal(name)) continue
       this.zones.delete(name)
       onChange('zones')
     }
     const [largest] = [...this.sites.values()].sort((a, b) => b.bytes - a.bytes)
-    const givesWay = this.#trash.size === 0 && store.pinnedShare() > share.droppedAbove ? largest : undefined
+    const needsRoom = store.pinnedShare() > share.droppedAbove
+    const givesWay = needsRoom && this.#trash.size === 0 ? largest : undefined
     for (const site of this.sites.values()) {
       const isOffered = this.offer?.sites.some(({ name }) => name === site.name)
       if (isOffered && site !== givesWay && !store.denies(this.hostsOf(site.name), site.root)) continue
@@ -147,6 +157,8 @@ export class HeldCopies {
       this.#trash.add(site.root)
       onChange('sites')
     }
+    for (const [name, { untilAt }] of this.#previous)
+      if (needsRoom || !this.sites.has(name) || untilAt <= host.clock.now()) this.#previous.delete(name)
     for (const [name, { root }] of this.#attempts)
       if (this.#wantedOf(name)?.root !== root) this.#attempts.delete(name)
   }
@@ -212,6 +224,7 @@ export class HeldCopies {
     for (const root of [...this.#trash]) {
       // A download that was interrupted continues with the blocks that it has.
       if ([...this.#attempts.values()].some(one => one.root === root && one.received.size > 0)) continue
+      if ([...this.#previous.values()].some(one => one.root === root)) continue
       await store.erase(root)
       this.#trash.delete(root)
       onChange('sites')
@@ -231,7 +244,10 @@ export class HeldCopies {
       const wanted = this.#wantedOf(name)
       if (wanted?.root !== root) return
       const former = this.sites.get(name)?.root
-      if (former !== undefined) this.#trash.add(former)
+      if (former !== undefined) {
+        this.#trash.add(former)
+        this.#previous.set(name, { root: former, untilAt: host.clock.now() + previousMs })
+      }
       this.#trash.delete(root)
       this.sites.set(name, { name, ...wanted, at: Math.floor(host.date()), bytes })
       this.#attempts.delete(name)

@@ -108,6 +108,27 @@ test('the blocks of a refused site are deleted before the next site arrives', as
   assert.deepEqual(counts, [1, 2, 1, 2, 1, 2])
 })
 
+test('a replaced version stays for running downloads, but not after its site has left', async () => {
+  const { world, owner, host, add } = await invited()
+  await add()
+  const versions = () => [...host.table.roots].sort()
+  await world.pass(15)
+  const first = owner.roots.get('shop')!
+  const second = await owner.publish('shop', { 'index.html': 'second' })
+  await world.pass(15)
+  assert.deepEqual(versions(), [first, second].sort())
+  assert.equal(host.store.blocks.size, 4)
+  await world.pass(600)
+  assert.deepEqual(versions(), [second])
+  assert.equal(host.store.blocks.size, 2)
+  await owner.publish('shop', { 'index.html': 'third' })
+  await world.pass(15)
+  await owner.publish('shop', { '_functions.json': '{}' })
+  await world.pass(15)
+  assert.deepEqual(versions(), [])
+  assert.equal(host.store.blocks.size, 0)
+})
+
 test('a used invitation cannot rename the partner', async () => {
   const { host, owner, accept } = await hostOfStranger()
   await accept('bank.example')

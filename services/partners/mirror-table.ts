@@ -49,8 +49,7 @@ export class MirrorTable {
     this.#onRoots.push(action)
   }
 
-  #setRoots(held: readonly { readonly root: string }[]): void {
-    const roots = held.map(({ root }) => root)
+  #setRoots(roots: readonly string[]): void {
     if (`${roots}` === `${this.roots}`) return
     this.roots = roots
     for (const action of this.#onRoots) action()
@@ -85,6 +84,6 @@ export class MirrorTable {
       this.#labels = new Map([...domains.values()].flatMap(own => [...own]))
       for (const action of this.#onSites) action(labels)
     }
-    this.#setRoots([...mirrors.values()].flatMap(({ copies }) => [...copies.sites.values()]))
+    this.#setRoots([...mirrors.values()].flatMap(({ copies }) => copies.roots))
   }
 }

@@ -124,6 +124,7 @@ describe('while both teams are healthy', () => {
     await world.pass(15)
     assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', host.address])
     assert.equal(host.addressesOf(`new.${domain}`), '198.51.100.7')
+    await world.pass(600)
     assert.ok(!host.store.blocks.has(first))
   })
 
