@@ -7,6 +7,7 @@ import { execFile } from 'node:child_process'
 import { open, readdir } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import { mapConcurrently } from '../concurrency/map-concurrently.ts'
 import { syncFolder } from './file.ts'
 import { thisPlatform } from './platform.ts'
 import type { Shell } from './shell.ts'
@@ -57,9 +58,5 @@ function unlessDeleted(error: NodeJS.ErrnoException): void {
 }
 
 async function inThreads(paths: readonly string[], flush: (path: string) => Promise<void>): Promise<void> {
-  const waiting = [...paths]
-  const work = async (): Promise<void> => {
-    while (waiting.length > 0) await flush(waiting.pop()!).catch(unlessDeleted)
-  }
-  await Promise.all(Array.from({ length: threadsMax }, work))
+  await mapConcurrently(paths.toReversed(), threadsMax, path => flush(path).catch(unlessDeleted))
 }
