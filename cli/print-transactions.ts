@@ -12,17 +12,15 @@ export interface PrintOptions {
   readonly print?: boolean | undefined
   /** Address to act for, instead of the wallet's. */
   readonly account?: string | undefined
-  /** Wallet of the dashboard's visitor. Not settable from the command line. */
-  readonly openWallet?: OpenWallet | undefined
 }
 
 /** Returns undefined for the wallet file. The wallet in `walletFile` is opened only to sign a text. */
 export function printingWallet(
-  { print, account, openWallet }: PrintOptions,
+  { print, account }: PrintOptions,
   walletFile: string,
   passphrase: (walletFile: string) => Promise<string>,
 ): OpenWallet | undefined {
-  if (!print && account === undefined) return openWallet
+  if (!print && account === undefined) return undefined
   return async (rpc, chainId) => {
     const [{ createPrintingWallet }, { createWallet }, files, { requireAddress }] = await Promise.all([
       import('../registry-contract/io/wallet/printing-wallet.ts'),

@@ -3,32 +3,11 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { relative, sep } from 'node:path'
 import { Fault } from '../base/fault.ts'
-import { readOptionalText } from '../base/io/file.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
 import type { BuildTarget, Project } from '../client/project/project.ts'
-import { type ProjectFile, parseProject, projectFileName } from '../client/project/project-file.ts'
-import { requireNotReserved } from '../client/publish/reserved-labels.ts'
-import { normalizeLabel } from '../registry-contract/names/normalize-label.ts'
+import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
+import { readProject } from '../client/project/read-project.ts'
 import { printBuildNote } from './build-note.ts'
-
-/** Returns an empty project if there is no file. Faults: config/invalid, config/unreadable. */
-export async function readProject(): Promise<ProjectFile> {
-  const text = await readOptionalText(projectFileName)
-  return text === undefined ? {} : parseProject(text, projectFileName)
-}
-
-/** The label of a site that was typed, or that of the project. Faults: name/*, input/invalid. */
-export async function siteLabel(typed: string | undefined): Promise<string> {
-  const name = typed ?? (await readProject()).name
-  if (name === undefined) {
-    throw new Fault('input/invalid', 'the name of the site is missing', {
-      hint: `Specify it, or write it into ${projectFileName} with \`inxt init\`.`,
-    })
-  }
-  const { label } = await normalizeLabel(name)
-  requireNotReserved(label)
-  return label
-}
 
 export interface OpenedProject {
   readonly file: ProjectFile

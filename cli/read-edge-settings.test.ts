@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLog } from '../base/io/log.ts'
+import { edgeSettings } from '../client/server/edge-settings.ts'
 import { mib } from '../config/setting-definition.ts'
 import { noteEarlierRelease } from '../daemon/earlier-releases/note-data-folder.ts'
-import { markFolder } from '../daemon/io/folder-format.ts'
-import { edgeSettings } from './read-edge-settings.ts'
+import { markFolder } from '../services/io/folder-format.ts'
 
 const folders = [
   ['a new edge', undefined, 2 * mib],

@@ -1,16 +1,10 @@
 // Turns the options of a command into the request that an operation of `client/` takes.
 
+import { findEdges, findNetwork, walletFileOf } from '../client/io/find-network.ts'
 import type { Network } from '../client/network-profile.ts'
 import type { SignedRequest } from '../client/signed-request.ts'
 import { askerFor, type ConsentOptions, confirmCost } from './cost-confirmation.ts'
-import {
-  type AccountOptions,
-  findEdges,
-  findNetwork,
-  noteEarlier,
-  promptFor,
-  walletFileOf,
-} from './open-chain.ts'
+import { type AccountOptions, noteEarlier, promptFor } from './open-chain.ts'
 import { printingWallet } from './print-transactions.ts'
 import { noticeTerminal, printWarning, resultTerminal } from './terminal.ts'
 

@@ -1,14 +1,13 @@
 // What every part of an edge receives: settings, data folder, log, counters, and the stack that closes what was
 // opened.
 
-import { Fault } from '../base/fault.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
 import type { ThreadMeters } from '../base/io/threads/thread-meter.ts'
-import { isIpAddress } from '../base/ip-address.ts'
 import type { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Settings } from '../config/all-settings.ts'
+import { listenAddresses } from '../config/listen-addresses.ts'
 import type { UsageStore } from './usage/io/usage-store.ts'
 
 export interface EdgeContext {
@@ -48,24 +47,6 @@ export async function collectMeters(
   waitMs?: number,
 ): Promise<boolean> {
   return (await Promise.all(threadMeters.map(threads => threads.collect(waitMs)))).every(Boolean)
-}
-
-/** Returns the addresses that the edge announces to clients: IPv4, and IPv6 if the operator set one. */
-export function addressesOf(settings: Settings): readonly [string, ...string[]] {
-  const [ipv4, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
-  return ipv6 === '' ? [ipv4] : [ipv4, ipv6]
-}
-
-/**
- * Where the edge listens. Behind address translation these differ from the addresses that it announces. Throws Fault
- * `config/invalid`.
- */
-export function listenAddresses(settings: Settings): readonly string[] {
-  if (settings['edge.listen'] === '') return addressesOf(settings)
-  const addresses = settings['edge.listen'].split(',')
-  const invalid = addresses.find(address => !isIpAddress(address))
-  if (invalid === undefined) return addresses
-  throw new Fault('config/invalid', `edge.listen: ${invalid} is not an IP address`)
 }
 
 /** Returns the IPv4 address where the edge listens for other edges. */

@@ -10,8 +10,8 @@ const entry = 'cli/main.ts'
 /** Sources that a command imports dynamically on its way to an edge. */
 const connecting = [
   entry,
-  'cli/known-edges.ts',
   'client/io/follow-network.ts',
+  'client/io/known-edges.ts',
   'client/keys/network-of-key.ts',
   'client/wallet/chain-access.ts',
   'registry-contract/io/wallet/key-signer.ts',

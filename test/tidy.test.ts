@@ -48,6 +48,7 @@ const mayImport: Record<string, readonly string[]> = {
     'content',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
+    'edge/rules/query-matcher.ts',
     'edge/rules/stored-rule.ts',
     'edge/sites',
     'overlay',
@@ -62,7 +63,7 @@ const mayImport: Record<string, readonly string[]> = {
   cli: [...parts, 'daemon', 'local-resolver', 'client', 'dashboard/server'],
   'dashboard/overviews': [...parts, 'client'],
   'dashboard/page': ['base', 'client', 'dashboard/overviews'],
-  'dashboard/server': [...parts, 'daemon', 'client', 'cli', 'dashboard/overviews'],
+  'dashboard/server': [...parts, 'daemon', 'client', 'dashboard/overviews'],
 }
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */

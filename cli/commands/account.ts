@@ -19,11 +19,11 @@ import {
 import { requireAmount, timeText } from '../../client/payments/owner-account.ts'
 import type { Review } from '../../client/payments/review-edges.ts'
 import type { AccountRequest } from '../../client/payments/send-changes.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { fundedUntil } from '../../registry-contract/payments/funds.ts'
 import { parsePrices, pricesText, pricesToJson } from '../../registry-contract/payments/prices.ts'
 import type { SendingOptions } from '../cost-confirmation.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, resultTerminal } from '../terminal.ts'
 

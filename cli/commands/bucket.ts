@@ -5,6 +5,7 @@ import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { putBytesMax } from '../../base/api/objects.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import {
   deleteObject,
   downloadObject,
@@ -16,7 +17,6 @@ import {
 } from '../../client/site-data.ts'
 import { atMost } from '../../edge/semantics/body.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { timeText } from './publication-options.ts'

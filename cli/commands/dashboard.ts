@@ -5,13 +5,14 @@ import { withoutFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { requireRoots } from '../../client/domains/domain-lookup.ts'
 import { endpointsForOthers } from '../../client/endpoints-for-others.ts'
+import { findEdges, type NetworkOptions } from '../../client/io/find-network.ts'
 import { addressesOf } from '../../client/network-profile.ts'
+import { edgeSettings } from '../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../client/server/usual-paths.ts'
 import { shutdownSignal } from '../../daemon/io/shutdown-signal.ts'
 import { startDashboard } from '../../dashboard/server/start.ts'
-import { findEdges, type NetworkOptions } from '../open-chain.ts'
-import { edgeSettings } from '../read-edge-settings.ts'
+import { promptFor } from '../open-chain.ts'
 import { createTerminal, printWarning } from '../terminal.ts'
-import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DashboardCommandOptions extends NetworkOptions {
   listen: string
@@ -35,6 +36,7 @@ export async function dashboard(options: DashboardCommandOptions): Promise<void>
   const own = await edgeOfMachine(options, network.suffix)
   const server = await startDashboard(at, () => findEdges(options), {
     ...options,
+    askPassphrase: promptFor(options),
     signInCode,
     roots: options.roots ?? own?.roots,
     servers: own ? [own] : [],
@@ -50,5 +52,6 @@ async function edgeOfMachine({ data }: NetworkOptions, suffix: string) {
   const options = withUsualPaths({ ...(data !== undefined && { data }), preset: 'internet', set: [] })
   const { settings } = (await edgeSettings(options).catch(withoutFault)) ?? {}
   if (settings?.['edge.suffix'] !== suffix) return undefined
-  return { address: settings['edge.address'], options, roots: settings['domains.roots'] }
+  const check = async () => (await import('./edge/check-server.ts')).checkServer(options)
+  return { address: settings['edge.address'], options, check, roots: settings['domains.roots'] }
 }

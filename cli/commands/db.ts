@@ -19,11 +19,11 @@ import {
 import { listRestorePoints, pointText, restoreDatabase } from '../../client/databases/restore-database.ts'
 import { SiteDatabase } from '../../client/databases/site-database.ts'
 import { readSql, writeSql } from '../../client/databases/sql-files.ts'
+import { readProject, siteLabel } from '../../client/project/read-project.ts'
 import { readWrangler } from '../../client/project/wrangler-config.ts'
 import { databaseOptionsOf } from '../../client/project/wrangler-databases.ts'
 import { withDatabases } from '../../client/site-data.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { readProject, siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 

@@ -1,9 +1,9 @@
 // `inxt deny`: the rules by which the operator of an edge refuses content.
 
 import { addDenyRule, listDenyRules, removeDenyRule } from '../../client/deny-rules.ts'
-import { type EdgeOptions, edgeSettings } from '../read-edge-settings.ts'
+import { type EdgeOptions, edgeSettings } from '../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../client/server/usual-paths.ts'
 import { createTerminal, printJson } from '../terminal.ts'
-import { withUsualPaths } from './edge/settings-file.ts'
 
 type DenyOptions = EdgeOptions & { readonly json: boolean }
 

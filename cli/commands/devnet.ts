@@ -12,6 +12,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { lockFolder } from '../../base/io/folder-lock.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
+import { devnetFolder } from '../../client/io/find-network.ts'
 import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network-profile.ts'
 import { startDashboard } from '../../dashboard/server/start.ts'
@@ -40,7 +41,6 @@ import { registerEdges } from '../devnet/register-edges.ts'
 import { startDevnetResolver } from '../devnet/resolver.ts'
 import { printGuide, type RunningDevnet } from '../devnet/summary.ts'
 import { awaitMembership } from '../devnet/wait-ready.ts'
-import { devnetFolder } from '../open-chain.ts'
 import { createTerminal, type Terminal } from '../terminal.ts'
 
 const suffix = 'inxt'
@@ -154,10 +154,11 @@ class DevnetStart {
     const plan = this.#plan
     const at = { address: plan.resolverAddress, port: dashboardPort }
     try {
-      const servers = plan.members.map(({ address, folder: data, configFile: config }) => ({
-        address,
-        options: { data, config, preset: 'devnet', set: [] },
-      }))
+      const servers = plan.members.map(({ address, folder: data, configFile: config }) => {
+        const options = { data, config, preset: 'devnet', set: [] }
+        const check = async () => (await import('./edge/check-server.ts')).checkServer(options)
+        return { address, options, check }
+      })
       const server = await startDashboard(at, async () => network, { data: plan.data, servers })
       this.#stack.defer(() => server.close(0))
       return `http://${at.address}:${server.port}/`

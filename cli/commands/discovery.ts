@@ -8,6 +8,7 @@ import { openMachineKey } from '../../client/discovery/machine-key.ts'
 import { admitKey } from '../../client/discovery/owner-permission.ts'
 import { networkOf } from '../../client/discovery/registration-steps.ts'
 import { serviceFolder } from '../../client/discovery/settings-folder.ts'
+import { findEdges } from '../../client/io/find-network.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { domainPrefix } from '../../overlay/records/dns-sd-registration.ts'
@@ -17,7 +18,6 @@ import {
   proxyFileName,
   readProxyDomains,
 } from '../../services/discovery/io/discovery-proxy.ts'
-import { findEdges } from '../open-chain.ts'
 import { createTerminal, printJson, quiet } from '../terminal.ts'
 import { type PublishingOptions, sessionOptions } from './publication-options.ts'
 

@@ -2,15 +2,16 @@
 
 import { Fault } from '../../base/fault.ts'
 import { type Diagnosis, diagnoseFrom } from '../../client/checks/diagnose.ts'
+import { openForChecks } from '../../client/checks/open-for-checks.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
+import type { EdgeOptions } from '../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../client/server/usual-paths.ts'
+import { promptFor } from '../open-chain.ts'
 import { printChecks, printVerdict } from '../print-checks.ts'
-import { siteLabel } from '../project.ts'
-import type { EdgeOptions } from '../read-edge-settings.ts'
 import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson } from '../terminal.ts'
-import { openForChecks } from '../viewpoint.ts'
 import { checkServer } from './edge/check-server.ts'
-import { withUsualPaths } from './edge/settings-file.ts'
 
 interface DoctorOptions extends EdgeOptions {
   json: boolean
@@ -42,5 +43,8 @@ async function diagnosisFor(site: string | undefined, options: DoctorOptions): P
   }
   const name = site?.includes('.') ? site : site && (await siteLabel(site))
   await using stack = new AsyncDisposableStack()
-  return await diagnoseFrom(await openForChecks(options, stack), name)
+  return await diagnoseFrom(
+    await openForChecks({ ...options, askPassphrase: promptFor(options) }, stack),
+    name,
+  )
 }

@@ -9,20 +9,27 @@ import {
   readEarnings,
 } from '../../client/payments/earnings.ts'
 import { timeText } from '../../client/payments/owner-account.ts'
+import { type EdgeOptions, edgeAccount, edgeSettings } from '../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../client/server/usual-paths.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { type EdgeOptions, edgeAccount, edgeSettings } from '../read-edge-settings.ts'
+import type { PrintOptions } from '../print-transactions.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, noticeTerminal, printJson, type Terminal } from '../terminal.ts'
-import { withUsualPaths } from './edge/settings-file.ts'
 
-type EarningsOptions = EdgeOptions & { json: boolean; bonus?: boolean }
+type EarningsOptions = EdgeOptions & PrintOptions & { json: boolean; bonus?: boolean }
 
 async function earningsRequest(options: EarningsOptions & { yes?: boolean }): Promise<EarningsRequest> {
   const { data, settings } = await edgeSettings(withUsualPaths(options))
   const { json, yes = false, bonus: hasBonus } = options
   return {
-    ...(await chainRequestFor({ ...edgeAccount(data, settings, options), json, yes })),
+    ...(await chainRequestFor({
+      ...edgeAccount(data, settings),
+      print: options.print,
+      account: options.account,
+      json,
+      yes,
+    })),
     data,
     hasBonus,
   }

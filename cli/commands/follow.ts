@@ -2,6 +2,8 @@
 
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { findEdges } from '../../client/io/find-network.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import {
   makePinningKey,
   readFollowing,
@@ -14,8 +16,6 @@ import type { EdgeState } from '../../client/publish/follow-source.ts'
 import { sourceText } from '../../client/publish/point-name.ts'
 import { siteUrls } from '../../client/publish/site-urls.ts'
 import { refuseEarly } from '../../client/refuse-early.ts'
-import { findEdges } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
 import { chainRequestFor } from '../request-for.ts'
 import { createTerminal, printJson, quiet, type Terminal } from '../terminal.ts'
 import { type PublishingOptions, printAddresses, sessionOptions } from './publication-options.ts'

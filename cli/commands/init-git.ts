@@ -11,8 +11,8 @@ import {
   projectFileName,
   withProductionBranch,
 } from '../../client/project/project-file.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { planWorkflow, type Workflow } from '../../client/workflows/plan-workflow.ts'
-import { siteLabel } from '../project.ts'
 import { noticeTerminal, printJson, printWarning } from '../terminal.ts'
 
 export interface GitOptions {

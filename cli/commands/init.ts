@@ -8,7 +8,8 @@ import { projectOfOutput } from '../../client/project/find-project.ts'
 import { guessName, labelFor } from '../../client/project/guess-name.ts'
 import { Project } from '../../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../../client/project/project-file.ts'
-import { fromHere, guessProject, placeOf, siteLabel } from '../project.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
+import { fromHere, guessProject, placeOf } from '../project.ts'
 import { createTerminal, noticeTerminal, printJson, printNote } from '../terminal.ts'
 import {
   extendProject,

@@ -4,8 +4,8 @@ import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { listMachines } from '../../client/applications/machines.ts'
 import { durationText } from '../../client/duration-text.ts'
+import { findEdges, type NetworkOptions } from '../../client/io/find-network.ts'
 import { mbitOf } from '../../services/hosting/placement.ts'
-import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 
 interface MachinesOptions extends NetworkOptions {

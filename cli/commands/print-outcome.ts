@@ -7,10 +7,11 @@ import { durationText } from '../../client/duration-text.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { SwitchedVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { ChangeSummary } from '../../client/publish/replaced-version.ts'
+import { browserUrl } from '../../client/publish/site-urls.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { printNote, type Terminal, warnOn } from '../terminal.ts'
 import { printChangedFiles } from './print-file-changes.ts'
-import { browserUrl, type PublishingOptions, printAddresses, servingCount } from './publication-options.ts'
+import { type PublishingOptions, printAddresses, servingCount } from './publication-options.ts'
 
 const pathsLengthMax = 40
 const labelColumns = 8

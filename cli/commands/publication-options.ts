@@ -1,10 +1,11 @@
 // What the commands for publishers share: the options of a publication, and the texts of their results.
 
+import { walletFileOf } from '../../client/io/find-network.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
-import { bestUrl, safestUrls } from '../../client/publish/site-urls.ts'
+import { localUrls, safestUrls } from '../../client/publish/site-urls.ts'
 import { askerAtTerminal, askerFor, confirmCost } from '../cost-confirmation.ts'
-import { type AccountOptions, promptFor, walletFileOf } from '../open-chain.ts'
+import { type AccountOptions, promptFor } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
 import { noticeTerminal, printWarning, type Terminal } from '../terminal.ts'
 
@@ -46,29 +47,10 @@ export function sessionOptions(
   }
 }
 
-/**
- * Browsers do not know the names of a devnet, but find it below `localhost`. Encrypted sites work there without HTTPS,
- * too. Empty for other networks.
- */
-export function localUrls(urls: readonly string[], { suffix, localhostPort }: Network): string[] {
-  if (localhostPort === undefined) return []
-  const local = urls.map(text => {
-    const url = new URL(text)
-    const site = url.hostname.slice(0, -suffix.length)
-    return `http://${site}localhost:${localhostPort}${url.pathname}${url.hash}`
-  })
-  return [...new Set(local)]
-}
-
 export function printAddresses(terminal: Terminal, urls: readonly string[], network: Network): void {
   for (const url of localUrls(urls, network))
     terminal.line(`  ${terminal.paint('cyan', url)}  in a browser of this machine`)
   for (const url of safestUrls(urls)) terminal.line(`  ${terminal.paint('cyan', url)}`)
-}
-
-/** Returns the URL that a browser of this machine can open. */
-export function browserUrl(urls: readonly string[], network: Network): string | undefined {
-  return localUrls(urls, network)[0] ?? bestUrl(safestUrls(urls))
 }
 
 /** Formats a time in the local time zone. */

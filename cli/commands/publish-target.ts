@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { readCheckout } from '../../client/project/git-checkout.ts'
 import { chooseTarget } from '../../client/project/production-branch.ts'
-import { readProject, siteLabel } from '../project.ts'
+import { readProject, siteLabel } from '../../client/project/read-project.ts'
 import { printWarning } from '../terminal.ts'
 import type { PublishOptions } from './site-to-publish.ts'
 

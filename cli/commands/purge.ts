@@ -3,6 +3,8 @@
 import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
 import { durationText } from '../../client/duration-text.ts'
+import { findNetwork } from '../../client/io/find-network.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import {
   makePurgeKey,
   purgeKeyDaysMax,
@@ -11,8 +13,7 @@ import {
   revokePurgeKeys,
 } from '../../client/proxy/purge-site.ts'
 import type { SiteRequest } from '../../client/site-request.ts'
-import { type AccountOptions, findNetwork } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
+import type { AccountOptions } from '../open-chain.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'

@@ -2,9 +2,9 @@
 
 import { Fault } from '../../base/fault.ts'
 import { createRedisAccess, revokeRedisAccess } from '../../client/keys/redis-passwords.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { recoverStore } from '../../client/recover-store.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
 import { chainRequestFor, requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 

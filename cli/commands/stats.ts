@@ -4,6 +4,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { counted } from '../../base/text/counted.ts'
 import { shareText } from '../../base/text/share-text.ts'
 import { requireDays } from '../../client/edge-figures.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import {
   type DayStatistics,
   type Referrer,
@@ -14,7 +15,6 @@ import {
   type TrafficDetails,
 } from '../../client/site-statistics.ts'
 import type { AccountOptions } from '../open-chain.ts'
-import { siteLabel } from '../project.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../terminal.ts'
 import { printCountrySource } from './country-source.ts'

@@ -8,17 +8,18 @@ import { expiryWarning } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { checkNetwork } from '../../client/checks/check-network.ts'
 import { isLeftOut } from '../../client/checks/named-edges.ts'
+import { openForChecks } from '../../client/checks/open-for-checks.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { unsupportedEdges } from '../../client/edge-features.ts'
+import type { NetworkOptions } from '../../client/io/find-network.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import type { EdgeReport } from '../../client/status.ts'
 import { edgeByOption } from '../edge-option.ts'
-import type { NetworkOptions } from '../open-chain.ts'
+import { promptFor } from '../open-chain.ts'
 import { printVerdict } from '../print-checks.ts'
 import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
-import { openForChecks } from '../viewpoint.ts'
 import { printDelegation } from './network/delegation.ts'
 
 interface StatusOptions extends NetworkOptions {
@@ -31,7 +32,7 @@ interface StatusOptions extends NetworkOptions {
 /** Fault config/invalid for an unknown edge. */
 export async function status(options: StatusOptions): Promise<void> {
   await using stack = new AsyncDisposableStack()
-  const opened = await openForChecks(options, stack)
+  const opened = await openForChecks({ ...options, askPassphrase: promptFor(options) }, stack)
   const { network } = opened
   const { checks, reports, delegation } = await checkNetwork(opened)
   const verdict = verdictOf(checks)

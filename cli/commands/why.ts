@@ -3,9 +3,9 @@
 import type { WhyResponse } from '../../base/api/edge.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { explainAnswer } from '../../client/explain-answer.ts'
+import { findEdges, type NetworkOptions } from '../../client/io/find-network.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { edgeByOption } from '../edge-option.ts'
-import { findEdges, type NetworkOptions } from '../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 
 interface WhyOptions extends NetworkOptions {

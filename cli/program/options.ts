@@ -51,7 +51,7 @@ function add(command: Command, group: string, options: readonly (readonly [strin
   return command
 }
 
-/** Adds the options that choose a network. cli/open-chain.ts has the order in which they apply. */
+/** Adds the options that choose a network. client/io/find-network.ts has their precedence. */
 export function onNetwork(command: Command): Command {
   return add(command, networkGroup, [
     ['--network <name>', 'network to use: a name, a profile or a folder (default: INXT_NETWORK)'],

@@ -2,8 +2,8 @@
 
 import { dirname, join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
+import { service } from '../../client/server/usual-paths.ts'
 import { behind, originAddress } from '../../config/web-server.ts'
-import { service } from '../commands/edge/settings-file.ts'
 import { undoing } from './nginx-backup.ts'
 import type { Directive, Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
 import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'

@@ -2,10 +2,11 @@
 
 import { existsSync } from 'node:fs'
 import { Fault } from '../../base/fault.ts'
+import { withUsualPaths } from '../../client/server/usual-paths.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { behind, type WebServer } from '../../config/web-server.ts'
 import { printLine } from '../../daemon/io/stdout.ts'
-import { readSettingsFile, withUsualPaths } from '../commands/edge/settings-file.ts'
+import { readSettingsFile } from '../commands/edge/settings-file.ts'
 import { printJson, printWarning } from '../terminal.ts'
 import { behindCaddy } from './caddy-script.ts'
 import { behindNginx, inFrontOfNginx } from './nginx-scripts.ts'

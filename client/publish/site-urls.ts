@@ -2,7 +2,7 @@
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { linkParameter } from '../../edge/sites/version-hosts.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { Network, NetworkEdge } from '../network-profile.ts'
 
 /** The URLs of a site at these edges, without duplicates and default ports. */
 export function siteUrls(host: string, registered: readonly NetworkEdge[]): string[] {
@@ -23,4 +23,23 @@ export function safestUrls(urls: readonly string[]): readonly string[] {
 /** Prefers HTTPS at the usual port. */
 export function bestUrl(urls: readonly string[]): string | undefined {
   return urls.find(url => /^https:\/\/[^:]+\/([?#]|$)/.test(url)) ?? urls[0]
+}
+
+/**
+ * Browsers do not know the names of a devnet, but find it below `localhost`. Encrypted sites work there without HTTPS,
+ * too. Empty for other networks.
+ */
+export function localUrls(urls: readonly string[], { suffix, localhostPort }: Network): string[] {
+  if (localhostPort === undefined) return []
+  const local = urls.map(text => {
+    const url = new URL(text)
+    const site = url.hostname.slice(0, -suffix.length)
+    return `http://${site}localhost:${localhostPort}${url.pathname}${url.hash}`
+  })
+  return [...new Set(local)]
+}
+
+/** Returns the URL that a browser of this machine can open. */
+export function browserUrl(urls: readonly string[], network: Network): string | undefined {
+  return localUrls(urls, network)[0] ?? bestUrl(safestUrls(urls))
 }

@@ -3,7 +3,7 @@
 import { type EdgeStatus, probePath } from '../../base/api/edge.ts'
 import { ProbeClient } from '../../client/checks/probe-client.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { ownEndpoint } from '../own-edge.ts'
+import { ownEndpoint } from '../../config/listen-addresses.ts'
 
 /** Returns what keeps visitors away. A network has no certificate before its delegation, which is no fault. */
 export async function findVisitorProblem(

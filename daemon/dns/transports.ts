@@ -7,6 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Listener } from '../../base/io/listen.ts'
 import { listenOnAll } from '../../base/io/wildcard-listeners.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { listenAddresses } from '../../config/listen-addresses.ts'
 import { type ServeTcpOptions, serveTcp } from '../../resolver/io/tcp.ts'
 import { type ServeTlsOptions, serveTls, type TlsListener } from '../../resolver/io/tls.ts'
 import { serveUdp } from '../../resolver/io/udp.ts'
@@ -15,7 +16,7 @@ import {
   followCertificate,
   readCertificate,
 } from '../certificates/certificate-files.ts'
-import { type EdgeContext, listenAddresses } from '../edge-context.ts'
+import type { EdgeContext } from '../edge-context.ts'
 import { workersFrom } from './responder-options.ts'
 
 type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload'>

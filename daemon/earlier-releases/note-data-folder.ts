@@ -7,8 +7,8 @@ import type { Log } from '../../base/io/log.ts'
 import { parseRoots } from '../../content/io/pinned-roots-file.ts'
 import { applicationsFileIn, type Kept } from '../../services/hosting/io/applications-file.ts'
 import { readEarlierRelease, writeEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
+import { earlierFormatOf } from '../../services/io/folder-format.ts'
 import { readSavedVersions } from '../content/follow-versions.ts'
-import { earlierFormatOf } from '../io/folder-format.ts'
 
 /** Call it before the folder gets its new mark. */
 export async function noteEarlierRelease(folder: string, log: Pick<Log, 'warn'>): Promise<void> {

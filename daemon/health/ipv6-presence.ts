@@ -2,7 +2,7 @@
 
 import { addressCheckMs, isMissingIpv6 } from '../../base/io/missing-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { listenAddresses } from '../edge-context.ts'
+import { listenAddresses } from '../../config/listen-addresses.ts'
 
 /** Time for the listeners of all threads to open before DNS names a returned address. */
 const settleMs = 3 * addressCheckMs

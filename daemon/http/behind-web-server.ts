@@ -3,9 +3,9 @@
 import { Fault } from '../../base/fault.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { listenAddresses } from '../../config/listen-addresses.ts'
 import { behind } from '../../config/web-server.ts'
 import type { HttpLimits } from '../../edge/io/http-limits.ts'
-import { listenAddresses } from '../edge-context.ts'
 import { limitsOf } from './http-listeners.ts'
 
 /** The web server calls loopback, so that its configuration outlives a change of the machine's address. */

@@ -1,15 +1,18 @@
 // What the server of the dashboard knows of its network and its machine.
 
-import type { AccountOptions } from '../../cli/open-chain.ts'
-import type { EdgeOptions } from '../../cli/read-edge-settings.ts'
+import type { CheckResult } from '../../client/check-result.ts'
+import type { EdgeOptions } from '../../client/server/edge-settings.ts'
+import type { WalletChoice } from '../../client/wallet/network-chain.ts'
 
 /** An edge whose data folder is on this machine. */
 export interface OwnServer {
   readonly address: string
   readonly options: EdgeOptions
+  /** Runs the checks of `inxt doctor` on it. */
+  readonly check: () => Promise<CheckResult[]>
 }
 
-export interface DashboardOptions extends AccountOptions {
+export interface DashboardOptions extends WalletChoice {
   /** Replaces the passphrase on a private network. */
   readonly signInCode?: string
   /** Root servers for domain look-ups. Defaults to the public ones. */

@@ -1,15 +1,20 @@
 // The dashboards of an edge, on its admin interface and at the suffix. Both load on demand, because wallets and
 // contracts take memory that edges without a visitor do not need.
 
-import { type EdgeOptions, edgeAccount } from '../../cli/read-edge-settings.ts'
+import type { CheckResult } from '../../client/check-result.ts'
+import { type EdgeOptions, edgeAccount } from '../../client/server/edge-settings.ts'
+import { ownEdgeOf } from '../../client/server/own-edge.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { publicPorts } from '../../config/public-ports.ts'
-import { ownEdgeOf } from '../../daemon/own-edge.ts'
 import type { Dashboard } from './dashboard-api.ts'
 import { TeamProcess } from './team-process.ts'
 
 /** Faults as `readPageFiles` and `createDashboard`. */
-export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: Settings): Dashboard {
+export function dashboardOfEdge(
+  edge: EdgeOptions & { data: string },
+  settings: Settings,
+  checkServer: (server: EdgeOptions) => Promise<CheckResult[]>,
+): Dashboard {
   const { data, config, preset, set } = edge
   const self = {
     number: 1,
@@ -19,17 +24,16 @@ export function dashboardOfEdge(edge: EdgeOptions & { data: string }, settings: 
     ...publicPorts(settings),
     overlayPort: 0,
   }
+  const server = { data, preset, set, ...(config !== undefined && { config }) }
   const options = {
     ...edgeAccount(data, settings),
     knownEdges: [self],
     roots: settings['domains.roots'],
-    servers: [
-      { address: self.address, options: { data, preset, set, ...(config !== undefined && { config }) } },
-    ],
+    servers: [{ address: self.address, options: server, check: () => checkServer(server) }],
   }
   const open = async (): Promise<Dashboard> => {
     const [{ findEdges }, { createDashboard }, { readPageFiles }] = await Promise.all([
-      import('../../cli/open-chain.ts'),
+      import('../../client/io/find-network.ts'),
       import('./dashboard-api.ts'),
       import('./page-files.ts'),
     ])

@@ -5,8 +5,8 @@
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   readWalletAddress,
@@ -24,9 +24,9 @@ export interface UnlockedWallet {
   readonly openWallet: OpenWallet
 }
 
-/** Faults as `openChainFor`, and `wallet/locked` for a wrong passphrase. */
+/** Faults as `openNetworkChain`, and `wallet/locked` for a wrong passphrase. */
 export async function unlockWallet(options: DashboardOptions, passphrase: string): Promise<UnlockedWallet> {
-  await using chain = await openChainFor(options)
+  await using chain = await openNetworkChain(options)
   const { chainId, builtIn } = chain.addresses
   const { signInCode } = options
   if (builtIn && (signInCode === undefined || !timingSafeEqual(digestOf(signInCode), digestOf(passphrase)))) {
@@ -44,7 +44,7 @@ export async function unlockWallet(options: DashboardOptions, passphrase: string
 
 /** Returns null if this machine has no usable wallet. */
 export async function findLocalWallet(options: DashboardOptions): Promise<LocalWallet | null> {
-  await using chain = await openChainFor(options)
+  await using chain = await openNetworkChain(options)
   const address = await readWalletAddress(chain.walletFile).catch(() => undefined)
   if (address !== undefined) return { address: address.toLowerCase(), isEncrypted: true }
   const unlocked = await unlockWallet(options, options.signInCode ?? '').catch(() => undefined)

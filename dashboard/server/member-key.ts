@@ -3,8 +3,9 @@
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
+import type { NetworkOptions } from '../../client/io/find-network.ts'
 import type { OpenChain, OpenWallet } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
 import { type Invitation, parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { invitationAddress, Members } from '../../registry-contract/built-in/io/members.ts'
@@ -54,7 +55,7 @@ export async function joinAsGuest(
   fields: unknown,
 ): Promise<string> {
   const { invitation: typed, name } = parse(guestSchema, fields, 'input/invalid', 'the request')
-  await using chain = await openChainFor(options)
+  await using chain = await openNetworkChain(options)
   const { addresses, rpc, reader } = chain
   const members = new Members(reader, addresses)
   const wallet = await openWallet(rpc, addresses.chainId)

@@ -1,7 +1,8 @@
 // The members of a private network, as the dashboard needs them for each request.
 
-import { findNetwork, type NetworkOptions, openChainFor } from '../../cli/open-chain.ts'
+import { findNetwork, type NetworkOptions } from '../../client/io/find-network.ts'
 import { addressesOf } from '../../client/network-profile.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { isRevokedDevice } from '../../registry-contract/names/rights.ts'
@@ -17,10 +18,10 @@ export interface Membership {
   readonly rights?: ReadonlyMap<string, TeamRights>
 }
 
-/** Returns undefined for an open network. Faults as `openChainFor`. */
+/** Returns undefined for an open network. Faults as `openNetworkChain`. */
 export async function readMembership(options: NetworkOptions): Promise<Membership | undefined> {
   if ((await addressesOf(await findNetwork(options))).builtIn === undefined) return undefined
-  await using chain = await openChainFor(options)
+  await using chain = await openNetworkChain(options)
   const team = await readTeam(chain.rpc, chain.addresses)
   const removed = team?.people.members().flatMap(({ account, isRemoved }) => (isRemoved ? account : [])) ?? []
   const roster = team?.rosterOf()

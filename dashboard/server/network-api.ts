@@ -4,9 +4,6 @@ import { edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { currentReader } from '../../base/io/key-proofs.ts'
-import { browserUrl } from '../../cli/commands/publication-options.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
 import { claimantNames } from '../../client/domains/claimant-names.ts'
 import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
@@ -14,12 +11,14 @@ import { hostRecords } from '../../client/domains/host-records.ts'
 import { nameServersToEnter } from '../../client/domains/name-servers.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { type OwnSite, ownSites } from '../../client/own-sites.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
-import { siteUrls } from '../../client/publish/site-urls.ts'
+import { browserUrl, siteUrls } from '../../client/publish/site-urls.ts'
 import { describeVersions } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
 import { liveEdges } from '../../client/status.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { publicStatus } from '../../daemon/health/public-status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -73,7 +72,7 @@ export class NetworkAnswers {
   async site(typed: string, openWallet: OpenWallet): Promise<SiteOverview> {
     const network = await this.#findNetwork()
     const name = await siteLabel(typed)
-    await using chain = await openChainFor(this.#options, openWallet)
+    await using chain = await openNetworkChain(this.#options, openWallet)
     const edges = await liveEdges(network)
     const described = await describeVersions(chain, edges, name, versionsMax)
     const open = (url: string | null): string | null => (url && browserUrl([url], network)) ?? null
@@ -99,7 +98,7 @@ export class NetworkAnswers {
   /** Release 0.2.0 has this list. The page uses `sitePage`. */
   async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
     const account = requireAddress(owner, 'an address')
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     return await this.#withUrls(await ownSites(chain, account))
   }
 
@@ -111,7 +110,7 @@ export class NetworkAnswers {
   ): Promise<SitePage<ListedSite>> {
     const account = requireAddress(owner, 'an address')
     if (!/^\d{0,9}$/.test(first)) throw new Fault('input/invalid', 'first must be a whole number')
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     const page = await new AccountSites(chain, account).page(search, Number(first), pageSize, top)
     return { ...page, sites: await this.#withUrls(page.sites) }
   }
@@ -120,7 +119,7 @@ export class NetworkAnswers {
   async ownSite(owner: string, typed: string): Promise<ListedSite | null> {
     const account = requireAddress(owner, 'an address')
     const name = await siteLabel(typed)
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     const site = await new AccountSites(chain, account).site(name)
     return site === undefined ? null : (await this.#withUrls([site]))[0]!
   }
@@ -136,7 +135,7 @@ export class NetworkAnswers {
   async publications(typed: readonly string[]): Promise<Record<string, number>> {
     if (typed.length > namesMax) throw new Fault('input/invalid', `name at most ${namesMax} sites`)
     const names = await Promise.all(typed.map(siteLabel))
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     return await publicationTimes(chain, names)
   }
 
@@ -144,7 +143,7 @@ export class NetworkAnswers {
   async domain(typed: string, owner: string): Promise<DomainOverview> {
     const domain = requireDomain(typed)
     const account = requireAddress(owner, 'an address')
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     const { claims, edges, result } = await domainState(chain, domain, requireRoots(this.#options.roots))
     const held = await ownClaims(chain, claims, account)
     const isServed = result.kind === 'served' && held.some(({ claim }) => claim.owner === result.claim.owner)

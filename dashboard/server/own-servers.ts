@@ -2,10 +2,10 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { edgeAccount, edgeSettings } from '../../cli/read-edge-settings.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
+import { edgeAccount, edgeSettings } from '../../client/server/edge-settings.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import type { DashboardOptions, OwnServer } from './dashboard-options.ts'
 import type { Visitor } from './sign-in.ts'
@@ -34,7 +34,7 @@ async function operatorsOf({ options }: OwnServer): Promise<string[]> {
   const { data, settings } = await edgeSettings(options)
   const account = edgeAccount(data, settings)
   const unencrypted = async (): Promise<string> => {
-    await using chain = await openChainFor(account)
+    await using chain = await openNetworkChain(account)
     return (await chain.openWallet()).address
   }
   const own = (await readWalletAddress(account.wallet)) ?? (await unencrypted())

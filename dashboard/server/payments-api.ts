@@ -1,10 +1,10 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { LRUCache } from 'lru-cache'
-import { type AccountOptions, openChainFor } from '../../cli/open-chain.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
 import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain, type WalletChoice } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
 import {
   reportsOfEdges,
@@ -17,11 +17,11 @@ import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/pa
 
 /** Methods throw the Faults of `PaymentOverviews`. */
 export class PaymentAnswers {
-  readonly #options: AccountOptions
+  readonly #options: WalletChoice
   /** An answer reads the events of the chain, so several pages share it. */
   readonly #answers = new LRUCache<string, Promise<unknown>>({ max: 20, ttl: 5000 })
 
-  constructor(options: AccountOptions) {
+  constructor(options: WalletChoice) {
     this.#options = options
   }
 
@@ -50,7 +50,7 @@ export class PaymentAnswers {
 
   #shared<T>(key: string, read: (chain: OpenChain, nowS: number) => Promise<T>): Promise<T> {
     const readNow = async (): Promise<T> => {
-      await using chain = await openChainFor(this.#options)
+      await using chain = await openNetworkChain(this.#options)
       return await read(chain, await newestTime(chain))
     }
     let answer = this.#answers.get(key) as Promise<T> | undefined

@@ -3,10 +3,9 @@
 import { devNull } from 'node:os'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import type { EdgeOptions } from '../../cli/read-edge-settings.ts'
 import { requireRight } from '../../client/rights.ts'
 import { askForCost } from '../../client/wallet/cost-consent.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { type OperationName, operations } from './operations/all-operations.ts'
 import type { Operation, OperationContext, ServerContext } from './operations/operation.ts'
@@ -32,7 +31,7 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
       hint: 'Sign in with the wallet of this computer, or run the command in a terminal.',
     })
   if (row.needs === 'owner' && !visitor.isLocal) {
-    await using chain = await openChainFor(options)
+    await using chain = await openNetworkChain(options)
     await requireRight(chain, visitor.address, 'manage', input.site as string)
   }
   const { network, data, rpc, addresses, knownEdges } = options
@@ -50,7 +49,7 @@ export async function runOperation(context: ActionContext, fields: Fields): Prom
     drained: page.drained,
     request: requestOf(context),
     signal: page.signal,
-    ...(row.needs === 'operator' && { server: await requireServer(context, input.server) }),
+    ...(row.needs === 'operator' && (await requireServer(context, input.server))),
   }
   return await row.run(input, given as ServerContext)
 }
@@ -69,9 +68,12 @@ function requestOf(context: ActionContext): OperationContext['request'] {
   }
 }
 
-async function requireServer({ visitor, options }: ActionContext, wanted: unknown): Promise<EdgeOptions> {
+async function requireServer(
+  { visitor, options }: ActionContext,
+  wanted: unknown,
+): Promise<Pick<ServerContext, 'server' | 'checkServer'>> {
   const server = (await serversOf(visitor, options)).find(({ address }) => address === wanted)
-  if (server !== undefined) return server.options
+  if (server !== undefined) return { server: server.options, checkServer: server.check }
   throw new Fault('access/denied', 'Only the operator of an edge on this machine can do this.', {
     hint: 'Run `sudo inxt dashboard` on the server of the edge, and sign in there.',
   })

@@ -5,12 +5,13 @@ import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { readAs } from '../../base/io/key-proofs.ts'
-import { findNetwork, openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
+import { findNetwork } from '../../client/io/find-network.ts'
 import { addressesOf, type Network } from '../../client/network-profile.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import { deniedByTeam } from '../../client/rights.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { ignoreFile } from '../../content/io/excluded-files.ts'
 import { json } from '../../edge/json-response.ts'
 import { collectJson } from '../../edge/semantics/body.ts'
@@ -114,7 +115,7 @@ export class VisitorRoutes implements AsyncDisposable {
       }
       case 'POST /sign-in': {
         const { nonce, signature, invitation, hasPageKey } = await sent()
-        await using chain = await openChainFor(this.#options)
+        await using chain = await openNetworkChain(this.#options)
         const answer = {
           nonce: `${nonce}`,
           signature: `${signature}`,
@@ -202,7 +203,7 @@ export class VisitorRoutes implements AsyncDisposable {
 
   async #visitor(visitor: Visitor, rights: TeamRights | null): Promise<VisitorOverview> {
     const { address, isLocal = false } = visitor
-    await using chain = await openChainFor(this.#options)
+    await using chain = await openNetworkChain(this.#options)
     const { addresses, reader } = chain
     const [edges, { eth, inxt }, servers, members, team] = await Promise.all([
       ownEdges(chain, address),

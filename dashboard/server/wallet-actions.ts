@@ -5,9 +5,6 @@
 
 import { messageLengthMax } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
-import { localUrls } from '../../cli/commands/publication-options.ts'
-import { openChainFor } from '../../cli/open-chain.ts'
-import { siteLabel } from '../../cli/project.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -15,13 +12,16 @@ import { rememberPreview } from '../../client/io/preview-list.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
 import { createSteps, type OnProgress } from '../../client/progress.ts'
+import { siteLabel } from '../../client/project/read-project.ts'
 import { requireVersion } from '../../client/publish/find-version.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import { localUrls } from '../../client/publish/site-urls.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
+import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import {
   claimCall,
   claimOf,
@@ -71,7 +71,7 @@ export const actions: Readonly<Record<string, Action>> = {
 
   async statistics(context, { name }) {
     const { network, page } = context
-    await using chain = await openChainFor(context.options, walletOf(context))
+    await using chain = await openNetworkChain(context.options, walletOf(context))
     const site = await siteLabel(textOf(name))
     await using channel = await PrivateEdges.open(chain)
     const way = channel.wayTo(network.edges)
@@ -110,7 +110,7 @@ export const actions: Readonly<Record<string, Action>> = {
     const domain = requireDomain(textOf(typed))
     const label = await siteLabel(textOf(name))
     requireForeign(domain, context.network.suffix)
-    await using chain = await openChainFor(context.options, walletOf(context))
+    await using chain = await openNetworkChain(context.options, walletOf(context))
     const call = claimCall(chain.addresses, claimOf(chain.addresses, domain, context.visitor.address, label))
     const wallet = await chain.openWallet()
     await createSteps(context.page.onProgress).step(`claim ${domain} for ${label}`, () => wallet.send(call))
@@ -124,7 +124,7 @@ async function withPayments(
   context: ActionContext,
   run: (payments: PaymentActions) => Promise<unknown>,
 ): Promise<unknown> {
-  await using chain = await openChainFor(context.options, walletOf(context))
+  await using chain = await openNetworkChain(context.options, walletOf(context))
   return await run(new PaymentActions(chain, await chain.openWallet(), createSteps(context.page.onProgress)))
 }
 
@@ -177,7 +177,7 @@ async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey>
       hint: 'Publish it from your own computer, or protect the site with a password rule.',
     })
   if (visitor.isLocal) return readSiteKey(`${name}.${network.suffix}`, undefined)
-  await using chain = await openChainFor(options, walletOf(context))
+  await using chain = await openNetworkChain(options, walletOf(context))
   return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)
 }
 

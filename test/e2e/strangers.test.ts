@@ -16,8 +16,9 @@ import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
-import { findEdges, openChainFor } from '../../cli/open-chain.ts'
-import { edgeSettings } from '../../cli/read-edge-settings.ts'
+import { checkServer } from '../../cli/commands/edge/check-server.ts'
+import { openChainFor } from '../../cli/open-chain.ts'
+import { findEdges } from '../../client/io/find-network.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { readBlocksFrom } from '../../client/io/read-blocks-from-edges.ts'
 import { contenthashOf } from '../../client/publish/point-name.ts'
@@ -25,6 +26,7 @@ import type { Preview } from '../../client/publish/preview.ts'
 import { withLinkTokens } from '../../client/publish/preview-links.ts'
 import type { Publication } from '../../client/publish/publish.ts'
 import type { SitePreview } from '../../client/publish/version-history.ts'
+import { edgeSettings } from '../../client/server/edge-settings.ts'
 import { signedGrant } from '../../client/signed-grant.ts'
 import { blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
@@ -315,7 +317,7 @@ describe('a stranger at a private network', () => {
     assert.equal((await network.json<Publication>('ada', 'rollback closed')).root, roots['closed'])
     const { data } = network.edges[0]!
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
-    await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings)
+    await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings, checkServer)
     const site = await answerOf(dashboard.handler, '127.0.0.1', '/site?name=open')
     assert.deepEqual([site.status, JSON.parse(site.text).previews], [200, []], site.text)
     assert.ok(!site.text.includes(marker))

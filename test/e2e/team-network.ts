@@ -1,8 +1,8 @@
 // A private network on loopback addresses, set up by its commands. Each person has a folder of settings.
 
 import { join } from 'node:path'
-import { offerEdgeSecretAt } from '../../cli/offer-edge-secret.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
+import { offerEdgeSecretAt } from '../../client/server/offer-edge-secret.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../harness/launcher.ts'

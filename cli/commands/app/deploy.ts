@@ -8,7 +8,7 @@ import {
   deployApplication,
 } from '../../../client/applications/deploy-application.ts'
 import { readProject } from '../../../client/applications/project.ts'
-import { findEdges } from '../../open-chain.ts'
+import { findEdges } from '../../../client/io/find-network.ts'
 import { createTerminal, printJson, printNote, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
 

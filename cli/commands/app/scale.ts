@@ -1,7 +1,7 @@
 // `inxt app scale`: changes the number of machines that run an application.
 
 import { requireMachineCount, scaleApplication } from '../../../client/applications/scale-application.ts'
-import { findEdges } from '../../open-chain.ts'
+import { findEdges } from '../../../client/io/find-network.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
 import { printRunning } from './deploy.ts'

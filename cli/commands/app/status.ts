@@ -7,7 +7,7 @@ import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
 import { durationText } from '../../../client/duration-text.ts'
-import { findEdges, type NetworkOptions } from '../../open-chain.ts'
+import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
 const exitsMax = 10

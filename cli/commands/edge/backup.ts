@@ -8,6 +8,8 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
+import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
+import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
 import { standardStream, writerTo } from '../../../daemon/backup/archive.ts'
 import {
   type AddedBackup,
@@ -19,10 +21,8 @@ import { isOffDisk, recordDestination, requireMounted } from '../../../daemon/ba
 import { pipeIntoCommand } from '../../../daemon/backup/pipe-into-command.ts'
 import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
 import { type BackupSource, streamBackup, writeBackup } from '../../../daemon/backup/write-backup.ts'
-import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
-import { service, withUsualPaths } from './settings-file.ts'
 
 interface BackupOptions extends EdgeOptions {
   content: boolean

@@ -6,15 +6,16 @@ import { isFault, withoutFault } from '../../../base/fault.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { CheckResult } from '../../../client/check-result.ts'
 import { checkNetwork } from '../../../client/checks/check-network.ts'
+import { patience, tryChain, viewpointOf } from '../../../client/checks/open-for-checks.ts'
 import { affecting, asWarning, causedBy, isAmong, unknown } from '../../../client/checks/verdict.ts'
+import { findEdges } from '../../../client/io/find-network.ts'
+import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { readIdentity } from '../../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
-import { findEdges } from '../../open-chain.ts'
-import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
-import { patience, tryChain, viewpointOf } from '../../viewpoint.ts'
+import { promptFor } from '../../open-chain.ts'
 import { checkWebServer, webServerCheck } from '../../web-server/check-web-server.ts'
 import { checkBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
@@ -82,7 +83,7 @@ async function openServer(options: ServerOptions, stack: AsyncDisposableStack) {
   }
   // A running edge knows the others without the chain.
   const [chain, network] = await Promise.all([
-    tryChain(account, stack),
+    tryChain({ ...account, askPassphrase: promptFor(account) }, stack),
     findEdges({ ...account, knownEdges: [own] }),
   ])
   const operator = await readWalletAddress(account.wallet)

@@ -13,10 +13,10 @@ import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { renamedSettings } from '../../../config/earlier-releases/renamed-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
+import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { publicPlace } from '../../../config/public-ports.ts'
 import { sharingSettings } from '../../../config/sharing-settings.ts'
-import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,

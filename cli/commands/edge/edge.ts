@@ -7,6 +7,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
+import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
 import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
@@ -16,7 +17,6 @@ import { checkFilesOf } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
 import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
-import { type EdgeOptions, edgeSettings } from '../../read-edge-settings.ts'
 import { printWarning } from '../../terminal.ts'
 import { beginUpgrade, deleteOldSavedData, noteRelease, type Upgrade } from '../upgrade/first-start.ts'
 import { checkSuffix } from './check-suffix.ts'
@@ -55,7 +55,9 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
       folder: data,
       log,
       checkSuffix,
-      dashboard: dashboardOfEdge({ ...options, data }, settings),
+      dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
+        (await import('./check-server.ts')).checkServer(server),
+      ),
       test: upgrade && (status => upgrade.test(settings, status)),
     }).catch(async error => {
       await unlock()

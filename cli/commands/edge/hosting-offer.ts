@@ -7,8 +7,8 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Machine } from '../../../base/io/measure-machine.ts'
 import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
-import { ownEndpoint } from '../../../daemon/own-edge.ts'
 
 export type Offer = MachinesResponse['machines'][number]
 

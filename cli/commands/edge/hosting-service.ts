@@ -5,6 +5,7 @@ import { chmod, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
 import { endContainers } from '../../../services/hosting/privileged/open-runtime.ts'
@@ -18,7 +19,6 @@ import {
 import { printWarning } from '../../terminal.ts'
 import { installPackages } from './install-engine.ts'
 import { findDisks, moveDisks } from './move-volumes.ts'
-import { service } from './settings-file.ts'
 import {
   commandLine,
   giveToService,

@@ -16,11 +16,13 @@ import { isDelegable, isLastNameServer, readParent } from '../../../client/check
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
+import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
 import { isWithdrawn, returnHint, withdrawalMarkIn } from '../../../daemon/chain/withdrawal-mark.ts'
-import { ownEndpoint } from '../../../daemon/own-edge.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -32,13 +34,12 @@ import { nextStep } from '../../../registry-contract/io/wallet/unbond-edge.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { sendConfirmed } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
-import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
+import type { PrintOptions } from '../../print-transactions.ts'
 import { chainRequestFor, printerFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { requireNoCopy, requireOriginalGone } from './find-original.ts'
-import { withUsualPaths } from './settings-file.ts'
 
-interface LeaveOptions extends EdgeOptions {
+interface LeaveOptions extends EdgeOptions, PrintOptions {
   json: boolean
   discardCopies?: boolean
   discardEarnings?: boolean
@@ -55,7 +56,11 @@ const titles = {
 export async function edgeLeave(options: LeaveOptions): Promise<void> {
   const { data, settings } = await edgeSettings(withUsualPaths(options))
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
-  await using chain = await openChainFor(edgeAccount(data, settings, options))
+  await using chain = await openChainFor({
+    ...edgeAccount(data, settings),
+    print: options.print,
+    account: options.account,
+  })
   const { addresses } = chain
   await confirmContracts(chain.rpc, addresses, ['EdgeRegistry'])
   const wallet = await chain.openWallet()
@@ -83,7 +88,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (step === 'unbond') await warnOfLastNameServer(chain, peerKey, settings['domains.roots'].split(','))
   let collected = 0n
   if (step === 'withdraw' && !options.discardEarnings) {
-    const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings, options) })
+    const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings) })
     const hasPrices = settings['payments.prices'] !== ''
     collected = await collectLastEarnings({ ...request, data, openWallet: async () => wallet }, hasPrices)
   }

@@ -14,6 +14,8 @@ import { readJson } from '../../../base/io/file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
+import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
+import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
@@ -31,9 +33,7 @@ import { estimateCommit, guessGas } from '../../../registry-contract/io/wallet/f
 import type { Receipt } from '../../../registry-contract/io/wallet/wallet.ts'
 import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
-import { type EdgeOptions, edgeAccount, edgeSettings } from '../../read-edge-settings.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
-import { withUsualPaths } from './settings-file.ts'
 
 const accountAddress = v.pipe(v.string(), v.toLowerCase(), hex(20))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))

@@ -3,12 +3,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { isServed } from '../../../services/hosting/privileged/open-runtime.ts'
 import { ownerFile, serviceFolder, socketOf } from '../../../services/hosting/privileged/places.ts'
 import { RuntimeProcess } from '../../../services/hosting/privileged/run-runtime.ts'
 import { claimServiceFolder } from './hosting-service.ts'
-import { hostingHint, service } from './settings-file.ts'
+import { hostingHint } from './settings-file.ts'
 import { succeeds } from './systemd-service.ts'
 
 export async function edgeRuntime({ endAll }: { endAll: boolean }): Promise<void> {

@@ -1,38 +1,17 @@
-// Finds and writes the settings file of an edge.
+// Reads and writes the settings file of an edge.
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { chmod, chown, stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import type { EdgeOptions } from '../../read-edge-settings.ts'
 import { createTerminal } from '../../terminal.ts'
 
-/** deploy/systemd/inxt-edge.service runs the edge as this user and group, with these paths. */
-export const service = {
-  user: 'inxt',
-  data: '/var/lib/inxt',
-  config: '/etc/inxt/edge.json',
-  dropIns: '/etc/systemd/system/inxt-edge.service.d',
-} as const
-
 export const hostingHint = 'Run `sudo inxt edge join --hosting` on this server.'
-
-/** Completes the options with the settings in the data folder, or with the paths of the service. */
-export function withUsualPaths<Options extends EdgeOptions>(options: Options): Options {
-  // With --foreground, as in a container, the settings are in the data folder.
-  const hasEdge = [service.config, join(service.data, 'edge.json')].some(existsSync)
-  const data = options.data ?? (hasEdge ? service.data : undefined)
-  const candidates: string[] = data === service.data ? [service.config] : []
-  if (data !== undefined) candidates.push(join(data, 'edge.json'))
-  const config = options.config ?? candidates.find(file => existsSync(file))
-  return Object.assign({}, options, data && { data }, config && { config })
-}
 
 export interface SettingsFile {
   readonly exists: boolean

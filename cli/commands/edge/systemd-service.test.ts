@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { service } from './settings-file.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 import { newUserWords, unitText } from './systemd-service.ts'
 
 const shipped = readFileSync(new URL('../../../deploy/systemd/inxt-edge.service', import.meta.url), 'utf8')

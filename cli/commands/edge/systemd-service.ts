@@ -10,7 +10,7 @@ import { requireGlibc } from '../../../base/io/c-library.ts'
 import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
-import { service } from './settings-file.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 
 const unit = 'inxt-edge'
 /** Candidate paths: from a checkout, then from the built program. */

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
+import { service } from '../../../client/server/usual-paths.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
-import { service } from './settings-file.ts'
 import { deleteData, edgeUninstall } from './uninstall.ts'
 
 test('a backup in the folder of the service stays, and is named', async t => {

@@ -1,8 +1,9 @@
 // `inxt name hand-over`: offers the data of a site to the account that will own its name next.
 
+import { findNetwork } from '../../../client/io/find-network.ts'
 import { dayText } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
-import { type AccountOptions, findNetwork } from '../../open-chain.ts'
+import type { AccountOptions } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 

@@ -1,6 +1,7 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
 import { neverExpires } from '../../../base/text/name-expiry.ts'
+import { findNetwork } from '../../../client/io/find-network.ts'
 import {
   type ChangedName,
   dayText,
@@ -10,14 +11,14 @@ import {
 } from '../../../client/names/change-name.ts'
 import { registerName } from '../../../client/names/register-name.ts'
 import { type SetNameRequest, setName } from '../../../client/names/set-name.ts'
+import { siteLabel } from '../../../client/project/read-project.ts'
 import type { SiteRequest } from '../../../client/site-request.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { startProgress } from '../../brief-progress.ts'
 import { askerAtTerminal, type SendingOptions } from '../../cost-confirmation.ts'
-import { findNetwork, openChainFor } from '../../open-chain.ts'
-import { siteLabel } from '../../project.ts'
+import { openChainFor } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'

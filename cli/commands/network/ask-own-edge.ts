@@ -4,11 +4,11 @@ import type { Envelope } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
-import { ownEndpoint } from '../../../daemon/own-edge.ts'
+import { type OwnEdgeOptions, ownSettings } from '../../../client/server/own-settings.ts'
+import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { sealEnvelope } from '../../../registry-contract/built-in/signatures.ts'
 import { movedHint, ownAddresses } from '../edge/own-addresses.ts'
-import { type OwnEdgeOptions, ownSettings } from './own-edge.ts'
 
 /** Signs a message with the key of this server's edge, and lets `send` take it to that edge. Throws Faults. */
 export async function askOwnEdge<T>(

@@ -1,11 +1,11 @@
 // `inxt network convert`: makes a team of a private network that release 0.3.0 has founded.
 
+import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
 import { convertNetwork } from '../../../client/team/convert.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { administrator } from './administration.ts'
-import type { OwnEdgeOptions } from './own-edge.ts'
 import { sitesText } from './role-text.ts'
 
 const widening = [

@@ -1,11 +1,11 @@
 // `inxt network members`, `role` and `assign`: who takes part in a private network, and what each one may do.
 
+import type { NetworkOptions } from '../../../client/io/find-network.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
+import { siteLabel } from '../../../client/project/read-project.ts'
 import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
-import type { NetworkOptions } from '../../open-chain.ts'
-import { siteLabel } from '../../project.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'

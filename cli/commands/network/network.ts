@@ -6,6 +6,7 @@ import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/ch
 import { agreedServing } from '../../../client/checks/named-edges.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
+import { findEdges, findNetwork, type NetworkOptions } from '../../../client/io/find-network.ts'
 import {
   addNetwork,
   currentNetwork,
@@ -18,7 +19,7 @@ import { addressesOf, profileOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { edgeReports } from '../../../client/status.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
-import { findEdges, findNetwork, type NetworkOptions, openChainFor } from '../../open-chain.ts'
+import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 
 export async function networkAdd(

@@ -2,10 +2,10 @@
 
 import { chainApi } from '../../../base/api/chain.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { askOwnEdge } from './ask-own-edge.ts'
-import type { OwnEdgeOptions } from './own-edge.ts'
 
 export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }): Promise<void> {
   const ask = (discard?: string) =>

@@ -4,9 +4,9 @@ import { chainApi } from '../../../base/api/chain.ts'
 import { Fault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseIpv4 } from '../../../base/ip-address.ts'
+import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
 import { askOwnEdge } from './ask-own-edge.ts'
-import type { OwnEdgeOptions } from './own-edge.ts'
 
 export async function networkTakeOver(options: OwnEdgeOptions & { without?: string }): Promise<void> {
   const without = options.without?.split(',') ?? []

@@ -1,18 +1,18 @@
 // `inxt rule add`, `inxt rule list` and `inxt rule remove`.
 
 import { counted } from '../../../base/text/counted.ts'
+import { siteLabel } from '../../../client/project/read-project.ts'
 import { hasCountries } from '../../../client/rules/old-countries.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
+import { type RuleOptions, typedRule } from '../../../client/rules/typed-rule.ts'
 import type { SiteRequest } from '../../../client/site-request.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
-import { siteLabel } from '../../project.ts'
 import { requestFor } from '../../request-for.ts'
 import { canAsk, readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { printCountrySource } from '../country-source.ts'
 import { timeText } from '../publication-options.ts'
-import { type RuleOptions, typedRule } from './typed-rule.ts'
 
 export type Options = AccountOptions & {
   readonly json: boolean

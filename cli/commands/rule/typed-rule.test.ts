@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { featuresOf } from '../../../base/api/rules.ts'
 import { ruleSummary, ruleText } from '../../../client/rules/describe-rule.ts'
+import { typedRule } from '../../../client/rules/typed-rule.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
-import { typedRule } from './typed-rule.ts'
 
 const summaryOf = async (...words: Parameters<typeof typedRule>) =>
   ruleSummary(checkRule(await typedRule(...words)))

@@ -14,12 +14,12 @@ import {
 } from '../../../client/discovery/registered-services.ts'
 import { addressOf, type OfferRequest } from '../../../client/discovery/registration-steps.ts'
 import { durationText } from '../../../client/duration-text.ts'
+import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import type { Network } from '../../../client/network-profile.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { domainBelow } from '../../../services/discovery/instance.ts'
-import { findEdges, type NetworkOptions } from '../../open-chain.ts'
 import { isEventful, printHealth } from '../../print-health.ts'
 import { requestFor } from '../../request-for.ts'
 import {

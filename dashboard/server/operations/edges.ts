@@ -1,11 +1,10 @@
 // Operations on an edge of this machine: its checks and its deny list.
 
 import * as v from 'valibot'
-import { checkServer } from '../../../cli/commands/edge/check-server.ts'
-import { openChainFor } from '../../../cli/open-chain.ts'
-import { edgeSettings } from '../../../cli/read-edge-settings.ts'
 import { checkDelegation } from '../../../client/checks/delegation.ts'
 import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/deny-rules.ts'
+import { edgeSettings } from '../../../client/server/edge-settings.ts'
+import { openNetworkChain } from '../../../client/wallet/network-chain.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { serverOperation, text } from './operation.ts'
 
@@ -14,13 +13,13 @@ const rule = text(4096)
 export const edgeOperations = {
   'edge.check': serverOperation({
     input: {},
-    run: async (_, { server }) => ({ checks: await checkServer(server) }),
+    run: async (_, { checkServer }) => ({ checks: await checkServer() }),
   }),
   'edge.checkDelegation': serverOperation({
     input: {},
     async run(_, { server, commandOptions }) {
       const roots = (await edgeSettings(server)).settings['domains.roots'].split(',')
-      await using chain = await openChainFor(commandOptions)
+      await using chain = await openNetworkChain(commandOptions)
       return await checkDelegation(chain.addresses.suffix, await edgesOn(chain.rpc, chain.addresses), roots)
     },
   }),

@@ -2,9 +2,9 @@
 // sequencer can change them, so each change also has a row in which the edge of this machine signs.
 
 import * as v from 'valibot'
-import { findNetwork } from '../../../cli/open-chain.ts'
-import { edgeAccount, edgeSettings } from '../../../cli/read-edge-settings.ts'
+import { findNetwork } from '../../../client/io/find-network.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
+import { edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
 import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
 import {

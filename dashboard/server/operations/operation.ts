@@ -2,15 +2,16 @@
 
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'
-import type { AccountOptions } from '../../../cli/open-chain.ts'
-import type { EdgeOptions } from '../../../cli/read-edge-settings.ts'
+import type { CheckResult } from '../../../client/check-result.ts'
+import type { EdgeOptions } from '../../../client/server/edge-settings.ts'
 import type { SignedRequest } from '../../../client/signed-request.ts'
+import type { WalletChoice } from '../../../client/wallet/network-chain.ts'
 
 export interface OperationContext {
   /** Has the network of the dashboard, the visitor's signer, and callbacks that reach the page. */
   readonly request: Required<Omit<SignedRequest, 'passphrase' | 'onEarlier'>>
   /** The same network and signer, for checks that also read the settings of this machine's edge. */
-  readonly commandOptions: AccountOptions
+  readonly commandOptions: WalletChoice
   /** Sends lines of a log to the page. */
   readonly onLines: (lines: readonly object[]) => void
   /** Resolves when the page has read all lines. */
@@ -22,6 +23,8 @@ export interface OperationContext {
 export interface ServerContext extends OperationContext {
   /** Names the data folder and the settings of the edge at `input.server`. */
   readonly server: EdgeOptions
+  /** Runs the checks of `inxt doctor` on that edge. */
+  readonly checkServer: () => Promise<CheckResult[]>
 }
 
 type Fields = v.ObjectEntries

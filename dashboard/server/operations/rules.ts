@@ -3,12 +3,12 @@
 import * as v from 'valibot'
 import { searchLimits } from '../../../base/api/request-log.ts'
 import { ruleLimits } from '../../../base/api/rules.ts'
-import { typedRule } from '../../../cli/commands/rule/typed-rule.ts'
 import { exportRequests } from '../../../client/requests/export-requests.ts'
 import { readRequests } from '../../../client/requests/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
+import { typedRule } from '../../../client/rules/typed-rule.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */

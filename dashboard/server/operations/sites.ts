@@ -1,8 +1,8 @@
 // Operations on a site: its traffic, logs and health, its versions, its name, and its origin.
 
 import * as v from 'valibot'
-import { openForChecks } from '../../../cli/viewpoint.ts'
 import { checkSite } from '../../../client/checks/check-site.ts'
+import { openForChecks } from '../../../client/checks/open-for-checks.ts'
 import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'

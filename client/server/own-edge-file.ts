@@ -2,9 +2,9 @@
 
 import { rm } from 'node:fs/promises'
 import * as v from 'valibot'
-import { withoutFault } from '../base/fault.ts'
-import { readJson, readOptionalText, writeWhole } from '../base/io/file.ts'
-import { knowsOwnEdge, type OwnEdge, useOwnEdge } from '../base/io/own-edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { readJson, readOptionalText, writeWhole } from '../../base/io/file.ts'
+import { knowsOwnEdge, type OwnEdge, useOwnEdge } from '../../base/io/own-edge.ts'
 
 export const ownEdgeFile = '/etc/inxt/own-edge.json'
 

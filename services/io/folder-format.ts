@@ -8,7 +8,7 @@ import { readJson, writeWhole } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { programVersion } from '../../base/io/version.ts'
 import packageJson from '../../package.json' with { type: 'json' }
-import { readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
+import { readEarlierRelease } from './earlier-releases/folder-note.ts'
 
 /** Raised whenever the previous release must not run on the data. `inxt edge upgrade` reads it from package.json. */
 export const folderFormat = packageJson.dataFormat

@@ -1,11 +1,11 @@
 // Lets a command on a server read the details of its edge's status, if the user may read the data folder.
 
 import { resolve } from 'node:path'
-import { edgeApi } from '../base/api/edge.ts'
-import { smokeTestApi } from '../base/api/smoke-test.ts'
-import { edgeSecretFile, offerSecret } from '../base/io/local-secret.ts'
-import type { Settings } from '../config/all-settings.ts'
-import { isThisMachine } from '../resolver/recursive/io/allowed-clients.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { smokeTestApi } from '../../base/api/smoke-test.ts'
+import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
 
 const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path]
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
-import { formatKeyToken } from '../registry-contract/signed/key-token.ts'
-import { walletFileOf } from './open-chain.ts'
+import { formatKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { walletFileOf } from './find-network.ts'
 
 test('a token in place of a wallet file is refused, and not quoted', () => {
   assert.equal(walletFileOf({ wallet: 'inxtk1_ci.txt' }), 'inxtk1_ci.txt')

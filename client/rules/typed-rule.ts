@@ -1,13 +1,13 @@
-// Makes a rule from the words and options of `inxt rule add`.
+// Makes a rule from the arguments and options of `inxt rule add`, or from the same fields of the dashboard.
 
 import { domainToASCII } from 'node:url'
-import { type RuleAction, ruleActions, ruleLimits } from '../../../base/api/rules.ts'
-import { Fault } from '../../../base/fault.ts'
-import { fileLimits, readTextFile } from '../../../base/io/file.ts'
-import { parseAddressList } from '../../../client/rules/address-list.ts'
-import type { NewRule } from '../../../client/rules/site-rules.ts'
-import { decodeQueryText } from '../../../edge/rules/query-matcher.ts'
-import { rateOf } from '../../../edge/sites/proxy-file.ts'
+import { type RuleAction, ruleActions, ruleLimits } from '../../base/api/rules.ts'
+import { Fault } from '../../base/fault.ts'
+import { fileLimits, readTextFile } from '../../base/io/file.ts'
+import { decodeQueryText } from '../../edge/rules/query-matcher.ts'
+import { rateOf } from '../../edge/sites/proxy-file.ts'
+import { parseAddressList } from './address-list.ts'
+import type { NewRule } from './site-rules.ts'
 
 type Condition =
   | 'host'

@@ -1,22 +1,17 @@
 // Opens a network for `inxt doctor` and `inxt status`. On one of its servers, they use the settings of the edge.
 
-import { type Fault, isFault, withoutFault } from '../base/fault.ts'
-import type { NetworkCheckOptions } from '../client/checks/check-network.ts'
-import { chainOrFault, usualRoots } from '../client/checks/diagnose.ts'
-import type { Viewpoint } from '../client/checks/zone-path.ts'
-import type { OpenChain } from '../client/wallet/chain-access.ts'
-import type { Settings } from '../config/all-settings.ts'
-import { withUsualPaths } from './commands/edge/settings-file.ts'
-import {
-  type AccountOptions,
-  findEdges,
-  findNetwork,
-  type NetworkOptions,
-  openChainFor,
-} from './open-chain.ts'
-import { type EdgeOptions, edgeSettings } from './read-edge-settings.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { findEdges, findNetwork } from '../io/find-network.ts'
+import { type EdgeOptions, edgeSettings } from '../server/edge-settings.ts'
+import { withUsualPaths } from '../server/usual-paths.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { openNetworkChain, type WalletChoice } from '../wallet/network-chain.ts'
+import type { NetworkCheckOptions } from './check-network.ts'
+import { chainOrFault, usualRoots } from './diagnose.ts'
+import type { Viewpoint } from './zone-path.ts'
 
-type Options = NetworkOptions & Partial<EdgeOptions> & { readonly roots?: string }
+type Options = WalletChoice & Partial<EdgeOptions> & { readonly roots?: string }
 
 /** A check reports an endpoint at its limit after three tries. Other commands wait longer. */
 export const patience = { rateWaitMsMax: 4000 }
@@ -48,6 +43,6 @@ export function viewpointOf(settings: Settings, roots = settings['domains.roots'
   return { roots: roots.split(','), ownAddress: settings['edge.address'] }
 }
 
-export function tryChain(options: AccountOptions, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {
-  return chainOrFault(openChainFor(options), stack)
+export function tryChain(options: WalletChoice, stack: AsyncDisposableStack): Promise<OpenChain | Fault> {
+  return chainOrFault(openNetworkChain(options), stack)
 }

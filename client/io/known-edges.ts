@@ -2,13 +2,13 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { withoutFault } from '../base/fault.ts'
-import { cacheFolder } from '../base/io/environment-variables.ts'
-import { readOptionalText } from '../base/io/file.ts'
-import { addressesOf, isDevnet, type Network, parseProfile, writeProfile } from '../client/network-profile.ts'
-import { withRegisteredEdges } from '../client/registry-from-edges.ts'
-import type { Patience } from '../client/wallet/chain-access.ts'
-import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { cacheFolder } from '../../base/io/environment-variables.ts'
+import { readOptionalText } from '../../base/io/file.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { addressesOf, isDevnet, type Network, parseProfile, writeProfile } from '../network-profile.ts'
+import { withRegisteredEdges } from '../registry-from-edges.ts'
+import type { Patience } from '../wallet/chain-access.ts'
 
 /** Faults of the chain, if neither the profile nor an earlier command knows an edge. */
 export async function withKnownEdges(network: Network, patience?: Patience): Promise<Network> {

@@ -4,7 +4,7 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { knowsOwnEdge, reachedAt } from '../base/io/own-edge.ts'
+import { knowsOwnEdge, reachedAt } from '../../base/io/own-edge.ts'
 import { useOwnEdgeFile, writeOwnEdgeFile } from './own-edge-file.ts'
 
 test('any user of a server behind NAT finds the listeners of its edge', async t => {

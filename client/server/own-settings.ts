@@ -1,8 +1,8 @@
 // The edge of this server, for the commands with which its operator governs a private network.
 
-import { Fault } from '../../../base/fault.ts'
-import { edgeSettings } from '../../read-edge-settings.ts'
-import { withUsualPaths } from '../edge/settings-file.ts'
+import { Fault } from '../../base/fault.ts'
+import { edgeSettings } from './edge-settings.ts'
+import { withUsualPaths } from './usual-paths.ts'
 
 export interface OwnEdgeOptions {
   data?: string

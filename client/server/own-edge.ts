@@ -1,18 +1,10 @@
 // Where the processes of a server find its edge, according to the settings.
 
-import type { EdgeEndpoint } from '../base/io/edge-client.ts'
-import type { OwnEdge } from '../base/io/own-edge.ts'
-import type { Settings } from '../config/all-settings.ts'
-import { publicPorts } from '../config/public-ports.ts'
-import { isThisMachine } from '../resolver/recursive/io/allowed-clients.ts'
-import { listenAddresses } from './edge-context.ts'
-
-/** Returns the HTTP listener. Its address is 0.0.0.0 for an edge that listens at all addresses. */
-export function ownEndpoint(settings: Settings): EdgeEndpoint {
-  const ipv4 = listenAddresses(settings).filter(address => !address.includes(':'))
-  const address = [settings['edge.address'], '0.0.0.0'].find(one => ipv4.includes(one)) ?? ipv4[0]
-  return { address: address ?? '0.0.0.0', httpPort: settings['http.port'] }
-}
+import type { OwnEdge } from '../../base/io/own-edge.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { ownEndpoint } from '../../config/listen-addresses.ts'
+import { publicPorts } from '../../config/public-ports.ts'
+import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
 
 export function ownEdgeOf(settings: Settings): OwnEdge {
   const { address } = ownEndpoint(settings)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { reachedAt, useOwnEdge, visitedAt } from '../base/io/own-edge.ts'
-import { settingsFrom } from '../config/merge-settings.ts'
+import { reachedAt, useOwnEdge, visitedAt } from '../../base/io/own-edge.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { ownEdgeOf } from './own-edge.ts'
 
 test('behind NAT and nginx, checks visit nginx, and commands call the edge', () => {

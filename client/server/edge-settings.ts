@@ -1,20 +1,19 @@
 // Reads the settings of one edge for every command about it: from the preset, then the file, then the command line.
 
 import { join } from 'node:path'
-import { Fault, withoutFault } from '../base/fault.ts'
-import { measureMachine } from '../base/io/measure-machine.ts'
-import { useOwnEdge } from '../base/io/own-edge.ts'
-import type { Settings } from '../config/all-settings.ts'
-import { type GivenSettings, readSettings } from '../config/io/read-settings.ts'
-import { privateDefaults } from '../config/private-defaults.ts'
-import { earlierFormatOf } from '../daemon/io/folder-format.ts'
-import { ownEdgeOf } from '../daemon/own-edge.ts'
-import { isPrivateNetwork } from '../registry-contract/deployment/known-chains.ts'
-import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
+import { measureMachine } from '../../base/io/measure-machine.ts'
+import { useOwnEdge } from '../../base/io/own-edge.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { type GivenSettings, readSettings } from '../../config/io/read-settings.ts'
+import { privateDefaults } from '../../config/private-defaults.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { earlierFormatOf } from '../../services/io/folder-format.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
-import type { PrintOptions } from './print-transactions.ts'
+import { ownEdgeOf } from './own-edge.ts'
 
-export interface EdgeOptions extends PrintOptions {
+export interface EdgeOptions {
   data?: string
   config?: string
   preset: string
@@ -66,11 +65,8 @@ async function databaseDefault(settings: Settings, data: string): Promise<Partia
 export function edgeAccount(
   data: string,
   settings: Settings,
-  { print, account }: PrintOptions = {},
-): PrintOptions & Readonly<Record<'data' | 'rpc' | 'addresses' | 'wallet' | 'passphraseFile', string>> {
+): Readonly<Record<'data' | 'rpc' | 'addresses' | 'wallet' | 'passphraseFile', string>> {
   return {
-    print,
-    account,
     data,
     rpc: settings['chain.rpc'],
     addresses: settings['chain.addresses'],

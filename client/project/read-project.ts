@@ -1,0 +1,26 @@
+// Reads `inxt.json` in the working folder.
+
+import { Fault } from '../../base/fault.ts'
+import { readOptionalText } from '../../base/io/file.ts'
+import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
+import { requireNotReserved } from '../publish/reserved-labels.ts'
+import { type ProjectFile, parseProject, projectFileName } from './project-file.ts'
+
+/** Returns an empty project if there is no file. Faults: config/invalid, config/unreadable. */
+export async function readProject(): Promise<ProjectFile> {
+  const text = await readOptionalText(projectFileName)
+  return text === undefined ? {} : parseProject(text, projectFileName)
+}
+
+/** The label of a site that was typed, or that of the project. Faults: name/*, input/invalid. */
+export async function siteLabel(typed: string | undefined): Promise<string> {
+  const name = typed ?? (await readProject()).name
+  if (name === undefined) {
+    throw new Fault('input/invalid', 'the name of the site is missing', {
+      hint: `Specify it, or write it into ${projectFileName} with \`inxt init\`.`,
+    })
+  }
+  const { label } = await normalizeLabel(name)
+  requireNotReserved(label)
+  return label
+}
