@@ -68,7 +68,7 @@ export async function runOperation<Action extends keyof Operations>(
   if (answer === undefined)
     throw new Fault('input/invalid', `${database}: ${error}`, {
       meaning: 'The database is unchanged.',
-      hint: 'Correct the SQL, or compare it with the limits in docs/publishing/databases.md.',
+      hint: 'Correct the SQL, or compare it with the limits in docs/reference/stores.md.',
     })
   return JSON.parse(Buffer.from(answer.buffer, answer.byteOffset, answer.length).toString())
 }
