@@ -19,6 +19,3 @@ export function setRelativePriority(pid: number, niceness: number): void {
     // Functions then share the CPU with the edge as all other processes do.
   }
 }
-
-/** Shell command after which the kernel kills this process before the edge when memory runs out. */
-export const preferForOomKill = '{ echo 500 >/proc/self/oom_score_adj; } 2>/dev/null'

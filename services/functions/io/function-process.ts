@@ -3,18 +3,17 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, open, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Readable, Writable } from 'node:stream'
+import type { Readable } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { isAlive } from '../../../base/io/file.ts'
 import { runtimeVersion } from '../../../base/io/optional-packages.ts'
 import { stackTranslator } from '../../../content/source-lines.ts'
-import { bubblewrap } from '../../io/bubblewrap.ts'
 import { setRelativePriority } from '../../io/process-priority.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
@@ -62,7 +61,6 @@ export interface ProcessOptions {
 
 /** The version of workerd contains the newest date that it knows. */
 const compatibilityDate = runtimeVersion.replace(/^\d+\.(\d{4})(\d\d)(\d\d).*/, '$1-$2-$3')
-const filterFile = 'system-calls'
 const configFile = 'config.capnp'
 const unmeasured: ProcessUsage = { cpuMs: 0, memoryBytes: 0 }
 const folderStart = 'inxt-function-'
@@ -88,9 +86,7 @@ export async function startProcess(options: ProcessOptions): Promise<FunctionPro
     compatibilityDate,
   })
   await writeCode(join(folder, 'code'), code).catch(unwritten)
-  const started = await (sandbox === undefined
-    ? spawnPlain(folder, config)
-    : spawnIn(sandbox, folder, config))
+  const started = sandbox === undefined ? await spawnPlain(folder, config) : spawnIn(sandbox, folder, config)
   const { child } = started
   const errors: string[] = []
   const withSources = stackTranslator(program.modules)
@@ -148,22 +144,12 @@ interface Started {
   readonly closed: Promise<void>
 }
 
-async function spawnIn(sandbox: Sandbox, folder: string, config: Uint8Array): Promise<Started> {
-  await writeFile(join(folder, filterFile), sandbox.systemCalls).catch(unwritten)
-  const runtime = ['serve', '--control-fd=3', `/${configFile}`]
-  const words = sandbox.arguments(join(folder, 'code'), join(folder, 'run'), runtime)
-  await using filter = await open(join(folder, filterFile))
-  const child = spawn(...bubblewrap(['--json-status-fd', '4', ...words]), {
-    stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', filter.fd, 'pipe'],
-    // Ctrl-C signals the whole process group, and would end background work. The sandbox still dies with the edge.
-    detached: true,
+function spawnIn(sandbox: Sandbox, folder: string, config: Uint8Array): Started {
+  const { child, pid } = sandbox.launch({
+    codeFolder: join(folder, 'code'),
+    socketFolder: join(folder, 'run'),
+    config,
   })
-  // A process that ends before it has read this says why.
-  const input = (child.stdio as readonly unknown[])[6] as Writable
-  input.on('error', () => {}).end(config)
-  const pid = firstMatch(child.stdio[4] as Readable, /child-pid/).then(line =>
-    Number(JSON.parse(line)['child-pid']),
-  )
   return { child, pid, closed: closeOf(child) }
 }
 

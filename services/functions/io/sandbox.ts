@@ -7,17 +7,19 @@
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { findProgram, installPackage } from '../../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
-import { isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
+import { launchSandbox, librariesOf, type Sandboxed, tryNamespaces } from '../../io/bubblewrap.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 
 export interface Sandbox {
-  /** `bwrap` reads this seccomp filter from its file descriptor 5. */
-  readonly systemCalls: Uint8Array
-  /**
-   * Arguments of `bwrap`. The program sees `codeFolder` as /code, `socketFolder` as /run, and what file descriptor 6
-   * contains as /config.capnp.
-   */
-  arguments(codeFolder: string, socketFolder: string, runtime: readonly string[]): readonly string[]
+  /** Starts workerd, which reports its events on descriptor 3. */
+  launch(input: SandboxInput): Sandboxed
+}
+
+interface SandboxInput {
+  readonly codeFolder: string
+  readonly socketFolder: string
+  /** The configuration of workerd, which contains the site's secrets. */
+  readonly config: Uint8Array
 }
 
 /**
@@ -26,14 +28,7 @@ export interface Sandbox {
  * would take for itself. Outside of a sandbox, workerd starts itself again with this variable.
  */
 const processors = '/sys/devices/system/cpu/possible'
-const allocator = [
-  '--setenv',
-  'GLIBC_TUNABLES',
-  'glibc.pthread.rseq=0',
-  '--ro-bind-try',
-  processors,
-  processors,
-]
+const allocatorVariables = { GLIBC_TUNABLES: 'glibc.pthread.rseq=0' }
 export const systemsHint = 'See "Supported systems" in docs/installation.md.'
 
 /** Fault function/unavailable with the reason if this machine cannot run functions. */
@@ -41,38 +36,31 @@ export async function openSandbox(): Promise<Sandbox> {
   if (!thisPlatform.hasSandbox)
     throw unavailable('the function sandbox needs Linux', 'Run this edge on Linux.')
   const binary = requireRuntime()
-  const systemCalls = systemCallFilter(process.arch)
-  if (systemCalls === undefined)
+  if (systemCallFilter(process.arch) === undefined)
     throw unavailable(`functions do not run on ${process.arch}`, 'Use a machine with x64 or arm64.')
   const finding = librariesOf(binary).catch(() => {
     throw unavailable('workerd does not run on this machine', systemsHint)
   })
   const [libraries] = await Promise.all([finding, tryNamespaces('function/unavailable')])
-  const files = [...libraries, [binary, '/workerd'] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
-  const urandom = ['--dev-bind', '/dev/urandom', '/dev/urandom']
   return {
-    systemCalls,
-    arguments: (codeFolder, socketFolder, words) => [
-      ...isolation,
-      '--seccomp',
-      '5',
-      ...files,
-      ...urandom,
-      ...allocator,
-      '--ro-bind',
-      codeFolder,
-      '/code',
-      '--bind',
-      socketFolder,
-      '/run',
-      '--file',
-      '6',
-      '/config.capnp',
-      '--remount-ro',
-      '/',
-      '/workerd',
-      ...words,
-    ],
+    launch: ({ codeFolder, socketFolder, config }) =>
+      launchSandbox({
+        command: ['/workerd', 'serve', '--control-fd=3', '/config.capnp'],
+        mounts: [
+          ...libraries,
+          { access: 'read', from: binary, to: '/workerd' },
+          { access: 'device', from: '/dev/urandom', to: '/dev/urandom' },
+          { access: 'readIfPresent', from: processors, to: processors },
+          { access: 'read', from: codeFolder, to: '/code' },
+          { access: 'write', from: socketFolder, to: '/run' },
+        ],
+        variables: allocatorVariables,
+        file: { path: '/config.capnp', content: config },
+        stdin: 'ignore',
+        hasControlPipe: true,
+        // Ctrl-C would end background work.
+        isDetached: true,
+      }),
   }
 }
 

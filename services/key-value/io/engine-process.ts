@@ -3,19 +3,14 @@
 // The process sees its libraries and one folder, from which it loads its values and in which it opens its socket. It
 // has no network, and writes no files afterwards: the log of the store is what lasts.
 
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { access, constants, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
-import { basename, delimiter, dirname, isAbsolute, join } from 'node:path'
-import type { Writable } from 'node:stream'
-import { bubblewrap, isolation, librariesOf } from '../../io/bubblewrap.ts'
-import { preferForOomKill } from '../../io/process-priority.ts'
-import { systemCallFilter } from '../../system-call-filter.ts'
+import { basename, delimiter, isAbsolute, join } from 'node:path'
+import { launchSandbox, librariesOf, libraryPathOf, type Mount } from '../../io/bubblewrap.ts'
 
 export interface EngineProgram {
-  /** `bwrap` arguments that mount the program and its libraries, and start it. */
-  readonly words: readonly string[]
   readonly path: string
+  readonly libraries: readonly Mount[]
 }
 
 export interface EngineSettings {
@@ -48,12 +43,7 @@ export async function findEngine(wanted: string): Promise<EngineProgram | undefi
     wanted === 'auto' ? names.flatMap(name => folders.map(folder => join(folder, name))) : [wanted]
   for (const path of paths) {
     if (await access(path, constants.X_OK).catch(() => true)) continue
-    const libraries = await librariesOf(await realpath(path))
-    const inside = `/${basename(path).startsWith('valkey') ? 'valkey' : 'redis'}-server`
-    const files = [...libraries, [path, inside] as const].flatMap(([from, to]) => ['--ro-bind', from, to])
-    // Without /proc, the loader cannot find libraries relative to the program.
-    const searchPath = [...new Set(libraries.map(([, to]) => dirname(to)))].join(delimiter)
-    return { path, words: [...files, '--setenv', 'LD_LIBRARY_PATH', searchPath, '--remount-ro', '/', inside] }
+    return { path, libraries: await librariesOf(await realpath(path)) }
   }
   return undefined
 }
@@ -89,7 +79,7 @@ ${[...new Set(['default', label])].map(user => `user ${user} on nopass ${siteRig
 
 /** The process gets the new folder `data`. `content` is an append-only file, which may begin with an RDB file. */
 export async function startEngine(
-  { words }: EngineProgram,
+  { path, libraries }: EngineProgram,
   settings: EngineSettings,
   data: string,
   content: Iterable<Uint8Array>,
@@ -99,21 +89,29 @@ export async function startEngine(
   await writeFile(join(data, 'appendonly.aof'), inLargeWrites(content))
   const { size } = await stat(join(data, 'appendonly.aof'))
   // `maxmemory` does not count what scripts allocate. A store above a lowered limit must still load.
-  const memoryKb = Math.ceil((4 * Math.max(settings.bytesMax, size) + 3 * bufferBytes) / 1024)
-  const limited = ['-c', `${preferForOomKill}; ulimit -d ${memoryKb} && ulimit -c 0 && exec "$0" "$@"`]
-  const devices = ['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device])
-  const sandbox = [...isolation, '--seccomp', '3', ...devices, '--bind', data, '/data', ...words]
-  const child = spawn('/bin/sh', [...limited, ...bubblewrap([...sandbox, '-']).flat()], {
-    stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+  const memoryBytes = 4 * Math.max(settings.bytesMax, size) + 3 * bufferBytes
+  const server = basename(path).startsWith('valkey') ? '/valkey-server' : '/redis-server'
+  const { child } = launchSandbox({
+    command: [server, '-'],
+    mounts: [
+      { access: 'device', from: '/dev/urandom', to: '/dev/urandom' },
+      { access: 'device', from: '/dev/null', to: '/dev/null' },
+      { access: 'write', from: data, to: '/data' },
+      ...libraries,
+      { access: 'read', from: path, to: server },
+    ],
+    variables: { LD_LIBRARY_PATH: libraryPathOf(libraries) },
+    // For snapshots.
+    mayFork: true,
+    limits: { memoryBytes },
+    stdin: 'pipe',
   })
   let output = ''
-  for (const stream of [child.stdout, child.stderr])
+  for (const stream of [child.stdout!, child.stderr!])
     stream.on('data', text => {
       output = `${output}${text}`.slice(-outputMax)
     })
-  const filter = systemCallFilter(process.arch, { mayFork: true })
-  child.stdin.on('error', () => {}).end(configuration(settings, password))
-  ;(child.stdio[3] as Writable).on('error', () => {}).end(filter)
+  child.stdin!.on('error', () => {}).end(configuration(settings, password))
   const ended = new Promise<string>(resolve => {
     child.once('error', ({ message }) => resolve(message))
     child.once('close', (code, signal) => resolve(`${signal ?? code}: ${output.trim().split('\n').at(-1)}`))
@@ -122,12 +120,14 @@ export async function startEngine(
 }
 
 function* inLargeWrites(content: Iterable<Uint8Array>): Generator<Uint8Array> {
-  let [parts, bytes]: [Uint8Array[], number] = [[], 0]
+  let parts: Uint8Array[] = []
+  let bytes = 0
   for (const part of content) {
     parts.push(part)
     if ((bytes += part.length) < 1024 * 1024) continue
     yield Buffer.concat(parts)
-    ;[parts, bytes] = [[], 0]
+    parts = []
+    bytes = 0
   }
   yield Buffer.concat(parts)
 }

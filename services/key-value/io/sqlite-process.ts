@@ -5,7 +5,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
-import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
 import { messageBytesMax, scriptBytesMaxOf } from '../../../base/databases/limits.ts'
@@ -14,8 +13,17 @@ import type { Order } from '../../../base/databases/operations.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
 import { wholeNumber } from '../../../base/schema.ts'
-import { bubblewrap, isolation, librariesOf, tryNamespaces } from '../../io/bubblewrap.ts'
-import { preferForOomKill, setRelativePriority } from '../../io/process-priority.ts'
+import {
+  launchSandbox,
+  librariesOf,
+  libraryPathOf,
+  type Mount,
+  type ProcessLimits,
+  type Sandboxed,
+  tryNamespaces,
+  withLimits,
+} from '../../io/bubblewrap.ts'
+import { setRelativePriority } from '../../io/process-priority.ts'
 import { systemCallFilter } from '../../system-call-filter.ts'
 import type { Reply, SqlProcess } from '../sql/databases.ts'
 
@@ -56,30 +64,18 @@ const outcome = v.object({
   pageCount: wholeNumber,
 })
 
-let sandboxWords: Promise<string[]> | undefined
+let nodeLibraries: Promise<Mount[]> | undefined
 
-/** Returns the arguments of `bwrap`. Fault function/unavailable. */
-async function findSandbox(): Promise<string[]> {
+/** Checks that a sandbox can start here, and returns the libraries of Node.js. Fault function/unavailable. */
+async function prepareSandbox(): Promise<Mount[]> {
   if (!thisPlatform.hasSandbox || systemCallFilter(process.arch) === undefined)
     throw new Fault('function/unavailable', 'the database sandbox needs Linux on x64 or arm64')
   await tryNamespaces('function/unavailable')
-  const libraries = await librariesOf(process.execPath).catch((cause: Error) => {
+  return librariesOf(process.execPath).catch((cause: Error) => {
     throw new Fault('function/unavailable', `the libraries of Node.js are unknown: ${cause.message}`, {
       cause,
     })
   })
-  const files = [
-    ...libraries,
-    [process.execPath, '/node'],
-    ...codeFolders.map(folder => [folder, inside(folder)]),
-  ]
-  return [
-    ...[...isolation, '--seccomp', '3', '--info-fd', '4'],
-    ...files.flatMap(([from, to]) => ['--ro-bind', from!, to!]),
-    ...['/dev/urandom', '/dev/null'].flatMap(device => ['--dev-bind', device, device]),
-    ...['--setenv', 'LD_LIBRARY_PATH', [...new Set(libraries.map(([, to]) => dirname(to)))].join(':')],
-    ...['--setenv', 'SQLITE_TMPDIR', '/data'],
-  ]
 }
 
 /** Faults: function/unavailable, function/failed. */
@@ -88,11 +84,11 @@ export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions)
   // An earlier node:sqlite cannot set limits.
   if (major === 24 && minor < 15)
     throw new Fault('function/unavailable', `databases need Node.js 24.15 or newer, not ${process.version}`)
-  sandboxWords ??= findSandbox().catch(error => {
-    sandboxWords = undefined
+  nodeLibraries ??= prepareSandbox().catch(error => {
+    nodeLibraries = undefined
     throw error
   })
-  const words = await (sandbox === 'required' ? sandboxWords : sandboxWords.catch(withoutFault))
+  const libraries = await (sandbox === 'required' ? nodeLibraries : nodeLibraries.catch(withoutFault))
   await mkdir(folder, { recursive: true, mode: 0o700 })
     .then(() => removeTemporaryFiles(folder))
     .catch(cause => {
@@ -100,40 +96,50 @@ export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions)
         cause,
       })
     })
-  const fileBytesMax = scriptBytesMaxOf(bytesMax)
-  const mounts = ['--bind', folder, '/data', '--remount-ro', '/']
-  const command = words
-    ? bubblewrap([
-        ...words,
-        ...mounts,
-        '/node',
-        ...nodeFlags,
-        inside(script),
-        '/data',
-        `${fileBytesMax}`,
-      ]).flat()
-    : [process.execPath, ...nodeFlags, script, folder, `${fileBytesMax}`]
-  const limits = `ulimit -d ${1024 * (memoryMb + reservedMb)} && ulimit -f ${Math.ceil(fileBytesMax / 512)}`
-  const limited = ['/bin/sh', '-c', `${preferForOomKill}; ${limits} && ulimit -c 0 && exec "$0" "$@"`]
-  const [program, ...rest] = thisPlatform.hasSandbox ? [...limited, ...command] : command
-  const child = spawn(program!, rest, {
-    stdio: Array(words ? 5 : 3).fill('pipe'),
-    env: { PATH: process.env['PATH'], TZ: 'UTC', SQLITE_TMPDIR: folder },
-  })
+  const limits = { memoryBytes: (memoryMb + reservedMb) * 1024 * 1024, fileBytes: scriptBytesMaxOf(bytesMax) }
+  const { child, pid } =
+    libraries === undefined ? spawnPlain(folder, limits) : spawnInSandbox(libraries, folder, limits)
   // The next start repeats a removal that has failed.
   const gone = new Promise(resolve => child.once('close', resolve)).then(() =>
     removeTemporaryFiles(folder).catch(() => {}),
   )
-  let info = ''
-  const onSlow = (): void =>
-    setRelativePriority(Number(/"child-pid":\s*(\d+)/.exec(info)?.[1] ?? child.pid), niceness)
+  const onSlow = (): void => void pid.then(id => setRelativePriority(id, niceness))
   const running = new SqliteProcess(child, gone, onSlow)
-  if (words !== undefined) {
-    ;(child.stdio[3] as Writable).on('error', () => {}).end(systemCallFilter(process.arch))
-    ;(child.stdio[4] as Readable).on('error', () => {}).on('data', text => (info += text))
-  }
   await running.reply(startMs).catch(error => gone.then(() => Promise.reject(error)))
   return running
+}
+
+function spawnInSandbox(
+  libraries: readonly Mount[],
+  folder: string,
+  limits: Required<ProcessLimits>,
+): Sandboxed {
+  return launchSandbox({
+    command: ['/node', ...nodeFlags, inside(script), '/data', `${limits.fileBytes}`],
+    mounts: [
+      ...libraries,
+      { access: 'read', from: process.execPath, to: '/node' },
+      ...codeFolders.map((from): Mount => ({ access: 'read', from, to: inside(from) })),
+      { access: 'device', from: '/dev/urandom', to: '/dev/urandom' },
+      { access: 'device', from: '/dev/null', to: '/dev/null' },
+      { access: 'write', from: folder, to: '/data' },
+    ],
+    variables: { LD_LIBRARY_PATH: libraryPathOf(libraries), SQLITE_TMPDIR: '/data' },
+    limits,
+    stdin: 'pipe',
+    launcherVariables: variablesFor(folder),
+  })
+}
+
+function spawnPlain(folder: string, limits: Required<ProcessLimits>) {
+  const command = [process.execPath, ...nodeFlags, script, folder, `${limits.fileBytes}`] as const
+  const [program, ...args] = thisPlatform.hasSandbox ? withLimits(limits, command) : command
+  const child = spawn(program, args, { env: variablesFor(folder) })
+  return { child, pid: Promise.resolve(child.pid!) }
+}
+
+function variablesFor(folder: string): NodeJS.ProcessEnv {
+  return { PATH: process.env['PATH'], TZ: 'UTC', SQLITE_TMPDIR: folder }
 }
 
 /** Among them are write-ahead logs, from which SQLite would recover a transaction that the store may lack. */
@@ -194,7 +200,7 @@ class SqliteProcess implements SqlProcess {
     return this.#gone
   }
 
-  /** The process runs the SQL of strangers, so its replies are checked. */
+  /** The process runs untrusted SQL, so its replies are checked. */
   #read(chunk: Buffer): void {
     this.#chunks.push(chunk)
     if ((this.#received += chunk.length) < this.#needed || this.hasEnded) return
@@ -212,7 +218,10 @@ class SqliteProcess implements SqlProcess {
       const head = v.parse(outcome, JSON.parse(bytes.toString('utf8', 8, headEnd)))
       const answerEnd = headEnd + head.answerBytes
       if (waiting === undefined || bytes.length > this.#needed) throw new RangeError()
-      ;[this.#chunks, this.#received, this.#needed, this.#waiting] = [[], 0, 8, undefined]
+      this.#chunks = []
+      this.#received = 0
+      this.#needed = 8
+      this.#waiting = undefined
       waiting.resolve({
         ...head,
         answer: bytes.subarray(headEnd, answerEnd),
