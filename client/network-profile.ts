@@ -1,5 +1,5 @@
 // A network profile: one JSON file with everything that a command must know about a network. A profile contains no
-// secrets, so operators can publish it. docs/operating/networks.md describes the format.
+// secrets, so operators can publish it. docs/reference/files.md describes the format.
 //
 // The devnet writes the same format with a few fields more: the wallet that publishes, and process ids.
 

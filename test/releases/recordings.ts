@@ -1,4 +1,4 @@
-// The recordings of releases: one folder for each, named after its version (docs/compatibility.md).
+// The recordings of releases: one folder for each, named after its version (docs/internals/earlier-releases.md).
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
