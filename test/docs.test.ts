@@ -66,8 +66,8 @@ describe('docs', () => {
     settingsFrom([{ source: 'example', values: JSON.parse(/```json\n(.*?)```/s.exec(page)![1]!) }])
   })
 
-  test('every defence in the threat model has a test', () => {
-    const text = readFileSync(join(root, 'docs', 'threat-model.md'), 'utf8')
+  test('every defence has a test', () => {
+    const text = readFileSync(join(root, 'docs', 'internals', 'defences.md'), 'utf8')
     const rows = [...text.matchAll(/^\|(.*)\|$/gm)].map(([, row]) => row!.split('|').map(cell => cell.trim()))
     const attacks = rows.filter(([first]) => first !== 'attack' && first !== '---')
     assert(attacks.length > 30)

@@ -72,7 +72,7 @@ export function reportRoutes(parts: ReportParts): Routes {
       const exchange = active()
       if (exchange !== undefined) return { signature: await exchange.approve(peerKey, voucher) }
       throw new Fault('payment/refused', 'the payment contract of this network does not accept vouchers', {
-        hint: 'Upgrade your edge, and give it the new addresses of the network (docs/open-networks/payments.md).',
+        hint: 'Upgrade your edge, and give it the new addresses of the network (docs/reference/earlier-releases.md).',
       })
     }),
   }
