@@ -93,6 +93,8 @@ test('`inxt --help` fits on a screen, and names only commands that exist', () =>
   const lines = helpOf(program).trimEnd().split('\n')
   assert.ok(lines.length <= 40 && lines.every(line => line.length <= 80))
   const named = lines.flatMap(line => /^ {2}(?!help)([a-z].*?) {2}/.exec(line)?.[1]?.split(', ') ?? [])
+  assert.match(lines[0]!, /decentralised DNS and CDN/)
+  assert.deepEqual(named.slice(0, 3), ['domain add', 'resolver', 'publish'])
   assert.ok(named.length > 20)
   for (const name of named)
     assert.ok(
@@ -107,7 +109,13 @@ test('`inxt help` lists all commands, or describes one', () => {
       encoding: 'utf8',
     })
   const all = help('all').stdout
-  for (const { path } of commands) assert.ok(all.includes(`\n  ${path.join(' ')}  `), path.join(' '))
+  const unlisted = commands.map(({ path }) => path.join(' ')).filter(name => !all.includes(`\n  ${name}  `))
+  assert.deepEqual(unlisted, ['network convert', 'edge runtime'])
+  assert.match(help('edge', 'runtime').stdout, /^Usage: inxt edge runtime /)
+  const sectionOf = (name: string) => all.split('\n\n').find(section => section.includes(`\n  ${name}  `))!
+  assert.match(sectionOf('edge restore'), /^Backups:/)
+  assert.match(sectionOf('edge register'), /^Open networks:/)
+  assert.match(sectionOf('domain zone sign'), /^Advanced/)
   assert.match(help('dns', 'add').stdout, /^Usage: inxt domain dns add /)
   const { status, stdout, stderr } = help('nothing')
   assert.deepEqual([status, stdout, stderr], [1, '', program.helpInformation()])

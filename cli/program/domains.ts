@@ -272,7 +272,7 @@ export function addDnsKeys(key: Command): void {
     asOwner(changing(key.command('add'))),
     'inxt key dns add example.com acme --name _acme-challenge --type TXT',
   )
-    .description('create a key, and write it to a file')
+    .description('create a TSIG key for DNS updates and zone transfers, and write it to a file')
     .argument('<key>', 'name of the key')
     .option(
       '--name <name>',

@@ -4,23 +4,28 @@ import type { Command } from 'commander'
 import { respelled } from '../earlier-releases/spellings.ts'
 import { example } from './options.ts'
 
-/** What a team with a private network needs. At most 40 lines of 80 columns. */
-export const shortHelp = `Usage: inxt <command> [options]
+/** The three uses, then what a team with a private network needs. At most 40 lines of 80 columns. */
+export const shortHelp = `INXT is a decentralised DNS and CDN. Its servers are called edges.
 
-Serve your sites, applications and domains from your own servers.
+Usage: inxt <command> [options]
+
+Three uses:
+  domain add       serve a domain's DNS: point its name servers at edges
+  resolver         run a DNS resolver that validates and blocks ads
+  publish          publish a folder or a project as a site, or as a preview
 
 Your network:
+  devnet           try a complete network on this machine
   network create   create a private network on this server
   network invite   invite a person or another server
   edge join        add this server, with an invitation
   network join     work from this machine, with an invitation
   status           show the state of every server
   doctor           find out what is wrong, and what to do
-  dashboard        manage sites and servers in a browser
+  dashboard        manage sites, domains and servers in a browser
   edge backup      back up this server to one archive
 
-Sites:
-  publish          publish a folder or a project, live or as a preview
+Sites and domains:
   dev              try a site on this machine
   sites            list your sites
   history          list the versions of a site
@@ -32,15 +37,11 @@ Sites:
   db, kv, bucket   read and change the data of a site
   proxy, purge     cache an existing web server, and empty that cache
   app              run an application in containers
-  domain           serve your own domain, and change its DNS records
-  key              create keys for build servers and other programs
-
-Without a server:
-  devnet           try a complete network on this machine
-  resolver         run a DNS resolver that validates and blocks ads
+  domain           give a site its own domain, and change DNS records
+  key              create API tokens for build servers and scripts
 
 More:
-  help all         list every command
+  help all         list the commands by subject
   help <command>   show the options of a command, and an example
   --version        print the version
 `
@@ -49,21 +50,54 @@ More:
 export const isRunnable = (command: Command): boolean =>
   command.commands.length === 0 || command.options.length > 0
 
-function runnableBelow(command: Command, name = command.name()): [name: string, description: string][] {
-  const below = command.commands.flatMap(one => runnableBelow(one, `${name} ${one.name()}`))
-  return isRunnable(command) ? [[name, command.description()], ...below] : below
+/** Left out of `help all`: systemd runs the first, and only networks of release 0.3.0 need the second. */
+const unlistedCommands = ['edge runtime', 'network convert']
+
+const backups = 'Backups:'
+const openNetworks = 'Open networks:'
+const advanced = 'Advanced (zone files that you sign yourself):'
+/** The other sections come first, in the order of their commands. */
+const lastSections = [openNetworks, advanced, 'Shell:']
+
+/** Commands that `help all` lists in another section than their parent, with their subcommands. */
+const sectionByCommand = new Map([
+  ['edge backup', backups],
+  ['edge contents', backups],
+  ['edge extract', backups],
+  ['edge restore', backups],
+  ['network deploy', openNetworks],
+  ['edge authorize', openNetworks],
+  ['edge register', openNetworks],
+  ['edge transfer', openNetworks],
+  ['edge report', openNetworks],
+  ['domain zone', advanced],
+])
+
+interface Row {
+  readonly name: string
+  readonly description: string
+  readonly section: string
+}
+
+function rowsOf(command: Command, name: string, parentSection: string): Row[] {
+  if (unlistedCommands.includes(name)) return []
+  const section = sectionByCommand.get(name) ?? parentSection
+  const below = command.commands.flatMap(one => rowsOf(one, `${name} ${one.name()}`, section))
+  return isRunnable(command) ? [{ name, description: command.description(), section }, ...below] : below
 }
 
 function allCommands(program: Command): string {
   const help = program.createHelp()
   help.prepareContext({ helpWidth: process.stdout.isTTY ? process.stdout.columns : 80 })
-  const names = program.commands.flatMap(one => runnableBelow(one)).map(([name]) => name)
-  const width = Math.max(...names.map(name => name.length))
-  const groups = [...Map.groupBy(program.commands, one => one.helpGroup())].map(([title, commands]) => {
-    const rows = commands.flatMap(one => runnableBelow(one))
-    return [title, ...rows.map(([name, text]) => help.formatItem(name, width, text, help))].join('\n')
+  const all = program.commands
+    .flatMap(command => rowsOf(command, command.name(), command.helpGroup()))
+    .sort((a, b) => lastSections.indexOf(a.section) - lastSections.indexOf(b.section))
+  const width = Math.max(...all.map(({ name }) => name.length))
+  const sections = [...Map.groupBy(all, row => row.section)].map(([title, rows]) => {
+    const lines = rows.map(({ name, description }) => help.formatItem(name, width, description, help))
+    return [title, ...lines].join('\n')
   })
-  return `Usage: inxt <command> [options]\n\n${groups.join('\n\n')}\n`
+  return `Usage: inxt <command> [options]\n\n${sections.join('\n\n')}\n`
 }
 
 function printHelp(program: Command, words: readonly string[]): void {
@@ -78,7 +112,7 @@ function printHelp(program: Command, words: readonly string[]): void {
 
 export function addHelp(program: Command): void {
   example(program.command('help'), 'inxt help domain claim')
-    .description('show the options of a command, or list every command')
-    .argument('[command...]', 'words of a command, or all (default: list the usual commands)')
+    .description('show the options of a command, or list the commands by subject')
+    .argument('[command...]', 'name of a command, or all (default: list the usual commands)')
     .action(words => printHelp(program, words))
 }
