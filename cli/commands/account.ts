@@ -118,7 +118,8 @@ const amountIn = (text: string | undefined): bigint | undefined =>
   text === undefined ? undefined : requireAmount(text)
 
 export async function accountDeposit(text: string, options: SendingOptions & RuleOptions): Promise<void> {
-  const [amount, dailyMax] = [requireAmount(text), amountIn(options.dailyMax)]
+  const amount = requireAmount(text)
+  const dailyMax = amountIn(options.dailyMax)
   await change(options, request =>
     deposit({ ...request, amount, dailyMax, approvers: options.approvers?.split(',') }),
   )

@@ -156,7 +156,9 @@ function tokenLines(
   const { terms: sale } = token
   const time = (seconds: number): string =>
     new Date(seconds * 1000).toISOString().slice(0, 16).replace('T', ' ')
-  const [minimum, cap, large] = [sale.minimumWei, sale.capWei, sale.largeWei].map(wei => amountText(wei))
+  const minimum = amountText(sale.minimumWei)
+  const cap = amountText(sale.capWei)
+  const large = amountText(sale.largeWei)
   return [
     ['token', 'sold for ether'],
     ['sale', `${sale.rate} INXT per ETH, ${time(sale.opensAt)} to ${time(sale.closesAt)} UTC`],

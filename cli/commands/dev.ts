@@ -46,7 +46,8 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
   const { settings } = await readSettings({ set: ['functions.sandbox=optional'] })
   const stopped = shutdownSignal()
   await using stack = new AsyncDisposableStack()
-  const [meter, log] = [createMeter(), silentLog]
+  const meter = createMeter()
+  const log = silentLog
   const terminal = createTerminal()
   const onFunctionLog = ({ level, text, request, requestId }: LogLine): void => {
     const head = terminal.paint(level === 'log' ? 'dim' : 'red', level.padEnd(5))

@@ -73,9 +73,8 @@ async function termsOf(
   options: NewOptions,
 ): Promise<Pick<KeyRequest, 'sites' | 'domains' | 'scopes' | 'untilAt'>> {
   const { allSites, scope, expires: untilAt } = options
-  const [typed, domains] = [options.site, options.domain].map(list =>
-    list.flatMap(text => text.split(',')),
-  ) as [string[], string[]]
+  const typed = options.site.flatMap(text => text.split(','))
+  const domains = options.domain.flatMap(text => text.split(','))
   if (allSites && typed.length > 0) throw new Fault('input/invalid', '--all-sites takes no --site')
   const ofProject = allSites || typed.length + domains.length > 0 ? undefined : (await readProject()).name
   const labels = await Promise.all((ofProject === undefined ? typed : [ofProject]).map(siteLabel))

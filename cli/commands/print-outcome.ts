@@ -66,7 +66,8 @@ export function printLiveOutcome(
   if (options.verbose) printDetails(terminal, network, outcome)
   if (droppedEarlier) printNote(terminal, 'the earlier versions are no longer served at their own addresses')
   warnOfEdges(terminal, outcome.version)
-  const [liveUrl, versionUrl] = [browserUrl(urls, network), browserUrl(versionUrls, network)]
+  const liveUrl = browserUrl(urls, network)
+  const versionUrl = browserUrl(versionUrls, network)
   // The fragment has the key of an encrypted site.
   const fragment = liveUrl === undefined ? '' : new URL(liveUrl).hash
   const unchanged = `No file changed: this version of ${name} is live already`

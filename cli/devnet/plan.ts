@@ -95,7 +95,8 @@ export function planDevnet(options: DevnetOptions): DevnetPlan {
 export function onOneAddress(plan: DevnetPlan): DevnetPlan {
   const address = '127.0.0.1'
   const members = [{ ...plan.members[0]!, address }]
-  const [httpPort, dnsPort] = [plan.httpPort + 1, plan.dnsPort + 1]
+  const httpPort = plan.httpPort + 1
+  const dnsPort = plan.dnsPort + 1
   return { ...plan, edges: 1, members, httpPort, dnsPort, resolverAddress: address }
 }
 

@@ -27,12 +27,18 @@ export async function requireFree(endpoints: readonly Endpoint[]): Promise<void>
 }
 
 export async function hasAddress(address: string): Promise<boolean> {
-  const problem = await bindProblem({ address, port: 0, flag: '', udp: false })
-  return problem?.includes('EADDRNOTAVAIL') !== true
+  const error = await tryBind({ address, port: 0, flag: '', udp: false })
+  return error?.code !== 'EADDRNOTAVAIL'
 }
 
-async function bindProblem({ address, port, udp }: Endpoint): Promise<string | undefined> {
-  const kind = udp ? 'UDP' : 'TCP'
+async function bindProblem(endpoint: Endpoint): Promise<string | undefined> {
+  const error = await tryBind(endpoint)
+  if (error === undefined) return undefined
+  const reason = error.code === 'EADDRINUSE' ? 'is taken' : `cannot be used (${error.code})`
+  return `${endpoint.udp ? 'UDP' : 'TCP'} ${endpoint.address}:${endpoint.port} ${reason}`
+}
+
+async function tryBind({ address, port, udp }: Endpoint): Promise<NodeJS.ErrnoException | undefined> {
   try {
     if (udp) {
       const socket = createSocket('udp4')
@@ -50,8 +56,6 @@ async function bindProblem({ address, port, udp }: Endpoint): Promise<string | u
     }
     return undefined
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    const reason = code === 'EADDRINUSE' ? 'is taken' : `cannot be used (${code})`
-    return `${kind} ${address}:${port} ${reason}`
+    return error as NodeJS.ErrnoException
   }
 }

@@ -95,7 +95,8 @@ export class PaymentOverviews {
   /** Returns the receipts for one row. `url` links to the reports. Fault `access/denied` for private usage. */
   async receipts(request: ReceiptRequest, now: number): Promise<(Receipt & { url: string })[]> {
     const { day, site, service, payer, edge } = request
-    const [contracts, edges] = [new PaymentContracts(this.#sources), await this.#sources.registeredEdges()]
+    const contracts = new PaymentContracts(this.#sources)
+    const edges = await this.#sources.registeredEdges()
     const reported = await this.#reported(contracts, now, payer)
     if (reported === undefined && site !== allSites) throw new Fault('access/denied', privateUse)
     const all = reported ?? (await this.#billed(contracts, edges, payer))

@@ -32,7 +32,8 @@ export class PaymentActions {
   }
 
   async change(plan: AccountPlan): Promise<{ transactions: number }> {
-    const [chain, wallet] = [this.#chain, this.#wallet]
+    const chain = this.#chain
+    const wallet = this.#wallet
     const changes = [await plan(await OwnerAccount.read(chain, wallet.address))].flat()
     const payment = createPayment({ wallet, token: chain.addresses.contracts.InxtToken.address })
     for (const { title, details = [], spender, calls, inxt } of changes)
@@ -60,7 +61,8 @@ export class PaymentActions {
 
   /** With `isCollecting`, it bills the accounts first. The edge must belong to the wallet. */
   async earnings(address: string, isCollecting: boolean): Promise<EarningsDetails & { claims: number }> {
-    const [chain, wallet] = [this.#chain, this.#wallet]
+    const chain = this.#chain
+    const wallet = this.#wallet
     const own = (await ownEdges(chain, wallet.address)).find(({ addresses }) => addresses.includes(address))
     if (own === undefined)
       throw new Fault('wallet/refused', `The edge ${address} does not belong to ${wallet.address}.`, {

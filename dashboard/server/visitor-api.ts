@@ -128,7 +128,8 @@ export class VisitorRoutes implements AsyncDisposable {
         return json(200, await this.#signIn.confirm(answer, viewsAt(chain.rpc)))
       }
       case 'POST /do/join': {
-        const [visitor, guest] = [this.#signIn.visitorOf(authorization, now), await sent()]
+        const visitor = this.#signIn.visitorOf(authorization, now)
+        const guest = await sent()
         return this.#requests.respond(visitor.address, request.signal, page =>
           joinAsGuest(this.#options, keyOf({ visitor, page }) ?? noWallet, guest),
         )

@@ -73,7 +73,8 @@ function lineOf(added: AddedDomain): OutcomeLine {
 
 function printSummary({ line }: Terminal, { domains, site }: AddedDomains, isDryRun: boolean): void {
   const countOf = (wanted: AddedDomain['status']) => domains.filter(({ status }) => status === wanted).length
-  const [added, failed] = [countOf('added'), countOf('failed')]
+  const added = countOf('added')
+  const failed = countOf('failed')
   if (isDryRun) line('\n  Nothing was changed. Run the command without --dry-run to add the domains.')
   else if (domains.length > 1 || failed > 0) {
     const again = failed === 0 ? '' : ' Fix the errors, and run the same command again.'

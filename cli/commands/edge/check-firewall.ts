@@ -54,7 +54,8 @@ export async function checkFirewallPorts(
 }
 
 function portsOf(settings: Settings): string[] {
-  const [dns, overlay] = [settings['dns.port'], settings['overlay.port']]
+  const dns = settings['dns.port']
+  const overlay = settings['overlay.port']
   const { httpPort: http, httpsPort: https } = publicPorts(settings)
   const tcp = [dns, http, https, overlay, settings['dns.tlsPort'], settings['dns.httpsPort']]
   const udp = [dns, overlay, settings['http.http3Front'] === '' ? 0 : https]

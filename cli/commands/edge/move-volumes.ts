@@ -66,7 +66,8 @@ export async function moveDisks(data: string, target = serviceFolder): Promise<v
   // An edge that was killed may have left containers and mounts.
   if ((await isFolderOfRoot(own)) && (await isFolderOfRoot(join(own, 'store')))) await endContainers(own)
   for (const path of await findDisks(own, target)) {
-    const [from, to] = [join(own, path), join(target, path)]
+    const from = join(own, path)
+    const to = join(target, path)
     await makeFolder(dirname(to), 0o700)
     // The list of the copies on a disk goes first, so that a second run finds the rest by the disk.
     const list = join(dirname(from), copiesFile)

@@ -373,7 +373,8 @@ async function placeNamedFiles(
   for (const [name, value] of pathSettings(settings)) {
     const entries = value.split(',').map(async (entry, i) => {
       const copy = i === 0 ? name : `${name}.${i}`
-      const [from, to] = [join(stage, 'files', copy), join(stage, 'data', 'restored', copy)]
+      const from = join(stage, 'files', copy)
+      const to = join(stage, 'data', 'restored', copy)
       if (existsSync(from)) {
         // Another program, such as certbot, may keep the original up to date on this machine too.
         if (await isSameFile(from, entry)) return entry

@@ -259,7 +259,8 @@ export class ServerSetup {
 
   /** An edge that has joined holds its ports itself, but a taken port at a further address would stop it. */
   async #checkAddedAddresses(settings: Settings): Promise<void> {
-    const [before, now] = [listenAddresses(this.#before.settings), listenAddresses(settings)]
+    const before = listenAddresses(this.#before.settings)
+    const now = listenAddresses(settings)
     const added = now.filter(address => !before.includes(address))
     if (added.length === 0 || [...before, ...now].some(address => /^(0\.0\.0\.0|::)$/.test(address))) return
     await this.#checkPorts({ ...settings, 'edge.listen': added.join() }, [], added.join(' and '))

@@ -89,7 +89,8 @@ export async function reportSetup(
   if (offer?.diskBytes === 0) printWarning(`this machine refuses applications with volumes. ${volumesHint}`)
   if (json) {
     const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
-    const [address, ipv6] = [settings['edge.address'], settings['edge.ipv6']]
+    const address = settings['edge.address']
+    const ipv6 = settings['edge.ipv6']
     const fields = { suffix, address, ipv6, statusUrl, ...paths, changes, offer, upgradedFrom }
     return printJson({
       ...fields,
@@ -116,9 +117,8 @@ export async function reportSetup(
 }
 
 function offerText(settings: Settings): string {
-  const [memory, volumes] = [settings['hosting.memoryBytesMax'], settings['hosting.volumeBytesMax']].map(
-    sizeText,
-  )
+  const memory = sizeText(settings['hosting.memoryBytesMax'])
+  const volumes = sizeText(settings['hosting.volumeBytesMax'])
   const all = `${settings['hosting.processors']} CPU and ${memory} of memory`
   return `Applications may use ${all} together, and each ${volumes} for its volumes.`
 }

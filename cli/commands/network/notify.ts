@@ -22,7 +22,8 @@ export async function notifySet(
     throw new Fault('input/invalid', 'only one URL can come from standard input')
   const urlOf = async (typed: string | undefined): Promise<string | undefined> =>
     typed === undefined ? undefined : receiverUrl(typed === '-' ? (await readInput()).trim() : typed)
-  const [webhook, heartbeat] = [await urlOf(options.webhook), await urlOf(options.heartbeat)]
+  const webhook = await urlOf(options.webhook)
+  const heartbeat = await urlOf(options.heartbeat)
   const change = { webhook, heartbeat, format: options.format }
   await apply(options, change, webhook ? 'The webhook accepted a test message.' : 'The heartbeat works.')
 }

@@ -23,22 +23,23 @@ export async function unhealthyApplications(data: string, read: Read): Promise<s
 
 /** Only warns of what it cannot read, because the upgrade may be meant to repair that. */
 async function readApplications(data: string, read: Read): Promise<Application[]> {
-  const skip = (what: string) => (error: unknown) => {
-    if (!isFault(error)) throw error
-    // The list may still have the name of a removed application.
-    if (error.code !== 'name/invalid') printWarning(`${what} will not be checked: ${error.message}`)
-    return undefined
-  }
-  const names = await readApplicationNames(join(data, 'hosting')).catch(skip('applications'))
+  const names = await readApplicationNames(join(data, 'hosting')).catch(error => skip('applications', error))
   const found: Application[] = []
   for (const name of names ?? []) {
-    const one = await read(name).catch(skip(`the application ${name}`))
+    const one = await read(name).catch(error => skip(`the application ${name}`, error))
     if (one !== undefined) found.push(one)
   }
   return found
 }
 
-/** Resolves to the names of those that have not recovered in time. */
+function skip(what: string, error: unknown): undefined {
+  if (!isFault(error)) throw error
+  // The list may still have the name of a removed application.
+  if (error.code !== 'name/invalid') printWarning(`${what} will not be checked: ${error.message}`)
+  return undefined
+}
+
+/** Resolves to the names of the applications that have not recovered in time. */
 export async function awaitApplications(
   before: readonly Application[],
   read: Read,

@@ -38,7 +38,8 @@ export async function awaitHealth(
   read: () => Promise<Health | undefined>,
   time?: PollRules['time'],
 ): Promise<string | undefined> {
-  let [count, reason] = [0, 'the edge answers too slowly']
+  let count = 0
+  let reason = 'the edge answers too slowly'
   let startedAt: number | undefined
   const outcome = await poll({ ...waiting, ...(time && { time }) }, async () => {
     const now = await read()

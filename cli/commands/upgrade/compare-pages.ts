@@ -34,7 +34,7 @@ export const startMs = { functions: 45_000, applications: 180_000 }
 const pauseMs = 2000
 
 const keyOf = ({ host, path }: Page): string => host + path
-const isAmong = (pages: readonly Page[]) => (page: Page) => pages.some(one => keyOf(one) === keyOf(page))
+const isAmong = (pages: readonly Page[], page: Page): boolean => pages.some(one => keyOf(one) === keyOf(page))
 /** Any other failure that outlasts the way back may be damage that the new release has done. */
 export const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
   isLate === true || [502, 503, 504].includes(status ?? 0)
@@ -78,7 +78,7 @@ export class EdgePages {
     if (failing.length < this.#visits.flatMap(({ broken }) => broken).length) return false
     if (!failing.every(mayBeOfOrigin)) return false
     for (const visits of this.#visits) {
-      visits.before = visits.before.filter(page => !isAmong(visits.broken)(page))
+      visits.before = visits.before.filter(page => !isAmong(visits.broken, page))
       visits.broken = []
     }
     const pages = broken.slice(0, 10).map(failureText).join(', ')
@@ -102,7 +102,7 @@ export class EdgePages {
 
   async #findStillBroken(until: Until): Promise<PageResult[]> {
     const failing = this.#visits.map(({ target, before, broken }) =>
-      this.#findBroken(target, before.filter(isAmong(broken)), until),
+      this.#findBroken(target, before.filter(page => isAmong(broken, page)), until),
     )
     return (await Promise.all(failing)).flat()
   }
@@ -114,14 +114,15 @@ export class EdgePages {
   ): Promise<PageResult[]> {
     const { hasApplications, onWarning, time } = this.#options
     const withinMs = hasApplications ? startMs.applications : startMs.functions
-    let [broken, untested]: [PageResult[], readonly Page[]] = [[], before]
+    let broken: PageResult[] = []
+    let untested: readonly Page[] = before
     await poll({ withinMs, pauseMs, ...(time && { time }) }, async () => {
       // Pages that fail slowly must not use up the budget of every round.
       const keys = new Set([...untested, ...broken].map(keyOf))
       const pending = [...keys].map(key => before.find(page => keyOf(page) === key)!)
       const found = await comparePages(target, pending)
-      broken = [...broken.filter(isAmong(found.untested)), ...found.broken, ...found.missing]
-      untested = found.untested.filter(page => !isAmong(broken)(page))
+      broken = [...broken.filter(page => isAmong(found.untested, page)), ...found.broken, ...found.missing]
+      untested = found.untested.filter(page => !isAmong(broken, page))
       const left = broken.length + untested.length
       return left === 0 || (until === 'any works' && left < before.length)
     })

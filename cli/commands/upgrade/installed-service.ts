@@ -58,7 +58,8 @@ export async function changedFiles(release: string, service: ServicePaths) {
     [unitFileOf('inxt-backup')]: text => text.replace(/(?<=^ExecStart=).*?(?= edge backup )/m, launcher),
     [profileFile]: () => shippedIn(release, 'apparmor/inxt-edge'),
   }
-  const [before, after]: [SystemFiles, SystemFiles] = [{}, {}]
+  const before: SystemFiles = {}
+  const after: SystemFiles = {}
   for (const [path, update] of Object.entries(updates)) {
     const text = await readOptionalText(path)
     if (!text) continue

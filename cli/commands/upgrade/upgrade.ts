@@ -151,7 +151,8 @@ async function upgradeService(
   const state = await propertyOf(edgeUnit, 'ActiveState')
   // A busy edge may miss a request, and without its status any new release that starts would count as healthy.
   const before = await poll({ withinMs: state === 'active' ? 60_000 : 0, pauseMs: 1000 }, readStatus)
-  const [current, previous] = [await targetOf(releaseLink), await targetOf(previousLink)]
+  const current = await targetOf(releaseLink)
+  const previous = await targetOf(previousLink)
   const files = await changedFiles(release.folder, service)
   const isStopped = state === 'inactive'
   const isSelected = current === release.folder && Object.keys(files.after).length === 0

@@ -75,12 +75,13 @@ export function valuesOf(form: HTMLFormElement): FormValues {
 }
 
 /** Makes a handler for `onSubmit`. */
-export const submitting =
-  (use: (values: FormValues, form: HTMLFormElement) => void) => (event: SubmitEvent) => {
+export function submitting(use: (values: FormValues, form: HTMLFormElement) => void) {
+  return (event: SubmitEvent): void => {
     event.preventDefault()
     const form = event.currentTarget as HTMLFormElement
     use(valuesOf(form), form)
   }
+}
 
 /** `search` gets the text in lower case. */
 export function Search({

@@ -15,7 +15,9 @@ interface EdgeMapProps {
   readonly answer: WhyResponse | undefined
 }
 
-const [width, height, margin] = [600, 300, 40]
+const width = 600
+const height = 300
+const margin = 40
 /** With more edges, lines between all of them would hide the circles. */
 const linkedMax = 16
 

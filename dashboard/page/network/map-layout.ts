@@ -42,7 +42,9 @@ function moved(
   unit: number,
 ): Point {
   const [x, y] = points[i]!
-  let [sumX, sumY, sum] = [0, 0, 0]
+  let sumX = 0
+  let sumY = 0
+  let sum = 0
   for (const [k, [otherX, otherY]] of points.entries()) {
     const wanted = ms[k]
     if (wanted === undefined) continue

@@ -83,7 +83,8 @@ export function withFields(text: string, origin: string, fields: OriginFields): 
 
 /** Returns the lines between the common beginning and the common end, the removed ones first. */
 export function changedLines(before: string, after: string): string[] {
-  const [old, current] = [before.trimEnd().split(/\r?\n/), after.trimEnd().split(/\r?\n/)]
+  const old = before.trimEnd().split(/\r?\n/)
+  const current = after.trimEnd().split(/\r?\n/)
   while (old.length > 0 && old[0] === current[0]) for (const lines of [old, current]) lines.shift()
   while (old.length > 0 && old.at(-1) === current.at(-1)) for (const lines of [old, current]) lines.pop()
   return [...old.map(line => `- ${line}`), ...current.map(line => `+ ${line}`)]

@@ -38,9 +38,11 @@ const linesStep = 50
 
 export function PastRequests({ name, tools }: { readonly name: string; readonly tools: ComponentChildren }) {
   const [values, setValues] = useState<FormValues>({ minutes: '60' })
-  const [id, client, status, path] = ['request', 'client', 'status', 'path'].map(
-    field => values[field]?.trim() || undefined,
-  )
+  const typed = (field: string) => values[field]?.trim() || undefined
+  const id = typed('request')
+  const client = typed('client')
+  const status = typed('status')
+  const path = typed('path')
   // An id names one request, which a forgotten filter would hide.
   const sinceMs = Number(values['minutes']) * 60_000 || undefined
   const terms = id ? { id } : { client, status, path, sinceMs }

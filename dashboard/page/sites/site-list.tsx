@@ -141,7 +141,8 @@ function Reason({ site }: { readonly site: ListedSite }) {
 
 function Requests({ statistics }: { readonly statistics: SiteStatistics | undefined }) {
   const counts = statistics?.days.map(({ requests }) => requests) ?? []
-  const [sum, most] = [counts.reduce((all, count) => all + count, 0), Math.max(1, ...counts)]
+  const sum = counts.reduce((all, count) => all + count, 0)
+  const most = Math.max(1, ...counts)
   return (
     <div class="spark">
       {statistics && (

@@ -8,7 +8,8 @@ import { Warnings } from '../controls/states.tsx'
 import { countText, timeText, versionText } from '../format-text.ts'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 
-const [step, limitMax] = [50, 1000]
+const step = 50
+const limitMax = 1000
 const linesMax = 6
 
 /** The other pages name a version by the end of its CID. */

@@ -26,7 +26,9 @@ export function useAction() {
   const warned = useRef<string[]>([])
   const open = useRef<OpenQuestion>(undefined)
   // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
-  useEffect(() => () => open.current?.answer(false), [])
+  useEffect(() => {
+ return () => open.current?.answer(false)
+ }, [])
   const ask = (asked: Question): Promise<boolean> =>
     new Promise(resolve => {
       const answer = (isYes: boolean): void => {
