@@ -9,7 +9,7 @@ const marks = { ok: ['green', '✔'], warning: ['yellow', '!'], failed: ['red', 
 export function printVerdict({ line, paint }: Terminal, verdict: Verdict): void {
   line()
   for (const [part, { state, what }] of [
-    ['Readers', verdict.readers],
+    ['Visitors', verdict.readers],
     ['Changes', verdict.changes],
   ] as const) {
     if (state === 'ok') line(`  ${paint('green', `${part} ${what}.`)}`)

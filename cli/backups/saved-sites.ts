@@ -41,7 +41,7 @@ const entriesMax = 500_000
 export async function savedSites(backup: UnpackedBackup): Promise<SavedItem[]> {
   const served = new Map(await readSavedVersions(backup.data))
   return [...backup.registry.names()].flatMap(({ label, contenthash }) => {
-    // The chain has no root for a site that follows IPNS or ENS.
+    // The chain has no CID for a site that follows IPNS or ENS.
     const root = contenthash === '0x' ? undefined : (decodeRoot(contenthash) ?? served.get(label)?.root)
     return root === undefined
       ? []

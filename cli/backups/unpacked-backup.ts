@@ -46,7 +46,7 @@ export interface SavedItem {
 export interface Extracted {
   /** Paths or keys whose content the backup lacks. */
   readonly lost?: readonly string[]
-  /** Returns the words of the command that puts the item back. */
+  /** Returns the args of the command that restores the item. */
   command(path: string): string[]
 }
 

@@ -83,7 +83,7 @@ async function replacePayments(options: DeployCommand): Promise<void> {
   line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.\n`)
 }
 
-/** Tells the founder who can obtain INXT, and how. */
+/** Tells the network's creator who can obtain INXT, and how. */
 function inxtSource(token: TokenSource, { contracts }: Addresses): string {
   switch (token.kind) {
     case 'existing':

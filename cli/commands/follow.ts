@@ -38,7 +38,7 @@ export async function follow(
   const { warnings, ...followed } = await startFollowing({ ...request, source: typedSource })
   if (options.json) return printJson({ name, ...followed, warnings })
   terminal.line(`\n  ${name} follows ${source}. Whoever controls that name can now publish the site.`)
-  terminal.line(`  root  ${followed.root}`)
+  terminal.line(`  CID   ${followed.root}`)
   printProblems(terminal, followed.edges, warnings)
   printAddresses(terminal, siteUrls(`${name}.${network.suffix}`, network.edges), network)
   terminal.line()

@@ -1,4 +1,4 @@
-// `inxt key new|list|revoke`: the keys that programs use in place of a member.
+// `inxt key new|list|revoke`: API tokens, which programs use instead of a member's key.
 
 import { Fault } from '../../base/fault.ts'
 import { counted, listed } from '../../base/text/counted.ts'
@@ -88,7 +88,7 @@ async function termsOf(
 function usesOf({ sites, domains, scopes, tsig }: NewKey, addresses: Addresses): string[] {
   const site = (sites === 'all' ? undefined : sites[0]) ?? 'SITE'
   const purgeUrl = `https://${site}.${addresses.suffix}/.well-known/inxt/purge/${site}`
-  // The edges of an open network are strangers, who must never get the token.
+  // The edges of an open network belong to other operators, who must never get the token.
   const isPrivate = addresses.builtIn !== undefined
   const uses = {
     publish: [

@@ -89,6 +89,6 @@ function requireContract(
   const found = format === 1 ? undefined : contracts[name]
   if (found !== undefined) return found.address
   throw new Fault('input/invalid', `This network has no ${name} with powers.`, {
-    hint: 'It was deployed by an earlier version.',
+    hint: 'It was deployed by an earlier release.',
   })
 }

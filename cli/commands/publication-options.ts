@@ -61,7 +61,7 @@ export function timeText(at: number): string {
   return `${day} ${two(date.getHours())}:${two(date.getMinutes())}`
 }
 
-/** Counts the edges at which readers get the version. */
+/** Counts the edges at which visitors get the version. */
 export function servingCount({ edges, refusedBy, unnamedEdges }: LiveVersion): number {
   return edges.filter(({ address }) => !refusedBy.includes(address) && !unnamedEdges.includes(address)).length
 }

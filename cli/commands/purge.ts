@@ -41,7 +41,7 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   if (away.length > 0)
     printWarning(`These edges did not answer, and catch up when they are back: ${listed(away)}`)
   if (unsupported.length > 0)
-    printWarning(`These edges run an earlier version, and keep the responses: ${listed(unsupported)}`)
+    printWarning(`These edges run an earlier release, and keep the responses: ${listed(unsupported)}`)
 }
 
 interface KeyOptions extends AccountOptions {

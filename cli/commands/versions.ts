@@ -240,7 +240,7 @@ export async function diff(
   const treeOf = async (text: string, other: string, get: SiteTree['get']): Promise<SiteTree> => {
     const cid = versionIn(text) ?? (await versionAt(text, request))?.root
     if (cid !== undefined) return { root: parseCid(cid), get }
-    // In `inxt diff mysite ./mysite`, the first word is the name, although a folder has this name too.
+    // In `inxt diff mysite ./mysite`, the first argument is the name, although a folder has this name too.
     const containsOther = isPath(other) && `${resolve(other)}${sep}`.startsWith(`${resolve(text)}${sep}`)
     if (isPath(text) || (!containsOther && (await isFolder(text)))) {
       const site = await siteIn(text)

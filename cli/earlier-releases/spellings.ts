@@ -1,7 +1,7 @@
-// Commands that have moved. Their earlier words are replaced before the command line is parsed, so they run the same
+// Commands that have moved. Their earlier names are replaced before the command line is parsed, so they run the same
 // code, and neither help nor completion knows them (docs/decisions/0062-one-home-for-each-subject.md).
 
-/** Earlier words and present ones. The first row that fits applies. */
+/** Earlier spellings and current ones. The first row that fits applies. */
 export const earlierSpellings: readonly (readonly [earlier: string, present: string])[] = [
   ['dns key', 'key dns'],
   ['dns', 'domain dns'],

@@ -1,4 +1,4 @@
-// The commands for the keys of programs.
+// The commands for API tokens and other keys of programs.
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { durationMs } from '../commands/service/parse-duration.ts'
@@ -32,13 +32,13 @@ export function expiryOf(text: string): number {
 }
 
 export function addKeys(program: Command): void {
-  const key = program.command('key').description('manage the keys of build servers and other programs')
+  const key = program.command('key').description('manage API tokens and other keys for build servers and scripts')
 
   example(
     withWallet(onChain(key.command('new'))).option(...yesOption),
     'inxt key new ci --site mysite --expires 365d',
   )
-    .description('create a key, and print its token for the variable INXT_KEY')
+    .description('create an API token, and print it for the variable INXT_KEY')
     .argument('<name>', 'name of the key')
     .option(...repeatable('--site <name>', 'site, with its domains (default: the one in inxt.json)'))
     .option('--all-sites', 'all current and future sites', false)

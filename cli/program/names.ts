@@ -22,7 +22,7 @@ export function addNames(program: Command): void {
     .description('register an available name')
     .argument(...nameWords)
     .option('--years <count>', 'registration period in years', wholeNumber, 1)
-    .option('--content <cid>', 'root of the content that the name points to')
+    .option('--content <cid>', 'CID of the content that the name points to')
     .option('--force', 'accept content that no edge stores', false)
     .action(async (name, options) => (await names()).nameRegister(name, options))
 
@@ -61,11 +61,11 @@ export function addNames(program: Command): void {
   example(spending(name.command('set')), 'inxt name set mysite --content none')
     .description('set the content, the zone or the delegates of a name')
     .argument(...nameWords)
-    .option('--content <cid>', 'root of the content; `none` removes it')
+    .option('--content <cid>', 'CID of the content; `none` removes it')
     .option('--force', 'accept content that no edge stores', false)
     .option(...makePublicOption)
     .option(...weakenOption)
-    .option('--zone <cid>', 'root of a signed zone; `none` removes it')
+    .option('--zone <cid>', 'CID of a signed zone; `none` removes it')
     .option(
       '--delegate <address>',
       'account that may set the content, such as a build server; `none` removes it',

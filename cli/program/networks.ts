@@ -68,7 +68,7 @@ export function addNetworks(program: Command): void {
   example(withJson(onNetwork(program.command('why'))), 'inxt why mysite --client 198.51.100.7')
     .description('explain which edges DNS returns for a site, and why not others')
     .argument('<name>', 'name of the site, or its domain')
-    .option('--client <address>', 'address of a reader or of its resolver (default: this machine)')
+    .option('--client <address>', 'address of a client or of its resolver (default: this machine)')
     .option('--edge <number>', 'edge that explains its answer (default: the first that answers)')
     .action(async (name, options) => (await import('../commands/why.ts')).why(name, options))
 }

@@ -255,7 +255,7 @@ function addTeamCommands(network: Command): void {
   example(administering(network.command('remove')), 'inxt network remove ada@laptop')
     .description('remove a person or an edge; sites and domains stay, and its keys are revoked')
     .argument(...member)
-    .option('--keep-keys', 'take over the keys that the member created for programs')
+    .option('--keep-keys', 'make the keys and API tokens that the member created yours')
     .option('--names-to <member>', 'member who gets the sites; required for an owner before a conversion')
     .option('--stop-transfers', 'continue even if zone transfers use a key that the member created')
     .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')

@@ -67,7 +67,7 @@ export function addPublishing(program: Command): void {
     )
     .option(
       '--reader-passphrase-file <file>',
-      'with --encrypt: file with the passphrase for readers, or their link',
+      'with --encrypt: file with the passphrase for visitors, or their link',
     )
     .option('-m, --message <text>', 'note on this version, for `inxt history`; public except in a team')
     .option('--branch <name>', 'branch of this version or preview (default: the current git branch)')

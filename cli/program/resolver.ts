@@ -31,7 +31,7 @@ const lists: readonly (readonly [flags: string, description: string])[] = [
     '--beacon <url>',
     'beacon node: block headers are verified by the signatures of validators; may be repeated',
   ],
-  ['--fork <name=epoch>', 'hard fork for --beacon that this version has no date for; may be repeated'],
+  ['--fork <name=epoch>', 'hard fork for --beacon that this release has no date for; may be repeated'],
   ['--hosts <file>', 'addresses in the format of /etc/hosts; may be repeated'],
   ['--block <file|url>', 'names to block: a hosts file, domains, or rules of ad blockers; may be repeated'],
   ['--unblock <file|url>', 'exceptions from the block lists; may be repeated'],

@@ -31,7 +31,7 @@ function throwUsageError(text: string, typed: readonly string[]): never {
 }
 
 class Program extends Command {
-  /** The words of the latest command line, before earlier spellings are replaced. */
+  /** The args of the latest command line, before earlier spellings are replaced. */
   typed: readonly string[] = []
 
   override parseOptions(words: string[]): ParseOptionsResult {

@@ -137,7 +137,7 @@ export function addServe(program: Command): void {
 
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
-    .description('check whether readers are served and changes can be made, and on a server also its edge')
+    .description('check whether visitors are served and changes can be made, and on a server also its edge')
     .argument('[site]', 'a site or a domain (default: a sample of the sites, and the edge of this machine)')
     .option('--network <name>', 'network to check')
     .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
@@ -247,7 +247,7 @@ export function addEdge(program: Command): void {
     .option('--skip-backup', 'skip the backup', false)
     .option(
       '--skip-trial',
-      'do not test the release on a copy of the data, or load the pages of sites',
+      'skip the dry run on a copy of the data, and the smoke test of the sites',
       false,
     )
     .option('--accept-loss', 'go back to a release that does not support all that the network uses', false)

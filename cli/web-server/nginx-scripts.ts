@@ -278,7 +278,7 @@ function wildcardListens(sites: readonly NginxSite[], ports: readonly number[]):
   return sites.flatMap(({ listens }) => listens).filter(one => isWildcard(one) && ports.includes(one.port))
 }
 
-/** Returns the command that gives the listeners of these ports new places. The new place serves IPv6 visitors too. */
+/** Returns the command that moves the listeners of these ports to new addresses, which also serve IPv6 visitors. */
 function moving(
   sites: readonly NginxSite[],
   places: Readonly<Record<number, string>>,

@@ -21,7 +21,7 @@ export function dayText(at: number): string {
   return [day.getFullYear(), day.getMonth() + 1, day.getDate()].map(part => twoDigits(part)).join('-')
 }
 
-/** `2026-12-24 15:04`, in the reader's time zone. */
+/** `2026-12-24 15:04`, in the browser's time zone. */
 export function timeText(at: number): string {
   const time = new Date(at)
   return `${dayText(at)} ${twoDigits(time.getHours())}:${twoDigits(time.getMinutes())}`

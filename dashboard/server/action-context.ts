@@ -29,7 +29,7 @@ export function keyOf({ visitor, page }: Pick<ActionContext, 'visitor' | 'page'>
 export function walletOf({ network, visitor, page }: ActionContext): OpenWallet {
   const openWallet = keyOf({ visitor, page })
   if (openWallet !== undefined) return openWallet
-  // The visitor may be a stranger.
+  // The visitor may be unauthenticated, so the wallet gets only an endpoint without a key.
   const [url = ''] = publicEndpoints(network.rpc).split(',')
   const chain = { name: `INXT .${network.suffix}`, url: url.trim() }
   return async (rpc, chainId) =>

@@ -22,7 +22,7 @@ import type { Membership } from './membership.ts'
 /** Time that a visitor has to confirm the request in the wallet. */
 const promptMs = 10 * 60_000
 const sessionMs = 12 * 3_600_000
-/** Strangers can ask for prompts, and each new one displaces the oldest. One takes about 1 kB. */
+/** Unauthenticated clients can ask for prompts (about 1 kB each), and each new one displaces the oldest. */
 const promptsMax = 10_000
 const visitorsMax = 1000
 /** Maximum sessions per account, so that one account cannot evict those of others. */
@@ -73,7 +73,7 @@ export interface SignInAnswer {
   readonly nonce: string
   readonly signature: string
   readonly hasPageKey?: boolean
-  /** Checks the invitation of a stranger, whose token then serves only for joining. */
+  /** Checks the invitation of a non-member, whose token then serves only for joining. */
   readonly requireInvited?: (() => Promise<unknown>) | undefined
   readonly host: string
   readonly now: number
@@ -130,7 +130,7 @@ export class SignIn {
 
   /**
    * `callView` asks an account that is a contract. Faults: `wallet/refused` for a wrong, late or repeated answer,
-   * `access/denied` for a stranger.
+   * `access/denied` for a non-member.
    */
   async confirm(
     { nonce, signature, host, now, hasPageKey, requireInvited }: SignInAnswer,

@@ -40,7 +40,7 @@ const jsonBytesMax = 100_000
 const actionBytesMax = 8 * 1024 * 1024
 const changesShown = 200
 
-/** A request that only reads cannot ask the wallet in a browser, and so reads as a stranger. */
+/** A request that only reads cannot ask the wallet in a browser, and so reads without authentication. */
 const noWallet: OpenWallet = () => Promise.reject(new Fault('wallet/refused', 'no key has signed in'))
 
 function requireUploader(rights: TeamRights | null): void {

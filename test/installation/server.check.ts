@@ -69,7 +69,7 @@ describe('a server with the Debian package', () => {
 
   test('is not restarted for a release that only root can run', async () => {
     const pid = await mainPid()
-    await refuses(upgradeWith('test $(id -u) = 0 || exit 1'), /the trial of the new release failed/)
+    await refuses(upgradeWith('test $(id -u) = 0 || exit 1'), /the dry run of the new release failed/)
     assert.equal(await mainPid(), pid)
     await guest.run('test ! -e /var/lib/inxt-trial')
   })

@@ -38,7 +38,7 @@ export async function exportedText(file: string, name: string, options: ExportOp
   for (const note of project.compose.notes) printWarning(note)
   const compose = withOneEntrance(project.compose)
   if (compose.furtherEntrances.length > 0)
-    printWarning('x-inxt.entrances: the objects have the main entrance only')
+    printWarning('x-inxt.entrances: the objects have the main ingress only')
   const { entrance, count, architecture, insertedValues } = compose
   const packed = await pack({ ...project, compose }, ({ name: service, source }) =>
     'image' in source && !/^(oci|oci-archive|docker-archive):/.test(source.image)

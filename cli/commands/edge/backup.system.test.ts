@@ -523,7 +523,7 @@ test('a stream is restored only if it is whole', async t => {
   assert.deepEqual(await fs.readdir(at('')), ['edge.json', 'new', 'old'])
 })
 
-test('a trial copy deletes no archive of its original, and does not leave for it', async t => {
+test('a test restore deletes no archive of its original, and does not leave for it', async t => {
   const { at, backUp, options } = await makeEdge(t)
   await fs.mkdir(at('all'))
   const { data, config } = await restoreBackup((await backUp('all', 1)).file, { data: at('new') })

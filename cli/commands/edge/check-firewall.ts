@@ -99,7 +99,7 @@ async function readUfw(
       isIpv6: /\(v6\)|:\w*:/.test(`${to} ${from}`),
     }))
     .filter(({ on }) => on === device)
-  // A port that is open to some sources was limited on purpose. Other rules for some sources say nothing of readers.
+  // A port that is open to some sources was limited on purpose. Other rules for some sources say nothing of visitors.
   const ruleFor = (port: string, family: boolean) =>
     rules.find(({ lists, allows, isForAll, isIpv6 }) => {
       if (!isForAll) return allows && lists.some(list => covers(list, port))

@@ -2,7 +2,7 @@
 // `inxt doctor`, at any time.
 //
 // Each check returns what is wrong and what to do about it. While the edge runs, it holds its ports; then its own
-// status and the reports of other edges replace the trial listeners.
+// status and the reports of other edges replace the test listeners.
 
 import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'

@@ -23,7 +23,7 @@ import { checkEdgeServices } from './check-services.ts'
 
 type ServerOptions = EdgeOptions & { readonly roots?: string | undefined }
 
-/** Faults in these checks stop changes, and all others stop readers. */
+/** Faults in these checks stop changes, and all others stop visitors. */
 const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
 
 const notStarted = unknown(

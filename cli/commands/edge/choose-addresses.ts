@@ -93,7 +93,7 @@ async function choosePublic(sources: AddressSources, machine: Machine): Promise<
   const isFound = wanted === undefined && wasFound(sources, 'edge.address')
   if (present !== undefined && canListen(machine, present)) return { value: present, isFound }
   const reported = await machine.seenAddress()
-  // An edge in the same local network may see a private address, which readers cannot reach.
+  // An edge in the same local network may see a private address, which visitors cannot reach.
   const seen =
     reported && present && isLocalAddress(reported) && !isLocalAddress(present) ? undefined : reported
   const found = seen ?? own

@@ -1,4 +1,4 @@
-// The part of `inxt edge join` for a reinstalled server, whose earlier edge is still registered.
+// The part of `inxt edge join` for a reinstalled server, which has a stale registration.
 
 import { Fault } from '../../../base/fault.ts'
 import type { Ghost } from '../../../client/io/join-network.ts'
@@ -11,7 +11,7 @@ import { canAsk } from '../../standard-streams.ts'
 import { createTerminal, printWarning } from '../../terminal.ts'
 import { askForPorts } from './check-ports.ts'
 
-/** Returns the own place if an edge is registered there. `--address` may be a typo, so another edge confirms it. */
+/** Returns this server's address if an edge is registered at it. Another edge confirms it, in case of a typo. */
 export async function takenPlace(
   settings: Settings,
   edges: readonly ChainPeer[],

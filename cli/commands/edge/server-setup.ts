@@ -159,7 +159,7 @@ export class ServerSetup {
   /** Checks the ports, and creates user, folders and identity. A new server is checked by one of the `edges`. */
   async prepare(derived: DerivedSettings, edges: readonly ChainPeer[]): Promise<PreparedServer> {
     const { settings } = derived
-    // An entry with this server's place is that of an earlier installation.
+    // An entry with this server's address and ports is that of an earlier installation.
     const others = edges.filter(edge => !isSamePlace(edge, publicPlace(settings)))
     for (const { state, what, hint } of await checkFirewall(settings))
       if (state !== 'ok') printWarning(`${what}. ${hint}`)

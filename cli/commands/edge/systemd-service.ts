@@ -29,7 +29,7 @@ export interface ServicePaths {
 
 export const unitFileOf = (name: string): string => `/etc/systemd/system/${name}.service`
 
-/** Returns the words that start this program. */
+/** Returns the command line that starts this program. */
 export function programWords(): string[] {
   const script = realpathSync(process.argv[1]!)
   const isRelease = existsSync(releaseLink) && script.startsWith(`${realpathSync(releaseLink)}/`)

@@ -1,4 +1,4 @@
-// `inxt network convert`: makes a team of a private network that release 0.3.0 has founded.
+// `inxt network convert`: makes a team of a private network that release 0.3.0 has created.
 
 import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
 import { convertNetwork } from '../../../client/team/convert.ts'

@@ -1,5 +1,5 @@
-// `inxt network create --chain`: founds an open network on a public chain. It is `inxt network deploy` with a default
-// for every choice, and runs on the founder's own machine, because the founder's key does not belong on a server.
+// `inxt network create --chain`: creates an open network on a public chain. It is `inxt network deploy` with a default
+// for every choice, and runs on the creator's own machine, because the creator's key does not belong on a server.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

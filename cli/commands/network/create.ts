@@ -1,4 +1,4 @@
-// `inxt network create`: founds a private network, with this machine as its first edge and its sequencer.
+// `inxt network create`: creates a private network, with this machine as its first edge and its sequencer.
 
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// Looks in the parent zone for a network that has the suffix already, before another one is founded.
+// Looks in the parent zone for a network that has the suffix already, before another one is created.
 
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'

@@ -37,7 +37,7 @@ export async function resolverNetwork(
   beacon?: BeaconOptions,
 ): Promise<ResolverNetwork> {
   const endpoints = createRpcs(network.rpc, { rateWaitMsMax })
-  // Reading the witnesses takes many requests, and no query waits for its end.
+  // Listing the attesters takes many requests. No query waits for it, so it may wait out rate limits.
   const patient = createRpcs(network.rpc)
   for (const endpoint of [...endpoints, ...patient]) stack.defer(() => endpoint.close())
   let { edges } = network

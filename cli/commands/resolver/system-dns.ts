@@ -202,5 +202,5 @@ async function readState(root: string): Promise<SavedState | undefined> {
   if (state === undefined) return undefined
   const { version, manager, files } = state
   if (version === 1 && files?.length === 1 && files[0]?.path === changedFiles[manager]) return state
-  throw new Fault('state/broken', `/${file} is damaged, or was written by another version of inxt.`)
+  throw new Fault('state/broken', `/${file} is damaged, or was written by another release of inxt.`)
 }

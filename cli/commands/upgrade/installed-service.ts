@@ -12,7 +12,7 @@ export const edgeUnit = 'inxt-edge'
 const profileFile = '/etc/apparmor.d/inxt-edge'
 
 export interface InstalledService extends ServicePaths {
-  /** Words that start the installed program. */
+  /** Command line that starts the installed program. */
   readonly program: readonly string[]
   /** Text of all drop-ins of the unit. */
   readonly dropIns: string

@@ -1,4 +1,4 @@
-// Tries a release beside the running edge: as the user of the service, under the restrictions of its unit, and on a
+// The dry run of a release beside the running edge: as the service's user, with the restrictions of its unit, and on a
 // copy of its data. The copy has the identity of the edge, so it gets no network and no hosting runtime.
 
 import { mkdir, readlink, rm, stat, writeFile } from 'node:fs/promises'
@@ -40,7 +40,7 @@ function serviceLines(text: string): string[] {
     .filter(line => line.includes('=') && !droppedKey.test(line))
 }
 
-/** `network` is the target of /proc/self/ns/net outside the trial. */
+/** `network` is the target of /proc/self/ns/net outside the dry run. */
 export function trialUnit(
   shipped: string,
   release: string,
@@ -53,7 +53,7 @@ export function trialUnit(
   const edge = [launcherIn(release), 'edge', '--data', copy, '--config', service.config]
   const words = ['/bin/sh', '-c', guard, network, ...edge, ...settings.flatMap(one => ['--set', one])]
   return `[Unit]
-Description=Trial of a new INXT release
+Description=Dry run of a new INXT release
 
 [Service]
 ${serviceLines(`${shipped}\n${service.dropIns}`).join('\n')}
@@ -66,7 +66,7 @@ InaccessiblePaths=-${socketsFolderOf(serviceFolder)}
 OOMScoreAdjust=1000
 KillSignal=SIGKILL
 SuccessExitStatus=SIGKILL
-# The trial also ends if its command is killed.
+# The dry run also ends if its command is killed.
 TimeoutStartSec=600
 RuntimeMaxSec=300
 ExecStopPost=+/bin/rm -rf ${copy}
@@ -100,9 +100,9 @@ export async function tryRelease(
     throw new Fault('edge/not-upgraded', `${failure}\n${log ?? ''}`.trim())
   } catch (error) {
     if (!isFault(error)) throw error
-    throw new Fault('edge/not-upgraded', `the trial of the new release failed: ${error.message}`, {
+    throw new Fault('edge/not-upgraded', `the dry run of the new release failed: ${error.message}`, {
       meaning: 'The edge and its data are unchanged.',
-      hint: `\`journalctl -u ${unit}\` shows its log. If the server is too small for a trial, add --skip-trial.`,
+      hint: `\`journalctl -u ${unit}\` shows its log. If the server is too small for a dry run, add --skip-trial.`,
     })
   } finally {
     await endTrial()

@@ -77,7 +77,7 @@ test('the command of a unit is read as the set-up wrote it, and any other is ref
   assert.throws(() => parseService(shipped, '[Service]\nExecStart=\n'), refusal)
 })
 
-test('a trial has the restrictions of the service, but not its data, network or hooks', async () => {
+test('a dry run has the restrictions of the service, but not its data, network or hooks', async () => {
   const shipped = await shippedUnit('inxt-edge')
   const dropIns = `[Unit]\nOnFailure=hook\n[Service]\nMemoryMax=1G\nPrivateNetwork=no\n ExecStartPost=x \\\n a=hook\n`
   const text = trialUnit(shipped, '/opt/inxt/new', parseService(shipped, dropIns), 'net:[1]')

@@ -107,7 +107,7 @@ function printPublication({ signed: report, ...done }: PublishedZone, asJson: bo
       ]),
     )
   terminal.line(`\n  zone     ${zone} serial ${serial}, ${sizeText(bytes)}`)
-  terminal.line(`  root     ${root}`)
+  terminal.line(`  CID      ${root}`)
   if (report !== undefined) printSigned(report, terminal)
   terminal.line()
 }

@@ -1,4 +1,4 @@
-// Asks which edges DNS names for a reader, and why.
+// Asks which edges DNS names for a client, and why.
 
 import { useState } from 'preact/hooks'
 import type { WhyResponse } from '../../../base/api/edge.ts'
@@ -37,14 +37,14 @@ export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAn
           Site <input name="name" placeholder="mysite" size={14} />
         </label>
         <label>
-          Address of the reader <input name="client" placeholder="198.51.100.7" size={16} />
+          Address of the client <input name="client" placeholder="198.51.100.7" size={16} />
         </label>
         <button type="submit">Ask</button>
       </form>
       <Problem text={problem} />
       {!answer && !problem && (
         <p class="none">
-          Enter a site to see the edges that DNS returns, and why. Without an address, the reader is this
+          Enter a site to see the edges that DNS returns, and why. Without an address, the client is this
           machine.
         </p>
       )}

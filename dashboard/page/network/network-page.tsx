@@ -1,4 +1,4 @@
-// The edges of a network: their health and load, a map, and those that DNS names for a reader.
+// The edges of a network: their health and load, a map, and those that DNS names for a client.
 
 import { useState } from 'preact/hooks'
 import { type EdgeFigures, isUp } from '../../overviews/edge-summaries.ts'
@@ -58,7 +58,7 @@ export function NetworkPage() {
             <EdgeMap edges={edges} rates={rates} selected={selected} select={select} answer={dns.answer} />
           </Card>
         )}
-        <Card class={edges.length > 1 ? '' : 'wide'} title="Which edges does a reader get?">
+        <Card class={edges.length > 1 ? '' : 'wide'} title="Which edges does a client get?">
           <Answer {...dns} />
         </Card>
       </div>

@@ -214,7 +214,7 @@ function purged({ confirmed, unconfirmed, unsupported, offline }: Purged) {
       )}
       {unsupported.length > 0 && (
         <p class="notice problem">
-          These edges run an earlier version, and keep the responses: {unsupported.join(', ')}
+          These edges run an earlier release, and keep the responses: {unsupported.join(', ')}
         </p>
       )}
     </>

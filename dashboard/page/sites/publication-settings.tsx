@@ -96,7 +96,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         {text('countries', 'Only edges in', 'Countries, separated by spaces. Empty: everywhere.', 'DE AT CH')}
         {text('preferred', 'If possible in', 'As long as an edge there serves.', 'DE')}
         {!isPrivate &&
-          text('priceMax', 'Highest price, INXT', 'For 10⁹ bytes sent to readers. Empty: any.', '0.02')}
+          text('priceMax', 'Highest price, INXT', 'For 10⁹ bytes sent to visitors. Empty: any.', '0.02')}
       </div>
     </details>
   )

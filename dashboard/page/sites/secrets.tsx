@@ -29,7 +29,7 @@ export function Secrets({ site: { name, actions } }: SiteProps) {
       {isTeam && (
         <Card
           class="wide"
-          title="Keys for programs"
+          title="API tokens"
           note="A site can have many, each with its own rights and expiry."
           tools={
             <a class="button" href="#keys">
