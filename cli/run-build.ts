@@ -46,7 +46,7 @@ export async function runBuild(project: Project, command: string, at?: Deploymen
   try {
     await build()
   } catch (error) {
-    // Only a failure shows that they are needed: many sites import the sources of these packages.
+    // Workspace packages are built only after a failure, because many sites import their sources directly.
     const unbuilt = command === project.build ? await unbuiltPackages(project.base) : []
     if (unbuilt.length === 0) throw error
     printBuildNote('the site depends on unbuilt packages of its workspace: building them, and trying again')

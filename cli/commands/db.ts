@@ -130,7 +130,7 @@ export async function dbMigrate(
   const { folder, dryRun, skipTrial } = options
   const project = await projectDatabases(options)
   const own = project.flatMap(({ name, migrations }) => (migrations ? { name, migrations } : []))
-  // With another list, all applied migrations would run again.
+  // Keeps the project's table of migrations. With another table, all applied migrations would run again.
   const migrations =
     folder === undefined && own.length > 0
       ? undefined

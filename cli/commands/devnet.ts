@@ -224,7 +224,7 @@ function settingsOf(plan: DevnetPlan, address: string): object {
     overlay: { port: plan.overlayPort, bootstrap: `${first!.address}:${plan.overlayPort}` },
     chain: { rpc: plan.rpc, addresses: plan.addressesFile },
     ...(!thisPlatform.hasSandbox && { functions: { sandbox: 'optional' } }),
-    // So that a visit of a small page is a visible amount.
+    // High prices, so that one visit of a small page costs a visible amount.
     payments: { prices: 'gb=10,gb-month=1,million-requests=100,cpu-hour=1' },
   }
 }

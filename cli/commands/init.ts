@@ -39,7 +39,7 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
     })
   }
   const found = await projectFor(options)
-  // The step changes the build and its folder, so neither is written down.
+  // A missing set-up step will change the build command and its folder, so neither is saved.
   const step = options.folder === undefined ? found.missingStep : undefined
   const fixed = step === undefined ? found.fixedFolder() : undefined
   const folder = options.folder ?? (fixed && fromHere(resolve(found.root, fixed)))

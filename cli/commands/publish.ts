@@ -56,7 +56,7 @@ export async function publish(
     readerPassphraseFile,
     builtFor,
     skipsMigrations: Boolean(options.print),
-    // Otherwise an interrupted command would find its own name taken.
+    // Saved at once, so that a run after an interruption does not find its own name taken.
     onRegistered: async () => first?.remember(),
     onNote: (note: string) => printNote(noticeTerminal(options), note),
   }

@@ -40,7 +40,7 @@ async function secretRequest(
   }
 }
 
-/** Keeps a mistyped name from costing money, or from taking the secret that a live site should get. */
+/** Confirms a new site, because a mistyped name would cost money and leave the intended site without its secret. */
 async function approveSite({ name, similar, hasRent }: NewSite, { yes }: SecretOptions): Promise<boolean> {
   if ((await readProject()).name === name) return true
   if (isAttended() && !yes)

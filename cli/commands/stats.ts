@@ -93,7 +93,7 @@ function print(terminal: Terminal, statistics: SiteStatistics): void {
   terminal.line()
   if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
   else {
-    // Days before the first request say nothing.
+    // Days before the first request are left out.
     const shown = days.slice(days.findIndex(({ requests }) => requests > 0))
     printVisitors(terminal, shown)
     const hasCountries = shown.some(({ countries }) => Object.keys(countries).length > 0)

@@ -193,7 +193,7 @@ export async function history(
 
 export async function sites(options: AccountOptions & { json: boolean }): Promise<void> {
   const network = await findEdges(options)
-  // With these options, the signature would have to be pasted.
+  // Reading the health needs a signature, which would have to be pasted with these options.
   const withHealth = !options.print && options.account === undefined
   const own = await listSites({ ...requestOn(network, options), withHealth })
   const all = own.map(site => ({

@@ -29,7 +29,7 @@ export async function checkWebServer(settings: Settings): Promise<CheckResult[]>
   return [warning(webServerCheck, `${file} listens at port 443, so nginx cannot reload or restart`, rerun)]
 }
 
-/** The block `stream` has that port, and `nginx -t` does not notice the conflict. Only root can read the sites. */
+/** Finds a site that competes with the `stream` block for port 443, which `nginx -t` misses. Needs root. */
 async function findFileWithPort443(): Promise<string | undefined> {
   const setup = await readNginxSetup().catch(withoutFault)
   return setup?.sites.flatMap(({ listens }) => listens).find(({ port }) => port === 443)?.file

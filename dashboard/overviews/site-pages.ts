@@ -93,7 +93,7 @@ export class AccountSites {
     }))
   }
 
-  /** Only the contract knows whether a site still has a deploy key, so this choice assumes that. */
+  /** Assumes that the account is each site's deploy key, because only the contract knows whether it still is. */
   #teamNames({ team, claimed }: Holder): { node: string; label: string }[] {
     const now = Date.now()
     return team.labels().flatMap(label => {

@@ -87,7 +87,7 @@ export class PageRequests {
         controller.enqueue(utf8(`${JSON.stringify(event)}\n`))
         controller.close()
       }
-      // The action may take long to notice.
+      // Ends the stream at once, because the action may take long to notice the abort.
       signal.addEventListener('abort', () => end(errorEvent(isFault(left.reason) ? left.reason : stopped())))
       void resultOf(
         run({ signal, emit, drained, onProgress: progress => emit({ progress }), askWallet }),

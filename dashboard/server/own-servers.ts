@@ -16,7 +16,7 @@ export async function ownEdges(chain: OpenChain, account: string): Promise<reado
   return edges.filter(({ owner, operatorKey }) => [owner, operatorKey?.toLowerCase()].includes(account))
 }
 
-/** The files of an edge decide this. The registry cannot, because anybody can register any address. */
+/** Returns the visitor's servers by their own files, because anybody can put any address into the registry. */
 export async function serversOf(
   { address, isLocal }: Visitor,
   { servers = [] }: DashboardOptions,

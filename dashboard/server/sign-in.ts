@@ -238,7 +238,7 @@ export class SignIn {
     this.#visitors.delete(tokenIn(authorization))
   }
 
-  /** A revoked device gets its own words in place of `what`, because it needs no invitation. */
+  /** A revoked device gets another message than `what`, because it needs a new link and no invitation. */
   #refusal(code: 'access/denied' | 'wallet/refused', address: string, what: string): Fault {
     const meaning = 'The request was not carried out.'
     return this.#known?.members?.revokedDevices?.includes(address)

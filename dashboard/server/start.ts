@@ -17,7 +17,7 @@ export async function startDashboard(
 ): Promise<Pick<HttpServer, 'port' | 'close'>> {
   const dashboard = createDashboard(findNetwork, options, await readPageFiles())
   const log = createLog({ name: 'dashboard', level: 'error' })
-  // Browsers send it the cookies of every other port of localhost.
+  // Browsers also send the cookies of every other port of localhost.
   const limits = { cookielessHost: '*' }
   const server = await serveHttp({ ...at, ingress: dashboard.handler, log, meter: createMeter(), limits })
   return {

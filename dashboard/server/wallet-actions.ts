@@ -169,7 +169,7 @@ async function withFolder(
   })
 }
 
-/** Whoever has the wallet file of this machine shares the keys of its commands. */
+/** A visitor who signed in with this machine's wallet file uses the same site keys as its commands. */
 async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey> {
   const { network, options, visitor } = context
   if (options.isTeamAddress)

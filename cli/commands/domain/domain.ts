@@ -98,7 +98,7 @@ export async function domainRelease(
     dropMx: options.dropMx,
     force: options.force,
     async onOutage({ what }) {
-      // Scripts go on, and get a warning afterwards.
+      // Scripts are not asked. They get a warning afterwards.
       if (options.yes || !canAsk()) return
       noticeTerminal(options).line(
         `\n  The domain is still delegated to the edges, so this goes offline: ${what}.`,

@@ -119,7 +119,7 @@ async function backUpToOutput(options: BackupOptions): Promise<AddedBackup> {
   return { ...backup, deleted: [] }
 }
 
-/** The command cannot tell an incomplete backup from the others, and would delete good ones in its favour. */
+/** Pipes a backup into a command. That command cannot recognise an incomplete backup, and may delete good ones. */
 export async function backUpIntoCommand(pipe: string, options: BackupOptions): Promise<AddedBackup> {
   return recordingResult(
     options.data ?? (await sourceOf(options)).data,

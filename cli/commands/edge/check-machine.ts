@@ -214,7 +214,7 @@ export class MachineCheck {
     const { addresses, rpc } = chain
     const reader = createReader({ rpc, chainId: addresses.chainId, address: operator })
     const owner = settings['chain.owner'].toLowerCase() || operator
-    // Only the views of the operator are used, which need no key.
+    // Only view functions are called, so no wallet is needed.
     const registry = createEdgeTransactions({ wallet: reader as never, addresses, owner })
     const [{ eth, inxt }, price, commitGas, stakeMin, state] = await Promise.all([
       chain.balancesOf(operator),

@@ -19,7 +19,7 @@ export async function checkSandbox(
         functions: await tryFunctions(settings),
         stores: await tryStores(settings),
       }
-  // The edge's success may be months old. Other users than root may lack the right to a sandbox that the service has.
+  // The edge's result may be months old. Only root retests: other users may not be allowed to start a sandbox.
   if (status?.sandbox?.functions.works && process.getuid?.() === 0 && findProgram('workerd') !== undefined)
     results.functions = await tryFunctions(settings)
   const remark = status?.sandbox ? '' : ' (for this command; the edge has not reported it)'

@@ -101,7 +101,7 @@ async function choosePublic(sources: AddressSources, machine: Machine): Promise<
   const wasTranslated = local.length > 0 && !local.includes(old ?? '')
   if (present === undefined || (wanted === undefined && !wasTranslated))
     return { value: found ?? privateSuccessor(old, machine), isFound: true }
-  // A wildcard works on every machine, so it does not show that a found address is still right.
+  // Every machine can listen at 0.0.0.0, so that does not confirm a detected address.
   const isStillInside = local.some(one => (one === '0.0.0.0' ? !isFound : canListen(machine, one)))
   const hasLeftTranslation = own !== undefined && found === own && !isStillInside
   if (wanted === undefined && ((isFound && seen !== undefined) || hasLeftTranslation))
@@ -114,7 +114,7 @@ async function choosePublic(sources: AddressSources, machine: Machine): Promise<
   return { value: present, isFound, warning }
 }
 
-/** A network of private addresses stays one. Otherwise only the operator knows the address. */
+/** Replaces a lost private address with another private one. Otherwise throws, and the operator must name it. */
 function privateSuccessor(old: string | undefined, machine: Machine): string {
   const local = ownIpv4(machine).find(isPrivateAddress)
   if (local !== undefined && isPrivateAddress(old ?? '')) return local

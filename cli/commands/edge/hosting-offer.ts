@@ -23,7 +23,7 @@ export function usualOffer({
 }: Omit<Machine, 'diskBytes'>): Partial<Settings> {
   const within = (min: number, value: number, max: number, unit: number): number =>
     Math.min(max, Math.max(min, Math.floor(value / unit) * unit))
-  // Volumes with their copies take three shares, and the other files one.
+  // Of the free disk, volumes and their copies take three fifths, and the other files one fifth.
   const diskShare = freeDiskBytes / 5
   return {
     'hosting.processors': within(1, cores > 4 ? cores - 1 : cores, 1024, 1),

@@ -70,7 +70,7 @@ export function hostingUnitText(shipped: string, program: readonly string[]): st
   return shipped.replaceAll(/\/opt\/inxt\/current\/bin\/inxt(?= edge runtime)/g, () => commandLine(program))
 }
 
-/** Release 0.3.0 ran applications only in an edge of root, which these files of an operator ask for. */
+/** Returns the operator's drop-ins that run the edge as root, which release 0.3.0 required for applications. */
 async function rootDropIns(): Promise<string[]> {
   const found: string[] = []
   for (const name of await readdir(service.dropIns).catch(() => [])) {
@@ -82,7 +82,7 @@ async function rootDropIns(): Promise<string[]> {
 }
 
 /**
- * Installs the unit, which the next start of the edge starts. An edge of root stays as it is, unless `dropsRoot`.
+ * Installs the unit, which starts with the edge. An edge that runs as root is only changed with `dropsRoot`.
  * Returns whether the edge must start again. Faults: config/*, state/unwritten.
  */
 export async function installHostingService(paths: ServicePaths, dropsRoot: boolean): Promise<boolean> {
@@ -127,7 +127,7 @@ async function leaveRoot(paths: ServicePaths, dropIns: readonly string[]): Promi
   giveToService(paths)
 }
 
-/** Gives a restored data folder to the user of the edge. Its disks go to root's folder, also while hosting is off. */
+/** Gives a restored data folder to the edge's user. Moves its disks to the hosting service, even if that is off. */
 export async function settleRestored(paths: ServicePaths): Promise<void> {
   if ((await rootDropIns()).length > 0) return
   const own = join(paths.data, 'hosting')

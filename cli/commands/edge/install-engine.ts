@@ -79,7 +79,7 @@ export async function installSandbox(settings: Settings): Promise<boolean> {
   return (restrictsNamespaces() && (await loadProfile())) || isChanged
 }
 
-/** Another engine does not help where no sandbox starts. */
+/** Whether installing an engine would help: none is installed, or it fails although sandboxes work. */
 async function lacksEngine(): Promise<boolean> {
   if ((await findEngine('auto').catch(() => undefined)) === undefined) return true
   const path = await tryEngine('auto').catch(withoutFault)

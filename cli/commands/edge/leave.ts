@@ -77,7 +77,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     // Containers would outlive the edge.
     return await (await import('./hosting-service.ts')).removeHostingService(resolve(data))
   }
-  // A backup is how the stake of a lost server is recovered.
+  // A restored backup may withdraw the stake of a lost server, but not that of a running one.
   const original = await readOriginal(data)
   if (original !== undefined) await requireOriginalGone(data, original)
   const operator = createEdgeTransactions({ wallet, addresses })
@@ -109,7 +109,7 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   print(before, after, wallet.address, data, transaction)
 }
 
-/** A full or read-only disk must not lock the stake in. */
+/** Only warns on failure, so that a full or read-only disk does not prevent the withdrawal. */
 async function markWithdrawal(data: string): Promise<void> {
   await writeWhole(withdrawalMarkIn(data), '', { forOtherUser: true }).catch(error =>
     printWarning(`${error.message}. Keep the service disabled, or its next start stakes the funds again.`),

@@ -69,7 +69,7 @@ export async function moveDisks(data: string, target = serviceFolder): Promise<v
     const from = join(own, path)
     const to = join(target, path)
     await makeFolder(dirname(to), 0o700)
-    // The list of the copies on a disk goes first, so that a second run finds the rest by the disk.
+    // The disk moves after its list of copies, because a second run looks only for disks.
     const list = join(dirname(from), copiesFile)
     if (basename(from) === diskFile && (await lstat(list).catch(unlessMissing))?.isFile()) {
       await writeWhole(join(dirname(to), copiesFile), await readTextFile(list))

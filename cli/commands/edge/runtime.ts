@@ -23,7 +23,7 @@ export async function edgeRuntime({ endAll }: { endAll: boolean }): Promise<void
     })
   const runtime = await RuntimeProcess.open(serviceFolder, service.user)
   if (endAll) await runtime.endAllAndExit()
-  // A unit that was installed by hand belongs to the edge of the shipped unit. Backups must find its volumes.
+  // A unit installed by hand has no owner file, which backups need to find the volumes. Assume the default edge.
   if (!existsSync(ownerFile)) await claimServiceFolder(join(service.data, 'hosting'))
   await runtime.serve()
   notifySystemd('ready')

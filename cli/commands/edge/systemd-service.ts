@@ -153,7 +153,7 @@ export async function installUnit(name: string, text: string): Promise<boolean> 
 /** Resolves when the edge listens. Returns false if it ran already, and with the same unit and settings. */
 export async function startService(paths: ServicePaths, hasNewSettings: boolean): Promise<boolean> {
   const isNewUnit = await installUnit(unit, unitText(await shippedUnit(unit), programWords(), paths))
-  // Other programs have written the user, the owners of the files and the link of the unit.
+  // useradd, chown and systemctl do not flush their changes to disk.
   for (const folder of [dirname(unitFileOf(unit)), paths.data]) await flushFileSystem(folder)
   if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false
   run('systemctl', 'restart', unit)

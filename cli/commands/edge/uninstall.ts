@@ -125,7 +125,7 @@ async function confirmedCopyOf(
 ): Promise<string | undefined> {
   const original = await readOriginal(data)
   const own = publicPlace(settings)
-  // The clone of a disk has no mark, but its identity answers although nothing runs here.
+  // A cloned disk has no restore mark. It is recognised by an edge elsewhere that answers with the same identity.
   const isStopped = (await lockOwner(data)) === undefined
   const running = isStopped ? await findOriginal(data, original ?? own).catch(withoutFault) : undefined
   const address = running ?? original?.address
@@ -142,7 +142,7 @@ async function confirmedCopyOf(
   return address
 }
 
-/** Returns undefined if the edge could not leave, and the operator gives up what only this server has. */
+/** Returns undefined if the edge could not leave, and the operator agreed to lose the data stored only here. */
 async function leaveOrAsk(edge: OwnEdge, options: UninstallOptions): Promise<RecordChanges | undefined> {
   if ((await tenuresIn(edge.data)).length > 0) {
     const doubt = new Fault('content/missing', 'this server may have the only copy of a volume', {
@@ -206,7 +206,7 @@ async function leave(
     return await findRecordChanges(chain, others, settings)
   const wallet = await chain.openWallet()
   await requireNotSequencer(chain, wallet)
-  // --discard-copies may be meant for a volume, so it gives up only what no other edge takes.
+  // Hands the copies over even with --discard-copies, which may have been given only for a volume.
   const own = ownEndpoint(settings)
   await requireOtherCopies(chain, { peerKey, own }, printerFor(options)).catch(error => {
     if (!isFault(error)) throw error
@@ -230,7 +230,7 @@ async function stopProcess(data: string): Promise<void> {
   throw new Fault('state/locked', `${data} is in use by process ${pid}`)
 }
 
-/** The folder may be a mount point. With the file of its owner in place, an interrupted command can continue. */
+/** Deletes the owner file last, so that an interrupted command can continue. The folder may be a mount point. */
 async function deleteServiceFolder(): Promise<void> {
   const paths = (await readdir(serviceFolder)).map(name => join(serviceFolder, name))
   for (const path of [...paths.filter(one => one !== ownerFile), ownerFile])
@@ -242,7 +242,7 @@ async function deleteServiceFolder(): Promise<void> {
 export async function deleteData(data: string, config: string): Promise<string[]> {
   const names = await readdir(data).catch(() => [])
   const isOwn = (name: string): boolean => isEdgeFile(name) || join(data, name) === config
-  // With the identity in place, the command can continue after an interruption.
+  // The identity is deleted last, so that an interrupted command can continue.
   const own = names.filter(isOwn).sort((a, b) => Number(a === 'identity.pem') - Number(b === 'identity.pem'))
   for (const name of own) await rm(join(data, name), { recursive: true, force: true })
   await rmdir(data).catch(() => {})

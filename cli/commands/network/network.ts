@@ -94,7 +94,7 @@ export async function networkDelegation(options: NetworkOptions & { json: boolea
   const edges = await listEdges(chain)
   const reports = edges.length === 0 ? [] : await edgeReports(await findEdges(options))
   const unfit = unfitEdges(edges, agreedServing(reports.map(({ status }) => status)))
-  // A team repairs its own server, and should not have to change the parent zone twice.
+  // A private network keeps unfit edges: its team will repair them, and should not change the parent zone twice.
   const servers = nameServersOf(suffix, builtIn ? edges : edges.filter(edge => !unfit.includes(edge)))
   for (const { addresses } of unfit)
     printWarning(

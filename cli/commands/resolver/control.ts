@@ -56,7 +56,7 @@ export async function ask<T>(
   }
 }
 
-/** Unlike an edge, the resolver need not be named, and its users think of a command rather than a request. */
+/** Removes the resolver's address from an error, and speaks of a command rather than a request. */
 function asOwnFault(fault: Fault, { address }: EdgeEndpoint): Fault {
   const { code, message, hint } = fault
   const prefix = `${address}: `
@@ -249,7 +249,7 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   }
   const { client } = options
   const answer = await ask(options, async resolver => {
-    // The resolver would answer for the caller instead.
+    // Without its secret, the resolver would ignore --client and answer for the caller.
     if (client !== undefined && (await callEdge(resolver, resolverApi.status)).access?.isAdmitted === false)
       throw new Fault('access/denied', '--client needs the local secret of the resolver', {
         hint: secretHint,

@@ -90,7 +90,7 @@ async function watchResolver(file: string, text: string, page: string): Promise<
     const { digest, problem } = configuration
     if (digest === undefined) return { state: 'unknown', reason: 'it is an earlier release' }
     if (digest === wanted) return { state: 'applied' }
-    // At first, the problem may be that of the previous file.
+    // Until the resolver has noticed the change, a problem may refer to the previous file.
     return problem && performance.now() > noticedAt ? { state: 'refused', reason: problem } : undefined
   }
   try {

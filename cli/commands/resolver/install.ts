@@ -94,7 +94,7 @@ export async function resolverUninstall({ root, force }: { root: string; force: 
   }
   const hasService = root === '/' && (await hasInstalledService())
   if (hasService) requireRoot()
-  // The system leaves the resolver before that stops.
+  // Restores the system's DNS settings before the resolver stops.
   if (!hasService || (await isDnsInstalled(root))) await report(await uninstallDns(root, force), root, done)
   if (!hasService) return
   await removeService()

@@ -35,7 +35,7 @@ export async function resolverConfigurationFile(): Promise<string> {
   return (await desktopConfigurationFile()) ?? ownConfigurationFile()
 }
 
-/** Lays the folder out as systemd does, which cannot start with both a private and a public one. */
+/** Creates the private state folder and its link as systemd does. With two real folders, the service cannot start. */
 export function makeStateFolder(): void {
   const { state } = servicePaths
   if (existsSync(state)) return
@@ -44,7 +44,7 @@ export function makeStateFolder(): void {
   symlinkSync(stateTarget, state)
 }
 
-/** Without the link, the settings would seem to be missing, and be overwritten. */
+/** Restores the link to the state folder. Without it, the settings would seem missing, and be overwritten. */
 export function restoreStateLink(): void {
   if (existsSync(privateState)) makeStateFolder()
 }

@@ -35,7 +35,7 @@ const pauseMs = 2000
 
 const keyOf = ({ host, path }: Page): string => host + path
 const isAmong = (pages: readonly Page[], page: Page): boolean => pages.some(one => keyOf(one) === keyOf(page))
-/** Any other failure that outlasts the way back may be damage that the new release has done. */
+/** Whether an origin may be the cause. Other failures that persist after a rollback may be damage by the upgrade. */
 export const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
   isLate === true || [502, 503, 504].includes(status ?? 0)
 
@@ -70,7 +70,7 @@ export class EdgePages {
     throw new Fault('edge/not-upgraded', brokenFault('it', broken, advice).message, advice)
   }
 
-  /** Call it when the earlier release runs again. Leaves the broken pages out from now on, if all fail there too. */
+  /** Call it after a rollback. If all broken pages fail on the earlier release too, they are no longer tested. */
   async excuseOrigins(): Promise<boolean> {
     const broken = this.#broken()
     if (broken.length === 0 || !broken.every(mayBeOfOrigin)) return false

@@ -47,7 +47,7 @@ export async function restoreSavedData(data: string): Promise<string> {
     await rename(saved, restoring)
     await syncFolder(folder)
   }
-  // Until the last step, the mark of the format keeps an earlier release out.
+  // format.json moves last, so that an earlier release refuses to start on half-restored data.
   const isMark = (path: string): number => Number(path === 'format.json')
   for (const path of (await replaceablePaths(restoring)).sort((a, b) => isMark(a) - isMark(b))) {
     if (await lstat(join(data, path)).catch(unlessMissing)) await move(path, data, replaced)

@@ -123,7 +123,7 @@ async function linkRelease(folder: string): Promise<void> {
   await setLink(releaseLink, folder)
 }
 
-/** The command must be that of the service: the set-up of an earlier one would put its own program into the unit. */
+/** Links `inxt` to the service's release. An earlier release's set-up would write its own path into the unit. */
 async function tidyUp(home: string, release: Release): Promise<void> {
   if ((await targetOf(releaseLink)) === release.folder) {
     await mkdir(dirname(commandLink), { recursive: true })
@@ -229,7 +229,7 @@ async function upgradeService(
         release.dataFormat > format && (hasStarted || (await formatOfFolder(service.data)) > format),
     })
   })
-  // No rollback follows, because their pages work.
+  // A failed application causes no rollback, because the pages have passed the smoke test.
   if (applications.length > 0)
     await step('the applications run as before', async () => {
       const failed = await awaitApplications(applications, readApplication)

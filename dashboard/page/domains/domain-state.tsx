@@ -33,7 +33,7 @@ export function DelegationBadge({ delegation, parent }: ListedDomain) {
 }
 
 export function DnssecBadge({ dnssec, delegation, isSigned }: ListedDomain) {
-  // No resolver minds the DS record of the old provider until the name servers change.
+  // The old provider's DS record does no harm until the name servers change.
   if (dnssec === 'bogus' && delegation === 'elsewhere')
     return <Badge tone="warning">Prepare before the move</Badge>
   if (dnssec === 'unclear' && isSigned !== undefined)

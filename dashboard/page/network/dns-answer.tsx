@@ -20,7 +20,7 @@ const heads = [
 
 export function useDnsAnswer(suffix: string) {
   const [typed, setTyped] = useState<Readonly<Record<string, string>>>()
-  // The first question is the page's own. Every network answers for its suffix.
+  // Until a name is typed, the page asks for the suffix, which every network answers.
   const query = new URLSearchParams({ name: `${suffix}.`, ...typed })
   const { answer, problem } = useAnswer<WhyResponse>('/why', `${query}`, 0, repeatMs)
   return { answer: problem ? undefined : answer, problem: typed ? problem : '', setTyped }

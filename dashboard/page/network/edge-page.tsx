@@ -31,7 +31,7 @@ export function EdgePage({ address }: { readonly address: string }) {
   const { edges, suffix } = useNetwork()
   const isOwn = useVisitor().visitor?.servers.includes(address) === true
   const edge = edges.find(one => one.address === address)
-  // The explanation of an answer says what an edge knows of the edges near a client. The suffix always has one.
+  // `/why` reports the reputation of the edges near a client, and always has an answer for the suffix.
   const why = useAnswer<WhyResponse>('/why', edge && `name=${suffix}.&client=${address}`).answer
   const reputation = why?.candidates.find(one => one.address === address)?.reputation
   const heading = (

@@ -34,7 +34,7 @@ function circle(i: number, size: number): Point {
   return [0.5 + 0.5 * Math.cos(angle), 0.5 + 0.5 * Math.sin(angle)]
 }
 
-/** The mean of where each other edge wants this one; near edges have more weight. */
+/** Returns the weighted mean of the positions that fit the round trip to each other edge. Near edges weigh more. */
 function moved(
   i: number,
   points: readonly Point[],
