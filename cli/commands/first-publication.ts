@@ -67,7 +67,7 @@ export class FirstPublication {
     return first
   }
 
-  /** Guards an existing site. `--yes` does not count, because build servers always pass it. Faults: input/invalid, chain/*. */
+  /** Guards an existing site, even with `--yes`, which build servers always pass. Faults: input/invalid, chain/*. */
   async requireUnused(): Promise<void> {
     if (this.#mayReplace) return
     const { name } = this

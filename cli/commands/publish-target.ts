@@ -7,7 +7,7 @@ import { readProject, siteLabel } from '../../client/project/read-project.ts'
 import { printWarning } from '../terminal.ts'
 import type { PublishOptions } from './site-to-publish.ts'
 
-/** Chooses live or preview. The production branch applies to the project's site only, from any folder. Fault input/invalid. */
+/** The production branch applies only to the project's site, whichever folder is published. Fault input/invalid. */
 export async function withTarget(
   typedName: string | undefined,
   options: PublishOptions,

@@ -32,7 +32,9 @@ export function expiryOf(text: string): number {
 }
 
 export function addKeys(program: Command): void {
-  const key = program.command('key').description('manage API tokens and other keys for build servers and scripts')
+  const key = program
+    .command('key')
+    .description('manage API tokens and other keys for build servers and scripts')
 
   example(
     withWallet(onChain(key.command('new'))).option(...yesOption),

@@ -245,11 +245,7 @@ export function addEdge(program: Command): void {
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
     .option('--skip-backup', 'skip the backup', false)
-    .option(
-      '--skip-trial',
-      'skip the dry run on a copy of the data, and the smoke test of the sites',
-      false,
-    )
+    .option('--skip-trial', 'skip the dry run on a copy of the data, and the smoke test of the sites', false)
     .option('--accept-loss', 'go back to a release that does not support all that the network uses', false)
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),

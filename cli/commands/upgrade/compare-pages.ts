@@ -102,7 +102,11 @@ export class EdgePages {
 
   async #findStillBroken(until: Until): Promise<PageResult[]> {
     const failing = this.#visits.map(({ target, before, broken }) =>
-      this.#findBroken(target, before.filter(page => isAmong(broken, page)), until),
+      this.#findBroken(
+        target,
+        before.filter(page => isAmong(broken, page)),
+        until,
+      ),
     )
     return (await Promise.all(failing)).flat()
   }

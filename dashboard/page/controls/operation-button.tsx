@@ -116,10 +116,10 @@ function OperationDialog<Name extends OperationName>(
   useEffect(() => setReviewed(undefined), [props.subject])
   // A link in the dialog, or a newer list behind it, also ends the dialog.
   useEffect(() => {
- return () => {
- if (hasStarted.current) onChange()
- }
- }, [])
+    return () => {
+      if (hasStarted.current) onChange()
+    }
+  }, [])
   const isBlocked =
     props.isWaiting ||
     action.isRunning ||

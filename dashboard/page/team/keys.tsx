@@ -55,7 +55,10 @@ export function Keys() {
   )
   return (
     <OnChange reload={list.reload}>
-      <Heading title="Keys" note="API tokens and other keys for programs. A key has at most the rights of its creator.">
+      <Heading
+        title="Keys"
+        note="API tokens and other keys for programs. A key has at most the rights of its creator."
+      >
         <Choice label="Keys to show" choices={views} value={hasEnded} choose={setEnded} />
         {rights && rights.role !== 'viewer' && <MakeKey sites={rights.sites} />}
       </Heading>

@@ -27,8 +27,8 @@ export function useAction() {
   const open = useRef<OpenQuestion>(undefined)
   // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
   useEffect(() => {
- return () => open.current?.answer(false)
- }, [])
+    return () => open.current?.answer(false)
+  }, [])
   const ask = (asked: Question): Promise<boolean> =>
     new Promise(resolve => {
       const answer = (isYes: boolean): void => {
