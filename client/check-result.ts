@@ -11,6 +11,8 @@ export interface CheckResult {
   readonly hint: string
   /** Part that fails (with `failed`), or that could not be checked (with `warning`). */
   readonly affects?: Affected
+  /** Address of the edge that reports the problem, in the checks of a network. */
+  readonly edge?: string
 }
 
 export const ok = (name: string, what: string): CheckResult => ({ name, state: 'ok', what, hint: '' })

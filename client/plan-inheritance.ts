@@ -19,7 +19,7 @@ import {
   readPublishedFile,
 } from './domains/published-file.ts'
 import { lastPublication } from './live-publisher.ts'
-import { cidOf, followsText } from './publish/point-name.ts'
+import { cidOf, followsPins } from './publish/point-name.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
 import { surveyEdges } from './team/survey-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
@@ -88,7 +88,7 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
     domains,
     deployKeys: owned.flatMap(({ label, delegate }) => (delegate === zeroAddress ? [] : label)),
     followedKeys: names.flatMap(({ label, contenthash }) =>
-      followsText(contenthash)?.endsWith(' key') ? label : [],
+      followsPins(contenthash) ? label : [],
     ),
     ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
     liveVersions: liveVersions.flat(),

@@ -75,9 +75,10 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: 
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {
       const isFatal = isServing && isFailing(problem) && kindsForReaders.includes(problem.kind)
-      const [kind, what] = [problem.kind, `${address}: ${problem.what}`]
-      const hint = problem.hint.replace('on this server', `on ${address}`)
-      return (isFatal ? readersFail : warning)(printableText(kind), printableText(what), printableText(hint))
+      const what = printableText(`${address}: ${problem.what}`)
+      // Edges of every release write their hints for a user on the server.
+      const hint = printableText(problem.hint.replace('on this server', `on ${address}`))
+      return { ...(isFatal ? readersFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
   if (isServing || results.length > 0) return results
   return [warning('edges', `DNS does not list ${address}`, doctorHint(address))]

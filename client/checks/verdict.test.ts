@@ -3,13 +3,14 @@ import { test } from 'node:test'
 import { failed, ok, warning } from '../check-result.ts'
 import { causedBy, changesFail, isAmong, verdictOf } from './verdict.ts'
 
+const address = '192.0.2.1'
+
 test('a fault of this machine comes first, and no failure advises anything else', () => {
   const cause = failed('address', 'the address is gone', 'Set it up again.')
   const waiting = changesFail('changes', 'the sequencer does not answer', 'Take over.')
   const checks = causedBy(cause, [
     ok('page', 'is served'),
     waiting,
-    warning('address', cause.what, cause.hint),
   ])
   assert.deepEqual(
     checks.map(({ name, state, hint }) => [name, state, hint]),
@@ -26,7 +27,18 @@ test('a fault of this machine comes first, and no failure advises anything else'
 test('a fresh look at the parent zone replaces what the edge remembers of it', () => {
   const remembered = warning('delegation', 'a name server has no address of an edge', 'Correct it.')
   const fresh = ok('delegation', 'names the edges')
-  assert.equal(isAmong([fresh], remembered), true)
-  assert.equal(isAmong([ok('page', 'is served')], remembered), false)
-  assert.equal(isAmong([fresh], warning('backup', 'failed', 'Repeat it.')), false)
+  assert.equal(isAmong([fresh], remembered, address), true)
+  assert.equal(isAmong([ok('page', 'is served')], remembered, address), false)
+  assert.equal(isAmong([fresh], warning('backup', 'failed', 'Repeat it.'), address), false)
+})
+
+test('a fault of this machine is left out only if a check of the network fails for it', () => {
+  const damage = failed('damage', 'a file is damaged', 'Repair it.')
+  assert.equal(isAmong([{ ...damage, what: 'in other words', edge: address }], damage, address), true)
+  assert.equal(isAmong([{ ...damage, edge: '192.0.2.2' }], damage, address), false)
+  const order = warning('certificate', 'the order was refused', 'Wait.')
+  assert.equal(isAmong([{ ...failed('certificate', 'has expired', ''), edge: address }], order, address), false)
+  const split = failed('split', 'the edges have different chains', 'Repair it.')
+  assert.equal(isAmong([changesFail('changes', 'in other words', '')], split, address), true)
+  assert.equal(isAmong([ok('changes', 'can be made')], split, address), false)
 })

@@ -42,25 +42,27 @@ export function asWarning(result: CheckResult): CheckResult {
 }
 
 /** Puts a fault of this machine first, and gives its hint to all failures: they may only follow from it. */
-export function causedBy(cause: CheckResult, checks: readonly CheckResult[]): CheckResult[] {
-  const others = checks.filter(({ what }) => what !== cause.what)
-  return [
-    asWarning(cause),
-    ...others.map(one => (one.state === 'failed' ? { ...one, hint: cause.hint } : one)),
-  ]
+export function causedBy(cause: CheckResult, others: readonly CheckResult[]): CheckResult[] {
+  return [asWarning(cause), ...others.map(one => (one.state === 'failed' ? { ...one, hint: cause.hint } : one))]
 }
 
-/**
- * Whether the network's `checks` cover a result of the machine. The edge words a problem as they do. They read the
- * parent zones afresh, while the edge goes on reporting a corrected delegation for minutes.
- */
-export function isAmong(checks: readonly CheckResult[], { name, state, what }: CheckResult): boolean {
-  if (['delegation', 'origin', 'record', 'service'].includes(name))
-    return checks.some(one => one.name === name)
-  return (
-    state !== 'ok' &&
-    checks.some(one => one.state === 'failed' && (what.startsWith(one.what) || one.what.endsWith(what)))
-  )
+/** Checks that the network runs afresh, whereas an edge goes on reporting a corrected fault for minutes. */
+const repeatedChecks = ['delegation', 'origin', 'record', 'service']
+
+/** For a check of a machine, the check of the network that fails for the same cause. */
+const networkCheckOf = new Map([
+  ['changes', 'changes'],
+  ['split', 'changes'],
+  ['endpoint', 'chain'],
+])
+
+/** Whether the network's `checks` already report a result of the machine at `address`. */
+export function isAmong(checks: readonly CheckResult[], own: CheckResult, address: string): boolean {
+  if (repeatedChecks.includes(own.name)) return checks.some(({ name }) => name === own.name)
+  if (own.state === 'ok') return false
+  const failures = checks.filter(({ state }) => state === 'failed')
+  if (failures.some(({ name }) => name === networkCheckOf.get(own.name))) return true
+  return own.state === 'failed' && failures.some(({ name, edge }) => name === own.name && edge === address)
 }
 
 const shownMax = 5

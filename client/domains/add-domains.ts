@@ -44,7 +44,7 @@ import {
 } from './own-domains.ts'
 import { keepOldDs } from './parent-zone.ts'
 import { requireImportable } from './plan-import.ts'
-import { type ImportedZone, importRecords, isUsualNote } from './read-export.ts'
+import { type ImportedZone, importRecords, notableChanges } from './read-export.ts'
 import { readExportOf } from './read-upload.ts'
 import { inParallel } from './scan-zone.ts'
 import { recordsOf } from './served-records.ts'
@@ -172,7 +172,7 @@ async function readSource(
   if (zone !== undefined) {
     requireImportable(domain, zone, request)
     outcome.recordCount = zone.sets.reduce((sum, { entries }) => sum + entries.length, 0)
-    outcome.changed = zone.changed.filter(text => !isUsualNote(text))
+    outcome.changed = notableChanges(zone)
     outcome.warnings = zone.warnings
   }
   return { domain, zone, outcome }
@@ -336,7 +336,7 @@ class Addition {
     }
     const review = await reviewImport(session, imported, request, true)
     const { stored } = await storeImport(session, parent, review, request)
-    outcome.changed = review.plan.changed.filter(text => !isUsualNote(text))
+    outcome.changed = notableChanges(review.plan)
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored
     outcome.status = stored === undefined ? 'ready' : 'added'

@@ -85,6 +85,8 @@ export interface ImportPlan {
   readonly difference: readonly string[]
   /** Notes on where the edges will answer differently from the provider. */
   readonly changed: readonly string[]
+  /** Lines of `changed` that every import has, such as the replacement of the name servers. */
+  readonly routine?: readonly string[] | undefined
   readonly warnings: readonly string[]
 }
 
@@ -178,7 +180,7 @@ export async function reviewImport(
   const { bound, warnings: mistakes } = await reviewZone(domain, sets, implied)
   const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
   const { edit, origins } = planned
-  return { plan: { domain, difference, changed, warnings }, edit, origins, sets, bound }
+  return { plan: { domain, difference, changed, routine: imported.routine, warnings }, edit, origins, sets, bound }
 }
 
 /** Refuses what would break the domain, and stores the records unless it is a dry run. Faults as `importDomain`. */

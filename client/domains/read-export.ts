@@ -41,6 +41,8 @@ export interface ImportedZone {
   readonly proxied: readonly string[]
   /** One line per change made. */
   readonly changed: readonly string[]
+  /** Lines of `changed` that every import has: the edges replace the provider's SOA, name servers and keys. */
+  readonly routine?: readonly string[] | undefined
   /** One line per item that the owner must review. */
   readonly warnings: readonly string[]
 }
@@ -82,9 +84,10 @@ const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 const removalLine = /^; inxt: (@|www) has no implied record\s*$/
 
-/** Whether a line of `changed` only says that the edges replace the provider, as in every import. */
-export const isUsualNote = (text: string): boolean =>
-  /^the (SOA record|name server \S+) is replaced by |^the keys and signatures of the previous /.test(text)
+/** Returns the lines of `changed` that are particular to this import. */
+export function notableChanges({ changed, routine }: Pick<ImportedZone, 'changed' | 'routine'>): string[] {
+  return changed.filter(line => !routine?.includes(line))
+}
 
 /**
  * `text` has one character for each octet of `file`. Throws Fault `config/invalid` with a line for each error, and the
@@ -240,6 +243,7 @@ function choiceOf(comment: string): Omit<Entry, 'ttlS' | 'data'> {
 class Import {
   readonly warnings = new Set<string>()
   readonly #changed = new Set<string>()
+  readonly #routine = new Set<string>()
   readonly #proxied = new Set<string>()
   readonly #sets: RecordSet[]
   readonly #serial: number | undefined
@@ -263,9 +267,21 @@ class Import {
   }
 
   result(): ImportedZone {
-    const sets = this.#sets.map(set => this.#withOneTtl(set))
-    const [proxied, changed, warnings] = [[...this.#proxied], [...this.#changed], [...this.warnings]]
-    return { sets, serial: this.#serial, soa: this.#soa, withoutImplied: [], proxied, changed, warnings }
+    return {
+      sets: this.#sets.map(set => this.#withOneTtl(set)),
+      serial: this.#serial,
+      soa: this.#soa,
+      withoutImplied: [],
+      proxied: [...this.#proxied],
+      changed: [...this.#changed],
+      routine: [...this.#routine],
+      warnings: [...this.warnings],
+    }
+  }
+
+  #noteRoutine(line: string): void {
+    this.#changed.add(line)
+    this.#routine.add(line)
   }
 
   #convert(set: RecordSet, comment: string, isCloudflare: boolean): RoutedRecord[] {
@@ -274,10 +290,10 @@ class Import {
     let entry = set.entries[0]!
     if (type === 'SOA' && name === '@') this.#soa ??= entry
     if (type === 'SOA' || isMadeByEdges(set)) {
-      if (type === 'SOA') this.#changed.add('the SOA record is replaced by that of the edges')
+      if (type === 'SOA') this.#noteRoutine('the SOA record is replaced by that of the edges')
       else if (type === 'NS')
-        this.#changed.add(`the name server ${entry.data} is replaced by those of the edges`)
-      else this.#changed.add('the keys and signatures of the previous provider are left out')
+        this.#noteRoutine(`the name server ${entry.data} is replaced by those of the edges`)
+      else this.#noteRoutine('the keys and signatures of the previous provider are left out')
       return []
     }
     const [, aliased] = /; alias=(\w*)/.exec(comment) ?? []

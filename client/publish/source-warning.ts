@@ -2,7 +2,7 @@
 
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { followsText } from './point-name.ts'
+import { followsPins, followsText } from './point-name.ts'
 
 /** Warns if the site follows a source. Faults of the chain. */
 export async function warnOfSource(
@@ -10,9 +10,10 @@ export async function warnOfSource(
   name: string,
   onWarning: ((text: string) => void) | undefined,
 ): Promise<void> {
-  const follows = followsText((await readName(reader, addresses, name)).contenthash)
+  const { contenthash } = await readName(reader, addresses, name)
+  const follows = followsText(contenthash)
   if (follows === undefined) return
-  const remains = follows.endsWith(' key')
+  const remains = followsPins(contenthash)
     ? 'That key works only while the account that made it may publish.'
     : 'Whoever controls that name can still publish the site.'
   onWarning?.(`${name} ${follows}. ${remains} To end this: inxt follow ${name} --stop`)

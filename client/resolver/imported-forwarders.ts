@@ -38,7 +38,8 @@ const invalidDomain: Problem = {
   what: 'The domain of this forwarder is not valid.',
   hint: 'Add it to `forward` as DOMAIN=ADDRESS.',
 }
-export const noneLeft: Problem = {
+const noneLeft: Problem = {
+  code: 'no-forwarder',
   what:
     'No forwarder is left, so queries go to the root servers, unencrypted. Whatever the provider has ' +
     'filtered is not blocked.',

@@ -7,7 +7,7 @@ import { isIpAddress } from '../../base/ip-address.ts'
 import { type Client, entriesMax } from '../../base/resolver-api/settings.ts'
 import { forwardersForAll, forwardRules } from '../../resolver/recursive/parse-forwarders.ts'
 import { type Converted, contains, type ImportedSettings } from './conversion.ts'
-import { noneLeft, withoutAccount } from './imported-forwarders.ts'
+import { withoutAccount } from './imported-forwarders.ts'
 import type { Omission } from './omissions.ts'
 import { createRuleTest } from './resolver-syntax.ts'
 import { rankOf, ranks } from './rule-order.ts'
@@ -93,8 +93,8 @@ class Merge {
     this.#imported = settings
     this.#weakRules = weakRules
     const stay = { what: 'No forwarder is carried over, so those of your configuration stay.' }
-    this.#omissions = omissions.map(one =>
-      one.what === noneLeft.what && hasForwarders(before) ? { ...one, ...stay } : one,
+    this.#omissions = omissions.map(({ code, ...one }) =>
+      code === 'no-forwarder' && hasForwarders(before) ? { ...one, ...stay } : one,
     )
     this.#hasAllowList = [settings, ...(settings.clients ?? [])].some(({ unblock = [] }) =>
       unblock.some(list => !settings.disabledLists?.includes(list)),

@@ -1,6 +1,8 @@
 // What an import cannot carry over, and the problems that both programs have in common.
 
 export interface Problem {
+  /** Identifies a problem that a later step rewords. */
+  readonly code?: 'no-forwarder'
   readonly what: string
   /** What the user can do. */
   readonly hint: string

@@ -18,7 +18,7 @@ import { expiringZones, type NamedFile, readPublishedFile } from '../domains/pub
 import { formatKeyName } from '../keys/key-names.ts'
 import { livePublications, liveZoneFiles } from '../live-publisher.ts'
 import type { InheritancePlan } from '../plan-inheritance.ts'
-import { cidOf, followsText } from '../publish/point-name.ts'
+import { cidOf, followsPins } from '../publish/point-name.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { devicesLinkedBy } from './describe-devices.ts'
@@ -153,7 +153,7 @@ async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
   const followedKeys: string[] = []
   for (const { by, node, contenthash } of await livePublications(chain, senders)) {
     const [name, root] = [team.labelOf(node) ?? node, cidOf(contenthash)]
-    if (followsText(contenthash)?.endsWith(' key')) followedKeys.push(name)
+    if (followsPins(contenthash)) followedKeys.push(name)
     else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, by) })
   }
   return { liveVersions, followedKeys }

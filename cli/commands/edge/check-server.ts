@@ -46,10 +46,11 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
   const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
-    const checks = [...network.checks, ...own.map(asWarning).filter(one => !isAmong(network.checks, one))]
     const cause = own.find(
       ({ name, state }) => ['address', webServerCheck].includes(name) && state === 'failed',
     )
+    const additional = own.filter(one => one !== cause && !isAmong(network.checks, one, settings['edge.address']))
+    const checks = [...network.checks, ...additional.map(asWarning)]
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
     const backups = await checkBackups(data, isOnlyServer, Date.now())

@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { type AddDomainsRequest, addDomains } from '../../../client/domains/add-domains.ts'
 import { importDomain } from '../../../client/domains/import-domain.ts'
-import { isUsualNote } from '../../../client/domains/read-export.ts'
+import { notableChanges } from '../../../client/domains/read-export.ts'
 import type { Upload } from '../../../client/domains/read-upload.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
 import { zoneUploads } from '../../overviews/zone-uploads.ts'
@@ -71,7 +71,7 @@ export const domainImportOperations = {
   'domain.import': operation({
     input: { domain, file, ...choices, shown: v.optional(shown) },
     async run({ file, shown, ...input }, { request }) {
-      const { difference, changed, warnings } = await importDomain({
+      const { difference, warnings, ...notes } = await importDomain({
         ...input,
         ...request,
         ...uploadOf(file),
@@ -83,7 +83,7 @@ export const domainImportOperations = {
             requireShown(shown, plan.difference, 'The records have changed since the review.')
         },
       })
-      for (const text of [...warnings, ...changed.filter(one => !isUsualNote(one))]) request.onWarning(text)
+      for (const text of [...warnings, ...notableChanges(notes)]) request.onWarning(text)
       return { difference, digest: digestOf(difference) }
     },
   }),
